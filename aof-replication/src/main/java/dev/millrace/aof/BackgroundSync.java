@@ -21,8 +21,8 @@ final class BackgroundSync {
   private final Runnable task = this::runScheduled;
   private final DiskStep cycle;
   private final AtomicBoolean scheduled = new AtomicBoolean();
-  private final AtomicBoolean retirementWanted = new AtomicBoolean();
-  private final ReentrantLock working = new ReentrantLock();
+  private final AtomicBoolean retirementRequested = new AtomicBoolean();
+  private final ReentrantLock cycleLock = new ReentrantLock();
 
   // Guarded by cycleLock.
   private boolean closed;
@@ -38,8 +38,8 @@ final class BackgroundSync {
   }
 
   /** Makes the next sync cycle also delete the segments that retention no longer needs. */
-  void wantRetirement() {
-    retirementWanted.set(true);
+  void requestRetirement() {
+    retirementRequested.set(true);
   }
 
   /** Schedules a sync cycle that begins after this call, without waiting for the cycle. */
@@ -56,29 +56,29 @@ final class BackgroundSync {
   }
 
   private void runCycle() {
-    working.lock();
+    cycleLock.lock();
     try {
       if (!closed && failure == null) {
-        health.withRoom(cycle);
-        if (retirementWanted.getAndSet(false)) {
-          health.withRoom(log::retire);
+        health.runWithRetry(cycle);
+        if (retirementRequested.getAndSet(false)) {
+          health.runWithRetry(log::retire);
         }
       }
     } catch (IOException | RuntimeException | Error e) {
       failure = e;
     } finally {
-      working.unlock();
+      cycleLock.unlock();
     }
   }
 
   /** Runs a sync cycle on the calling thread, so that all pending requests are done on return. */
   void complete() throws IOException {
     runCycle();
-    requireSound();
+    throwIfFailed();
   }
 
   /** Rethrows the failure of an earlier cycle, if any. */
-  void requireSound() throws IOException {
+  void throwIfFailed() throws IOException {
     switch (failure) {
       case null -> {}
       case IOException failed -> throw failed;
@@ -88,12 +88,12 @@ final class BackgroundSync {
 
   /** Waits for the running cycle, prevents further cycles, and closes the files. */
   void close() {
-    working.lock();
+    cycleLock.lock();
     try {
       closed = true;
       syncer.close();
     } finally {
-      working.unlock();
+      cycleLock.unlock();
     }
   }
 }

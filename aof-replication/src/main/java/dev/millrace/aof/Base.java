@@ -52,7 +52,7 @@ final class Base extends CheckedFile {
   }
 
   @Override
-  void learn(int crc32c) {
+  void recordChecksum(int crc32c) {
     content = new Content(info.bytes(), crc32c, true);
   }
 }

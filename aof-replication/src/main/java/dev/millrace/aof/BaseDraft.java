@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class BaseDraft implements WritableByteChannel {
   /** Disk space reserved for the manifest and ledger, in addition to the base. */
-  static final long ROOM_BESIDE_BYTES = 16L << 20;
+  static final long METADATA_RESERVE_BYTES = 16L << 20;
 
   static final String RENEWAL = "renewal-";
 
@@ -42,7 +42,7 @@ public final class BaseDraft implements WritableByteChannel {
   // Written only by the snapshot thread; the journal reads the progress.
   private volatile @Nullable SegmentFile file;
   private volatile long position;
-  private volatile boolean over;
+  private volatile boolean done;
   private volatile @Nullable FileStamp stamp;
 
   /**
@@ -108,8 +108,8 @@ public final class BaseDraft implements WritableByteChannel {
    * @param written the AOF's written offset; the journal never pauses before it has reached the
    *     snapshot's offset
    */
-  boolean isShortOfRoom(long written) throws IOException {
-    return !over && written >= offset && log.store().usableBytes() < missingBytes();
+  boolean isShortOfSpace(long written) throws IOException {
+    return !done && written >= offset && log.store().usableBytes() < missingBytes();
   }
 
   /**
@@ -117,11 +117,11 @@ public final class BaseDraft implements WritableByteChannel {
    * be deleted even though a reader still needs them.
    */
   long reservedBytes() {
-    return over || file == null || position >= expectedBytes ? 0 : missingBytes();
+    return done || file == null || position >= expectedBytes ? 0 : missingBytes();
   }
 
   private long missingBytes() {
-    return Math.max(0, expectedBytes - position) + ROOM_BESIDE_BYTES;
+    return Math.max(0, expectedBytes - position) + METADATA_RESERVE_BYTES;
   }
 
   /** Whether this is a snapshot of the local dataset rather than another server's. */
@@ -145,17 +145,17 @@ public final class BaseDraft implements WritableByteChannel {
   @Override
   public int write(ByteBuffer bytes) throws IOException {
     int n = bytes.remaining();
-    ByteBuffer same = bytes.duplicate();
+    ByteBuffer duplicate = bytes.duplicate();
     long at = position;
-    requireRoom(log.store(), temporaryName, at, n);
+    requireSpace(log.store(), temporaryName, at, n);
     openFile().write(bytes, at);
-    crc.update(same);
+    crc.update(duplicate);
     position = at + n;
     return n;
   }
 
   /** Throws if adding {@code bytes} to a file at {@code position} would fill the volume. */
-  static void requireRoom(SegmentStore store, String name, long position, int bytes)
+  static void requireSpace(SegmentStore store, String name, long position, int bytes)
       throws IOException {
     if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
         && store.usableBytes() < bytes + 2 * CHECK_EVERY_BYTES) {
@@ -173,12 +173,12 @@ public final class BaseDraft implements WritableByteChannel {
   public void adopt() throws IOException {
     finish();
     log.adopt(this);
-    over = true;
+    done = true;
     pin.close();
   }
 
   /** Fsyncs the bytes written so far, to limit the amount of dirty data. */
-  public void force() throws IOException {
+  public void fsync() throws IOException {
     openFile().sync();
   }
 
@@ -216,10 +216,10 @@ public final class BaseDraft implements WritableByteChannel {
   /** Deletes the temporary file, unless {@link #adopt} has installed it. Idempotent. */
   @Override
   public void close() throws IOException {
-    if (over) {
+    if (done) {
       return;
     }
-    over = true;
+    done = true;
     pin.close();
     SegmentFile open = file;
     file = null;

@@ -53,15 +53,15 @@ public final class BaseDrafts {
     return new BaseDraft(log, "sync-", offset, segments.emptyPin(), 0);
   }
 
-  private BaseDraft withSpace(BaseDraft begun) throws IOException {
-    last = begun;
+  private BaseDraft withSpace(BaseDraft draft) throws IOException {
+    last = draft;
     try {
       log.retire();
     } catch (IOException e) {
-      begun.close();
+      draft.close();
       throw e;
     }
-    return begun;
+    return draft;
   }
 
   @Nullable BaseDraft last() {

@@ -18,10 +18,10 @@ abstract sealed class CheckedFile permits Segment, Base {
    * The expected length and checksum of a file.
    *
    * @param crc32c checksum of the first {@code bytes} bytes; null if the ledger does not have it
-   * @param isWhole whether these values cover the whole file; false for the open segment, which may
+   * @param isComplete whether these values cover the whole file; false for the open segment, which may
    *     have grown since
    */
-  record Content(long bytes, @Nullable Integer crc32c, boolean isWhole) {}
+  record Content(long bytes, @Nullable Integer crc32c, boolean isComplete) {}
 
   private volatile @Nullable FileStamp stamp;
   private volatile long verifiedMillis = NEVER;
@@ -45,7 +45,7 @@ abstract sealed class CheckedFile permits Segment, Base {
   }
 
   /** Records a previously unknown checksum that was computed from the file. */
-  abstract void learn(int crc32c);
+  abstract void recordChecksum(int crc32c);
 
   /** The last observed {@link FileStamp} of the complete file; null before the first check. */
   final @Nullable FileStamp stamp() {

@@ -45,7 +45,7 @@ final class CompressedAtStart {
    * @param from the offset of the base
    * @param ledger null if the ledger is lost
    */
-  void settle(LogFiles files, boolean hasManifest, long from, @Nullable LedgerState ledger)
+  void reconcile(LogFiles files, boolean hasManifest, long from, @Nullable LedgerState ledger)
       throws IOException {
     for (SegmentName name : files.compressed()) {
       boolean isNeeded = name.startOffset() >= from;

@@ -39,7 +39,7 @@ final class Conversion {
 
   private static final int STORED_PERCENT_MAX = 90;
   private static final int SAMPLED_FRAMES = 8;
-  private static final int DECODING_IS_CHEAPER = 4;
+  private static final int DECODE_COST_DIVISOR = 4;
 
   private static final class CancelledException extends IOException {
     private static final long serialVersionUID = 1;
@@ -50,17 +50,17 @@ final class Conversion {
   private final HeldSegments segments;
   private final Segment segment;
   private final long plainBytes;
-  private final LongPredicate pace;
+  private final LongPredicate throttle;
   private final ByteBuffer frame = ByteBuffer.allocate(SeekTable.FRAME_BYTES);
   private long storedBytes;
 
-  Conversion(SegmentedLog log, HeldSegments segments, Segment segment, LongPredicate pace) {
+  Conversion(SegmentedLog log, HeldSegments segments, Segment segment, LongPredicate throttle) {
     this.log = log;
     this.store = log.store();
     this.segments = segments;
     this.segment = segment;
     this.plainBytes = segment.content().bytes();
-    this.pace = pace;
+    this.throttle = throttle;
   }
 
   /** Compresses the segment if that saves enough space. Returns false if the work was cancelled. */
@@ -86,7 +86,7 @@ final class Conversion {
       }
       throw new IOException(segment.fileName() + ": " + FileTrouble.of(e), e);
     } finally {
-      log.whileUnchanged(this::deleteUnused);
+      log.runLocked(this::deleteUnused);
     }
   }
 
@@ -103,7 +103,7 @@ final class Conversion {
     try (SeekableWriter writer = new SeekableWriter((_, _) -> {})) {
       for (long at = 0; at < plainBytes; at += step) {
         writer.write(read(plain, at));
-        proceed(frame.limit());
+        throttleOrCancel(frame.limit());
       }
       SeekTable sample = writer.finish();
       return sample.storedBytes() * plainBytes / Math.max(1, sample.plainBytes());
@@ -117,7 +117,7 @@ final class Conversion {
     if (segment.content().crc32c() == null) {
       log.checks().verify(segment, bytes -> {});
     }
-    change(() -> {
+    runLocked(() -> {
       store.delete(TEMPORARY);
       store.create(TEMPORARY).close();
     });
@@ -147,7 +147,7 @@ final class Conversion {
     try (SeekableWriter writer = new SeekableWriter(sink)) {
       for (long at = 0; at < plainBytes; at += SeekTable.FRAME_BYTES) {
         writer.write(read(plain, at));
-        proceed(frame.limit());
+        throttleOrCancel(frame.limit());
       }
       writer.writeLastFrame();
       writer.finish(CompressedIndex.metadata(crc32c, frameCrc32cs));
@@ -170,7 +170,7 @@ final class Conversion {
       for (long at = 0; at < plainBytes; at += SeekTable.FRAME_BYTES) {
         crc.update(read(decoded, at));
         requireSpace(0);
-        proceed(frame.limit() / DECODING_IS_CHEAPER);
+        throttleOrCancel(frame.limit() / DECODE_COST_DIVISOR);
       }
     }
     if ((int) crc.getValue() != crc32c) {
@@ -184,7 +184,7 @@ final class Conversion {
    */
   private void install() throws IOException {
     Segment compressed = segment.compressed(storedBytes);
-    change(() -> {
+    runLocked(() -> {
       // Fsync the ledger first, because recovery deletes a compressed segment whose checksum is not
       // in the ledger.
       log.ledger().sync();
@@ -193,7 +193,7 @@ final class Conversion {
     store.syncDirectory();
     compressed.stamp(store.stamp(compressed.fileName()));
     compressed.verified(log.nowMillis());
-    change(() -> {
+    runLocked(() -> {
       if (!segments.exchangeUnlessRead(segment, compressed)) {
         throw new CancelledException();
       }
@@ -217,15 +217,15 @@ final class Conversion {
     return frame.flip();
   }
 
-  private void proceed(long doneBytes) throws CancelledException {
-    if (!pace.test(doneBytes) || !isWanted()) {
+  private void throttleOrCancel(long doneBytes) throws CancelledException {
+    if (!throttle.test(doneBytes) || !isWanted()) {
       throw new CancelledException();
     }
   }
 
-  private void change(DiskStep step) throws IOException {
+  private void runLocked(DiskStep step) throws IOException {
     boolean isOpen =
-        log.whileUnchanged(() -> {
+        log.runLocked(() -> {
           if (!isWanted()) {
             throw new CancelledException();
           }

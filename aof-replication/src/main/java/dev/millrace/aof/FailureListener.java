@@ -7,7 +7,7 @@ public interface FailureListener {
    * Called when the journal changes state.
    *
    * @param state the new state
-   * @param why a one-line reason for the server log; empty after recovery
+   * @param reason a one-line reason for the server log; empty after recovery
    */
-  void journalIs(JournalState state, String why);
+  void onStateChange(JournalState state, String reason);
 }

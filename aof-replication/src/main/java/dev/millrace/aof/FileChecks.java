@@ -113,7 +113,7 @@ public final class FileChecks {
     List<SegmentFile> opened = new ArrayList<>(1);
     // Compare the checksum and open the file under the AOF's lock. An AOF rewrite replaces the file
     // before it updates the recorded checksum, so we could otherwise open the wrong file.
-    log.whileUnchanged(() -> {
+    log.runLocked(() -> {
       if (Objects.equals(checksumOf(base), crc32c)) {
         opened.add(store.openToRead(new BaseName(base.offset()).fileName()));
       }
@@ -196,7 +196,7 @@ public final class FileChecks {
     long written = log.writtenOffset();
     CheckedFile.Content content = file.content();
     long bytes =
-        content.isWhole()
+        content.isComplete()
             ? content.bytes() - file.savedBytes()
             : Math.max(0, written - file.start());
     FileStamp stamp = store.stamp(file.fileName());
@@ -204,12 +204,12 @@ public final class FileChecks {
     if (stamp == null && bytes == 0 && file instanceof Segment open) {
       recreate(open);
     } else if (stamp == null) {
-      condemn(file, "is missing");
-    } else if (content.isWhole() ? stamp.bytes() != bytes : stamp.bytes() < bytes) {
-      condemn(file, "has " + stamp.bytes() + " bytes instead of " + bytes);
-    } else if (content.isWhole() && known == null) {
+      markBad(file, "is missing");
+    } else if (content.isComplete() ? stamp.bytes() != bytes : stamp.bytes() < bytes) {
+      markBad(file, "has " + stamp.bytes() + " bytes instead of " + bytes);
+    } else if (content.isComplete() && known == null) {
       file.stamp(stamp);
-    } else if (content.isWhole() && !stamp.equals(known)) {
+    } else if (content.isComplete() && !stamp.equals(known)) {
       verify(file, read -> {});
     }
   }
@@ -218,19 +218,19 @@ public final class FileChecks {
    * Throws unless the file is intact. The open segment is verified only if {@code evenIfOpen} is
    * set, because that file keeps changing and the result cannot be cached.
    *
-   * @param pace called with the size of each chunk read; may block
+   * @param throttle called with the size of each chunk read; may block
    */
-  void requireIntact(CheckedFile file, boolean evenIfOpen, LongConsumer pace) throws IOException {
+  void requireIntact(CheckedFile file, boolean evenIfOpen, LongConsumer throttle) throws IOException {
     check(file);
-    if (file.content().isWhole()) {
+    if (file.content().isComplete()) {
       // Replicas that reconnect at the same time share one verification.
       synchronized (file) {
         if (file.verifiedMillis() == CheckedFile.NEVER) {
-          verify(file, pace);
+          verify(file, throttle);
         }
       }
     } else if (evenIfOpen) {
-      verify(file, pace);
+      verify(file, throttle);
     }
     if (file.isBad()) {
       throw new IOException(file.fileName() + " at offset " + file.start() + " " + file.problem());
@@ -247,16 +247,16 @@ public final class FileChecks {
   }
 
   /** Verifies the whole file synchronously. */
-  void verify(CheckedFile file, LongConsumer pace) throws IOException {
+  void verify(CheckedFile file, LongConsumer throttle) throws IOException {
     if (!file.isBad() && file.content().bytes() > 0) {
       Verification verification = new Verification(store, file);
-      verification.advance(Long.MAX_VALUE, pace);
-      conclude(verification);
+      verification.advance(Long.MAX_VALUE, throttle);
+      recordResult(verification);
     }
   }
 
   /** Records the result of a completed verification. */
-  void conclude(Verification done) throws IOException {
+  void recordResult(Verification done) throws IOException {
     CheckedFile file = done.file();
     CheckedFile.Content content = done.content();
     String problem = done.problem();
@@ -265,11 +265,11 @@ public final class FileChecks {
       problem =
           file instanceof Base && hasChanged
               ? "was changed, and its checksum is not known"
-              : learnChecksum(file, content.bytes(), done.crc32c());
+              : acceptChecksum(file, content.bytes(), done.crc32c());
     }
     if (problem != null) {
-      condemn(file, problem);
-    } else if (content.isWhole()) {
+      markBad(file, problem);
+    } else if (content.isComplete()) {
       file.stamp(done.stamp());
       file.verified(log.nowMillis());
     }
@@ -279,7 +279,7 @@ public final class FileChecks {
    * Accepts a newly computed checksum for a file whose recorded checksum was lost. For a segment,
    * first checks that the file consists of complete commands. Returns the problem found, or null.
    */
-  private @Nullable String learnChecksum(CheckedFile file, long bytes, int crc32c)
+  private @Nullable String acceptChecksum(CheckedFile file, long bytes, int crc32c)
       throws IOException {
     if (file instanceof Segment segment) {
       try (SegmentFile open = file.open(store);
@@ -298,7 +298,7 @@ public final class FileChecks {
       log.ledger()
           .append(new LedgerRecord.Sealed(segment.start(), end, segment.sealedMillis(), crc32c));
     }
-    file.learn(crc32c);
+    file.recordChecksum(crc32c);
     return null;
   }
 
@@ -306,8 +306,8 @@ public final class FileChecks {
    * Marks a file as missing or corrupt. Does nothing if the server itself has just deleted or
    * replaced the file, which is checked under the AOF's lock.
    */
-  void condemn(CheckedFile file, String problem) throws IOException {
-    log.whileUnchanged(() -> {
+  void markBad(CheckedFile file, String problem) throws IOException {
+    log.runLocked(() -> {
       if (file.isBad() || !files().contains(file)) {
         return;
       }
@@ -337,7 +337,7 @@ public final class FileChecks {
    * would still need this segment after that base.
    */
   private void recreate(Segment empty) throws IOException {
-    log.whileUnchanged(() -> {
+    log.runLocked(() -> {
       if (empty == segments.open() && !store.exists(empty.fileName())) {
         store.create(empty.fileName()).close();
         store.syncDirectory();

@@ -91,7 +91,7 @@ final class HeldBases {
     ledger.append(
         new LedgerRecord.BaseAdopted(
             offset, draft.bytesWritten(), clockMillis.getAsLong(), draft.crc32c()));
-    ledger.syncWhereThereIsRoom();
+    ledger.syncUnlessDiskFull();
     BaseInfo info = LogFiles.baseInfo(store, name, draft.bytesWritten());
     add(Base.trusted(info, draft.crc32c(), draft.stamp(), clockMillis.getAsLong()));
   }
@@ -108,7 +108,7 @@ final class HeldBases {
    * Deletes each missing or corrupt base, together with all older bases. Never deletes the newest
    * base. Returns the bytes freed.
    */
-  long deleteBadFormer() throws IOException {
+  long deleteBadOldBases() throws IOException {
     long bytes = 0;
     while (files.stream().skip(1).anyMatch(Base::isBad)) {
       bytes += deleteOldest();
@@ -140,7 +140,7 @@ final class HeldBases {
                 .skip(count)
                 .filter(claimed::contains)
                 .sorted()
-                .limit(BaseClaims.SPARED_MAX))
+                .limit(BaseClaims.RESERVED_MAX))
         .toList();
   }
 
@@ -174,7 +174,7 @@ final class HeldBases {
    * its base, even before the base is written. Any base before the lowest pinned offset is
    * therefore unused.
    */
-  void forgetBefore(long pinnedOffset) throws IOException {
+  void deleteBefore(long pinnedOffset) throws IOException {
     for (BaseInfo base : bases) {
       if (base.offset() < pinnedOffset) {
         store.delete(new BaseName(base.offset()).fileName());

@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * pin and then checks the offset. In a race, at least one thread sees the other's write, so no pin
  * is granted on a segment that is being deleted.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link #holdAll},
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link #resetFirstHeld},
  * {@link #exchange} and {@link #retire}. The other methods are thread-safe and never block.
  */
 final class HeldSegments {
@@ -215,7 +215,7 @@ final class HeldSegments {
 
   /**
    * Replaces the segment list after the AOF was replaced on disk. The caller must then update the
-   * AOF's offsets, and finally call {@link #holdAll}.
+   * AOF's offsets, and finally call {@link #resetFirstHeld}.
    */
   void replace(List<Segment> found) {
     segments = found.toArray(Segment[]::new);
@@ -225,7 +225,7 @@ final class HeldSegments {
    * Resets the lowest offset that {@link #pin} accepts to the start of the first segment. Call
    * after {@link #replace}.
    */
-  void holdAll() {
+  void resetFirstHeld() {
     firstHeld = segments[0].start();
   }
 
@@ -242,13 +242,13 @@ final class HeldSegments {
       throws IOException {
     // Read the free space once, and add the size of each deleted file ourselves, because some file
     // systems report freed space with a delay. Cap the value, so that the sum cannot overflow.
-    long freeAtFirst = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
-    long free = freeAtFirst + bases.deleteBadFormer();
+    long initialFree = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
+    long free = initialFree + bases.deleteBadOldBases();
     if (store.isInMemory()) {
-      bases.forgetBefore(pins.leastOffset());
+      bases.deleteBefore(pins.leastOffset());
     } else {
       free += retireBases(written.getAsLong(), options.get());
-      bases.claims().mark();
+      bases.claims().writeMarkers();
     }
     while (true) {
       Segment oldest = segments[0];
@@ -280,7 +280,7 @@ final class HeldSegments {
       }
     }
     roomBytes = free + Retention.bytesForReplicas(segments, bases.all());
-    return free > freeAtFirst;
+    return free > initialFree;
   }
 
   /**
@@ -298,7 +298,7 @@ final class HeldSegments {
     List<BaseInfo> all = bases.all();
     long sizeLimit = Retention.sizeLimit(all, options);
     return bases.claims().all().stream()
-        .filter(claim -> Retention.isInForce(claim.stream(), segments, written, sizeLimit))
+        .filter(claim -> Retention.isActive(claim.stream(), segments, written, sizeLimit))
         .map(BaseClaim::offset)
         .filter(offset -> all.stream().anyMatch(base -> base.offset() == offset))
         .collect(Collectors.toSet());
@@ -317,7 +317,7 @@ final class HeldSegments {
       long written, long neededFrom, long freeBytes, LogOptions options) {
     long nowMillis = clockMillis.getAsLong();
     return store.isInMemory()
-        ? Retention.reasonToForget(segments, written, nowMillis)
+        ? Retention.reasonToRetireInMemory(segments, written, nowMillis)
         : Retention.reasonToRetire(
             segments, bases.all(), written, neededFrom, freeBytes, options, nowMillis);
   }
@@ -332,8 +332,8 @@ final class HeldSegments {
       return true;
     }
     boolean overrides =
-        store.isInMemory() ? Retention.isTooMuch(end, written) : limit.overridesReaders();
-    if (!overrides || pins.isServerBefore(end)) {
+        store.isInMemory() ? Retention.exceedsMemoryLimit(end, written) : limit.overridesReaders();
+    if (!overrides || pins.hasServerPinBefore(end)) {
       firstHeld = oldest.start();
       return false;
     }

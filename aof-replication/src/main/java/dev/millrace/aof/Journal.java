@@ -33,7 +33,7 @@ import java.util.function.LongSupplier;
  * a base snapshot needs the remaining space, a new replication ID is being fsynced (law L5), or the
  * second thread is too far behind (law L7).
  *
- * <p>Owned by: journal thread, except for {@link #state} and {@link #giveUp}.
+ * <p>Owned by: journal thread, except for {@link #state} and {@link #abortWaits}.
  */
 public final class Journal implements EventHandler<StreamEvent> {
   /** Maximum segments awaiting fsync before the journal waits for the disk. */
@@ -146,14 +146,14 @@ public final class Journal implements EventHandler<StreamEvent> {
     boolean isSettled = writer.bytesSinceCheckpoint() == 0 && log.durableOffset() >= toFsync;
     // Even when idle, check the retention limits once a second. A segment may have reached the age
     // limit, or another program may have filled the disk.
-    return isSettled || health.isOver() ? SECOND_NANOS : UNSETTLED_IDLE_NANOS;
+    return isSettled || health.isTerminated() ? SECOND_NANOS : UNSETTLED_IDLE_NANOS;
   }
 
   /**
    * Records the current replication IDs in the AOF, in case they changed before this journal began
    * to receive events. Journal thread.
    */
-  public void catchUp(ReplicationHistory history) {
+  public void recordHistory(ReplicationHistory history) {
     try {
       log.changeHistory(writer.written(), history, health);
     } catch (IOException e) {
@@ -170,13 +170,13 @@ public final class Journal implements EventHandler<StreamEvent> {
    * Stops waiting for disk space, for an immediate shutdown: unwritten bytes are dropped and the
    * journal becomes FAILED. Thread-safe.
    */
-  public void giveUp() {
-    health.giveUp();
+  public void abortWaits() {
+    health.abortWaits();
   }
 
   @Override
   public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
-    if (health.isOver()) {
+    if (health.isTerminated()) {
       return;
     }
     try {
@@ -186,7 +186,7 @@ public final class Journal implements EventHandler<StreamEvent> {
         writePending();
         control(event);
       }
-      if (endOfBatch && !health.isOver()) {
+      if (endOfBatch && !health.isTerminated()) {
         writePending();
         afterBatch();
       }
@@ -201,7 +201,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   /** Runs periodic work while no events arrive. */
   @Override
   public void onTimeout(long sequence) {
-    if (health.isOver()) {
+    if (health.isTerminated()) {
       return;
     }
     try {
@@ -225,13 +225,13 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   private void writePending() throws IOException {
-    background.requireSound();
-    if (writer.isMisreadNew()) {
-      health.withRoom(writer::raiseBarrier);
+    background.throwIfFailed();
+    if (writer.isBarrierStale()) {
+      health.runWithRetry(writer::raiseBarrier);
     }
     while (writer.written() < pending) {
-      awaitBaseShortOfRoom();
-      health.withRoom(writingNext);
+      pauseWhileBaseNeedsSpace();
+      health.runWithRetry(writingNext);
       afterWrite.run();
       advanceHold();
     }
@@ -241,13 +241,13 @@ public final class Journal implements EventHandler<StreamEvent> {
    * Pauses appending while a base snapshot needs the remaining disk space. Meanwhile, writes are
    * buffered in the backlog, up to its size limit (law L7).
    */
-  private void awaitBaseShortOfRoom() throws IOException {
+  private void pauseWhileBaseNeedsSpace() throws IOException {
     BaseDraft base = log.drafts().last();
-    while (base != null && !health.isGivenUp() && base.isShortOfRoom(writer.written())) {
+    while (base != null && !health.isAborted() && base.isShortOfSpace(writer.written())) {
       // Stop waiting and throw if the sync thread has failed. The snapshot cannot finish until that
       // thread updates the manifest, so this loop would never end.
-      background.requireSound();
-      health.withRoom(log::retire);
+      background.throwIfFailed();
+      health.runWithRetry(log::retire);
       log.environment().parkNanos(BASE_RETRY_NANOS);
     }
   }
@@ -272,7 +272,7 @@ public final class Journal implements EventHandler<StreamEvent> {
     Object payload = event.payload();
     switch (event.kind()) {
       case ROLL, BASE_CUT -> {
-        health.withRoom(() -> writer.roll(selectedDb));
+        health.runWithRetry(() -> writer.roll(selectedDb));
         hasRequests = true;
         startRequests();
       }
@@ -350,7 +350,7 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   private void requestRetirement() {
-    background.wantRetirement();
+    background.requestRetirement();
     lastRetireNanos = nanoClock.getAsLong();
     hasRequests = true;
   }
@@ -368,23 +368,23 @@ public final class Journal implements EventHandler<StreamEvent> {
         background.start();
       }
     }
-    background.requireSound();
+    background.throwIfFailed();
   }
 
-  private void fail(String why) {
-    if (!health.isOver()) {
+  private void fail(String reason) {
+    if (!health.isTerminated()) {
       // release() waits for the sync thread, which may itself be waiting for disk space. Abort the
       // wait for disk space first.
-      health.giveUp();
-      release(JournalState.FAILED, why);
+      health.abortWaits();
+      release(JournalState.FAILED, reason);
     }
   }
 
-  private void release(JournalState end, String why) {
+  private void release(JournalState end, String reason) {
     background.close();
     reader.close();
     hold.close();
     log.writerClosed();
-    health.enter(end, why);
+    health.enter(end, reason);
   }
 }

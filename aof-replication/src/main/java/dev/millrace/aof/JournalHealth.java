@@ -31,7 +31,7 @@ final class JournalHealth {
   private final SegmentedLog log;
   private final FailureListener listener;
   private volatile JournalState state = JournalState.RUNNING;
-  private volatile boolean givenUp;
+  private volatile boolean aborted;
 
   // Guarded by this.
   private int waitingThreads;
@@ -46,24 +46,24 @@ final class JournalHealth {
     return state;
   }
 
-  boolean isOver() {
-    return state.isOver();
+  boolean isTerminated() {
+    return state.isTerminal();
   }
 
   /** Aborts current and future waits for disk space. */
-  void giveUp() {
-    givenUp = true;
+  void abortWaits() {
+    aborted = true;
   }
 
-  boolean isGivenUp() {
-    return givenUp;
+  boolean isAborted() {
+    return aborted;
   }
 
   /**
    * Retries a step until enough disk space and file descriptors are available. The server refuses
    * writes in the meantime.
    */
-  void withRoom(DiskStep step) throws IOException {
+  void runWithRetry(DiskStep step) throws IOException {
     boolean waiting = false;
     int quietRetries = 0;
     int missing = 0;
@@ -82,7 +82,7 @@ final class JournalHealth {
           throw e;
         }
       } catch (DiskFullException e) {
-        if (givenUp) {
+        if (aborted) {
           throw e;
         }
         // Try to free space by running retention. It may delete more than last time, because the
@@ -94,7 +94,7 @@ final class JournalHealth {
         }
         environment.parkNanos(FULL_RETRY_NANOS);
       } catch (IOException e) {
-        if (givenUp || !FileTrouble.isLackOfDescriptors(e)) {
+        if (aborted || !FileTrouble.isLackOfDescriptors(e)) {
           throw e;
         }
         if (!waiting) {
@@ -132,13 +132,13 @@ final class JournalHealth {
     }
   }
 
-  synchronized void enter(JournalState next, String why) {
+  synchronized void enter(JournalState next, String reason) {
     state = next;
     if (next == JournalState.RUNNING || next == JournalState.STOPPED) {
       SegmentedLog.LOGGER.info("AOF journal: {}", next);
     } else {
-      SegmentedLog.LOGGER.error("AOF journal: {}: {}", next, why);
+      SegmentedLog.LOGGER.error("AOF journal: {}: {}", next, reason);
     }
-    listener.journalIs(next, why);
+    listener.onStateChange(next, reason);
   }
 }

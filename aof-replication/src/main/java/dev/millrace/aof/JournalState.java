@@ -29,7 +29,7 @@ public enum JournalState {
   }
 
   /** Whether this is a terminal state. */
-  public boolean isOver() {
+  public boolean isTerminal() {
     return this == FAILED || this == STOPPED;
   }
 }

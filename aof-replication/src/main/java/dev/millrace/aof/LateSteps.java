@@ -15,11 +15,11 @@ import java.util.concurrent.ConcurrentLinkedQueue;
  */
 final class LateSteps {
 
-  private final Queue<DiskStep> left = new ConcurrentLinkedQueue<>();
+  private final Queue<DiskStep> pending = new ConcurrentLinkedQueue<>();
 
   /** Runs a step after any pending steps, or defers it if the disk is full. */
   void add(DiskStep step) throws IOException {
-    left.add(step);
+    pending.add(step);
     try {
       finish();
     } catch (DiskFullException e) {
@@ -34,14 +34,14 @@ final class LateSteps {
    * @throws DiskFullException if the disk is still full
    */
   void finish() throws IOException {
-    while (!left.isEmpty()) {
-      left.element().run();
-      left.remove();
+    while (!pending.isEmpty()) {
+      pending.element().run();
+      pending.remove();
     }
   }
 
   /** Whether all deferred steps have run. Thread-safe. */
   boolean isFinished() {
-    return left.isEmpty();
+    return pending.isEmpty();
   }
 }

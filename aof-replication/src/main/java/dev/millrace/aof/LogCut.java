@@ -22,7 +22,7 @@ public final class LogCut implements AutoCloseable {
    * A rollback starts only if this much disk space is free, so that the disk does not fill up
    * midway.
    */
-  private static final long ROOM_BESIDE_BYTES = 1 << 20;
+  private static final long FREE_BYTES_MIN = 1 << 20;
 
   private static final String TEMPORARY = LogFiles.TEMPORARY_PREFIX + "rollback.aof";
 
@@ -45,7 +45,7 @@ public final class LogCut implements AutoCloseable {
     Segment last = log.requireSegmentAt(fork.offset());
     long end = log.writtenOffset();
     this.segment = last.name();
-    this.step = new LogRollback.Step(fork, last.end(end), log.history().nameOfStream(end));
+    this.step = new LogRollback.Step(fork, last.end(end), log.history().psyncId(end));
     boolean prepared = false;
     try {
       prepare(last.start());
@@ -67,7 +67,7 @@ public final class LogCut implements AutoCloseable {
             .filter(offset -> offset <= step.fork().offset())
             .max()
             .orElse(0);
-    log.compression().expandFrom(base, ROOM_BESIDE_BYTES);
+    log.compression().expandFrom(base, FREE_BYTES_MIN);
     store.delete(TEMPORARY);
     if (!isWholeSegment()) {
       try (SegmentFile source = store.openToRead(segment.fileName());
@@ -75,7 +75,7 @@ public final class LogCut implements AutoCloseable {
         source.copy(step.fork().offset() - start, step.to() - start, copy);
       }
     }
-    if (store.usableBytes() < ROOM_BESIDE_BYTES) {
+    if (store.usableBytes() < FREE_BYTES_MIN) {
       throw new IOException("not enough disk space to roll back the AOF");
     }
   }
@@ -90,12 +90,12 @@ public final class LogCut implements AutoCloseable {
    */
   public void rollBack() throws IOException {
     log.replace(before -> {
-      ReplicationHistory shorter = log.history().backAt(step.fork());
+      ReplicationHistory shorter = log.history().rolledBackTo(step.fork());
       long now = log.nowMillis();
       begin();
       Manifest manifest =
           LogRollback.finish(log.options(), store, log.ledger(), now, step, shorter);
-      return LogRollback.shorter(manifest, before, log.baseFiles(), step.fork(), shorter, now);
+      return LogRollback.truncatedLog(manifest, before, log.baseFiles(), step.fork(), shorter, now);
     });
   }
 

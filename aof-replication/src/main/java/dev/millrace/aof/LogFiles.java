@@ -63,13 +63,13 @@ record LogFiles(
    * offset on.
    */
   static Manifest manifestOf(Manifest old, BaseName base, Segment[] segments) {
-    Manifest with = old.withBase(base);
+    Manifest updated = old.withBase(base);
     for (Segment segment : segments) {
-      boolean known = with.segments().stream().anyMatch(e -> e.segment().equals(segment.name()));
+      boolean known = updated.segments().stream().anyMatch(e -> e.segment().equals(segment.name()));
       if (segment.start() >= base.offset() && !known) {
-        with = with.plus(segment.name());
+        updated = updated.plus(segment.name());
       }
     }
-    return with;
+    return updated;
   }
 }

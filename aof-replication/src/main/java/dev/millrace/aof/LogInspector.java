@@ -258,12 +258,12 @@ public final class LogInspector {
     try {
       SegmentCheck check = SegmentCheck.read(store, link, scanner, last);
       if (!last) {
-        check.requireWhole(state, scanner);
+        check.requireIntact(state, scanner);
         return;
       }
       long openEnd = check.openEnd(state, scanner, new ArrayList<>());
       if (openEnd < state.durable()) {
-        findings.add(new Finding(name.fileName(), openEnd, state.endsTooEarly(openEnd), false));
+        findings.add(new Finding(name.fileName(), openEnd, state.describeLostTail(openEnd), false));
       }
       if (openEnd < end) {
         String torn = "a torn tail of " + (end - openEnd) + " bytes";

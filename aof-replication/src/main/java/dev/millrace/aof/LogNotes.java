@@ -71,6 +71,6 @@ public final class LogNotes {
    * disk is full, logs a warning instead of throwing.
    */
   public void sync() throws IOException {
-    ledger.syncWhereThereIsRoom();
+    ledger.syncUnlessDiskFull();
   }
 }

@@ -55,7 +55,7 @@ final class LogRecovery {
   private LedgerState state = new LedgerState();
   private boolean ledgerRead;
   private boolean ledgerLost;
-  private boolean lacksEnd;
+  private boolean tailLost;
   private long cutBytes;
 
   LogRecovery(
@@ -124,7 +124,7 @@ final class LogRecovery {
       readLedger();
       BaseName base = baseOf(files, manifest);
       long from = base == null ? 0 : base.offset();
-      compressed.settle(files, manifest != null, from, ledgerLost ? null : state);
+      compressed.reconcile(files, manifest != null, from, ledgerLost ? null : state);
       files = LogFiles.list(store);
     }
     if (manifest == null && files.segments().isEmpty() && files.bases().isEmpty()) {
@@ -166,10 +166,10 @@ final class LogRecovery {
     ReplicationHistory history =
         known == null
             ? ReplicationHistory.ofMaster(rollback.fork().id())
-            : known.backAt(rollback.fork());
+            : known.rolledBackTo(rollback.fork());
     long now = clockMillis.getAsLong();
     LogRollback.finish(options, store, ledger, now, rollback, history);
-    LogRollback.notes(rollback, now, history).forEach(state::apply);
+    LogRollback.ledgerRecords(rollback, now, history).forEach(state::apply);
   }
 
   private @Nullable Manifest readManifest() throws IOException {
@@ -228,17 +228,17 @@ final class LogRecovery {
     readLedger();
     checkBase(base);
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
-      check.requireWhole(state, scanner);
+      check.requireIntact(state, scanner);
     }
     SegmentCheck last = checks.getLast();
     long end = last.openEnd(state, scanner, report);
     boolean clean = !ledgerLost && state.cleanStop() == end && end == last.fileEnd();
     forkAtCleanStop(end);
     if (end < state.durable()) {
-      requireMayEndEarly(last.name(), end, state.endsTooEarly(end));
+      requireLoadTruncated(last.name(), end, state.describeLostTail(end));
     }
-    if (end < last.fileEnd() || end < state.durable() || state.notesPast(end)) {
-      cut(last, end);
+    if (end < last.fileEnd() || end < state.durable() || state.hasChecksumPast(end)) {
+      truncateTail(last, end);
     }
     markDoubts(ProvisionalSegments.of(files, listed), checks, end);
     return assemble(files, listed, base, chain, checks, end, clean);
@@ -267,7 +267,7 @@ final class LogRecovery {
    */
   private void markDoubts(ProvisionalSegments provisional, List<SegmentCheck> checks, long end)
       throws IOException {
-    Doubts.forgetFrom(store, end);
+    Doubts.removeFrom(store, end);
     List<Long> found = new ArrayList<>();
     for (SegmentCheck check : checks) {
       if (check.equals(checks.getLast()) || provisional.unsealed().contains(check.name())) {
@@ -313,8 +313,8 @@ final class LogRecovery {
    */
   private @Nullable Manifest withoutLost(LostEnd lost, @Nullable Manifest listed)
       throws IOException {
-    String gone = "the end of the AOF is lost: " + lost;
-    requireMayEndEarly(lost.first(), lost.first().startOffset(), gone);
+    String problem = "the end of the AOF is lost: " + lost;
+    requireLoadTruncated(lost.first(), lost.first().startOffset(), problem);
     for (SegmentName name : lost.empty()) {
       store.delete(name.fileName());
     }
@@ -325,17 +325,17 @@ final class LogRecovery {
     return shorter;
   }
 
-  private void requireMayEndEarly(SegmentName where, long end, String how)
+  private void requireLoadTruncated(SegmentName where, long end, String problem)
       throws LogDamagedException {
     if (!terms.loadTruncated()) {
       throw new LogDamagedException(
           where.fileName(),
           end,
-          how + ", and aof-load-truncated is no,",
+          problem + ", and aof-load-truncated is no,",
           "millrace aof truncate " + store.directory() + " " + end);
     }
-    lacksEnd = true;
-    report.add(how + "; loading the rest because aof-load-truncated is yes");
+    tailLost = true;
+    report.add(problem + "; loading the rest because aof-load-truncated is yes");
   }
 
   private void readLedger() throws IOException {
@@ -362,13 +362,13 @@ final class LogRecovery {
     if (base == null) {
       return;
     }
-    LedgerRecord.BaseAdopted noted = state.base(base.offset());
+    LedgerRecord.BaseAdopted recorded = state.base(base.offset());
     try (SegmentFile file = store.openToRead(base.fileName())) {
-      if (noted != null && noted.bytes() != file.size()) {
+      if (recorded != null && recorded.bytes() != file.size()) {
         throw new LogDamagedException(
             base.fileName(),
             base.offset(),
-            "wrong base size (" + file.size() + " bytes, expected " + noted.bytes() + ")",
+            "wrong base size (" + file.size() + " bytes, expected " + recorded.bytes() + ")",
             "restore it from a backup");
       }
     }
@@ -386,7 +386,7 @@ final class LogRecovery {
    * corrupt. Step 1 invalidates those checkpoints. It therefore comes first, and is needed even if
    * the power cut has left no bytes to truncate.
    */
-  private void cut(SegmentCheck last, long end) throws IOException {
+  private void truncateTail(SegmentCheck last, long end) throws IOException {
     cutBytes = last.fileEnd() - end;
     if (cutBytes > 0) {
       String where = last.name() + ", at replication offset " + end;
@@ -430,7 +430,7 @@ final class LogRecovery {
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
       // Fsync each segment that may not be durable. Without a manifest, that can be any of them.
       if ((listed == null || unsealed.contains(check.name())) && check.fileEnd() > durable) {
-        late.add(() -> check.forceAnew(durable, check.fileEnd()));
+        late.add(() -> check.rewriteAndFsync(durable, check.fileEnd()));
       }
       Segment segment = sealed(check.name(), check.fileEnd(), check.wholeCrc(), now);
       markVerified(segment, now);
@@ -453,14 +453,14 @@ final class LogRecovery {
       last.wholeCrcUpTo(end, openCrc);
       open.checkpoint(end, (int) openCrc.getValue());
       late.add(() -> {
-        last.forceAnew(state.durable(), end);
-        last.noteTail(ledger, state, end, now);
+        last.rewriteAndFsync(state.durable(), end);
+        last.checkpointTail(ledger, state, end, now);
       });
     }
     segments.add(open);
     Manifest all = chain.manifest(listed, base, open.name());
     Manifest manifest =
-        listed == null || all.misread() >= end ? StockBarrier.suspect(store, all) : all;
+        listed == null || all.misread() >= end ? StockBarrier.flagMissingSelect(store, all) : all;
     if (!manifest.isStoredIn(store, options.name())) {
       late.add(() -> manifest.write(store, options.name()));
     }
@@ -468,7 +468,7 @@ final class LogRecovery {
       // The disk is full, so the steps above are still pending. The server will nevertheless treat
       // the recovered data as durable. So at least fsync that data, which needs no free space.
       for (SegmentCheck check : checks) {
-        check.forceIfPossible();
+        check.fsyncIfPossible();
       }
     }
     List<Base> bases = basesKept(files, base, now);
@@ -489,7 +489,7 @@ final class LogRecovery {
             false,
             clean,
             cutBytes,
-            lacksEnd || ledgerLost,
+            tailLost || ledgerLost,
             report);
     return new RecoveredLog(manifest, true, segments, bases, openCrc, recovery, late);
   }
@@ -549,8 +549,8 @@ final class LogRecovery {
       }
       try (SegmentFile file = store.openToRead(name.fileName())) {
         BaseInfo info = LogFiles.baseInfo(store, name, file.size());
-        LedgerRecord.BaseAdopted noted = state.base(name.offset());
-        Integer crc32c = noted == null ? null : noted.crc32c();
+        LedgerRecord.BaseAdopted recorded = state.base(name.offset());
+        Integer crc32c = recorded == null ? null : recorded.crc32c();
         kept.add(
             name.equals(base)
                 ? Base.trusted(info, crc32c, store.stamp(name.fileName()), now)

@@ -62,15 +62,15 @@ final class LogRollback {
       if (!name.startsWith(PREFIX) || !name.endsWith(SUFFIX)) {
         return null;
       }
-      String[] words =
+      String[] fields =
           name.substring(PREFIX.length(), name.length() - SUFFIX.length()).split("-", -1);
-      if (words.length != 4) {
+      if (fields.length != 4) {
         return null;
       }
-      long offset = SegmentName.parseOffset(words[0], 0, words[0].length());
-      ReplicationId id = ReplicationId.tryParse(words[1]);
-      long to = SegmentName.parseOffset(words[2], 0, words[2].length());
-      ReplicationId former = ReplicationId.tryParse(words[3]);
+      long offset = SegmentName.parseOffset(fields[0], 0, fields[0].length());
+      ReplicationId id = ReplicationId.tryParse(fields[1]);
+      long to = SegmentName.parseOffset(fields[2], 0, fields[2].length());
+      ReplicationId former = ReplicationId.tryParse(fields[3]);
       return offset < 0 || id == null || to < offset || former == null
           ? null
           : new Step(new ForkPoint(id, offset), to, former);
@@ -92,7 +92,7 @@ final class LogRollback {
       throws IOException {
     long end = step.fork().offset();
     LogFiles files = LogFiles.list(store);
-    Doubts.forgetFrom(store, end);
+    Doubts.removeFrom(store, end);
     BaseName base = null;
     for (BaseName each : files.bases()) {
       if (each.offset() > end) {
@@ -118,11 +118,11 @@ final class LogRollback {
     }
     kept.add(open);
     store.syncDirectory();
-    for (LedgerRecord record : notes(step, nowMillis, history)) {
+    for (LedgerRecord record : ledgerRecords(step, nowMillis, history)) {
       ledger.append(record);
     }
     ledger.sync();
-    Manifest manifest = StockBarrier.suspect(store, manifest(base, kept));
+    Manifest manifest = StockBarrier.flagMissingSelect(store, manifest(base, kept));
     manifest.write(store, options.name());
     store.rename(step.fileName(), step.cut().fileName());
     store.syncDirectory();
@@ -133,7 +133,7 @@ final class LogRollback {
    * Returns the ledger records that describe a rollback. They make recovery ignore the old metadata
    * for offsets past the divergence point.
    */
-  static List<LedgerRecord> notes(Step step, long nowMillis, ReplicationHistory history) {
+  static List<LedgerRecord> ledgerRecords(Step step, long nowMillis, ReplicationHistory history) {
     long end = step.fork().offset();
     return List.of(
         new LedgerRecord.Cut(end, end, step.to() - end, nowMillis),
@@ -176,7 +176,7 @@ final class LogRollback {
   }
 
   /** Returns the state of the truncated AOF after {@link #finish}. */
-  static RecoveredLog shorter(
+  static RecoveredLog truncatedLog(
       Manifest manifest,
       Segment[] before,
       List<Base> bases,

@@ -93,10 +93,10 @@ final class LogStart {
     store.create(first.fileName()).close();
     store.syncDirectory();
     Ledger ledger = ledgers.open(true);
-    note(ledger, offset, clockMillis.getAsLong(), history);
+    recordRestart(ledger, offset, clockMillis.getAsLong(), history);
     Recovery recovery =
         new Recovery(null, List.of(), offset, offset, history, true, false, 0, false, List.of());
-    RecoveredLog begun =
+    RecoveredLog created =
         new RecoveredLog(
             Manifest.EMPTY,
             false,
@@ -105,7 +105,7 @@ final class LogStart {
             new CRC32C(),
             recovery,
             new LateSteps());
-    return new SegmentedLog(options, store, ledger, scanner, clockMillis, begun);
+    return new SegmentedLog(options, store, ledger, scanner, clockMillis, created);
   }
 
   static RecoveredLog replaceAll(
@@ -121,7 +121,7 @@ final class LogStart {
     store.syncDirectory();
     BaseInfo base = finish(options, store, ledger, clockMillis.getAsLong(), replacement, history);
     if (!draft.isRenewal()) {
-      Doubts.forgetFrom(store, 0);
+      Doubts.removeFrom(store, 0);
     }
     SegmentName first = new SegmentName(draft.offset());
     Segment open = new Segment(first);
@@ -164,12 +164,12 @@ final class LogStart {
       ReplicationHistory history)
       throws IOException {
     deleteData(store);
-    endEarlierChanges(store, replacement);
+    cancelEarlierChanges(store, replacement);
     SegmentName first = new SegmentName(replacement.offset());
     store.create(first.fileName()).close();
     store.delete(LogFiles.REPLICAS_ONLY);
     store.syncDirectory();
-    note(ledger, replacement.offset(), nowMillis, history);
+    recordRestart(ledger, replacement.offset(), nowMillis, history);
     ledger.sync();
     BaseName base = new BaseName(replacement.offset());
     new Manifest(base, 1, List.of()).plus(first).write(store, options.name());
@@ -185,7 +185,7 @@ final class LogStart {
    * the next startup would find the leftover rollback-* or restart-* file and resume that old
    * operation.
    */
-  private static void endEarlierChanges(SegmentStore store, Replacement replacement)
+  private static void cancelEarlierChanges(SegmentStore store, Replacement replacement)
       throws IOException {
     for (String name : store.list()) {
       LogRollback.Step rollback = LogRollback.Step.parse(name);
@@ -197,7 +197,7 @@ final class LogStart {
     }
   }
 
-  private static void note(Ledger ledger, long offset, long nowMillis, ReplicationHistory history) {
+  private static void recordRestart(Ledger ledger, long offset, long nowMillis, ReplicationHistory history) {
     ledger.append(new LedgerRecord.Restarted(offset, nowMillis));
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis, history));
   }
@@ -205,7 +205,7 @@ final class LogStart {
   /** Deletes the manifest, segments, bases and temporary files, but keeps the ledger. */
   static void deleteAll(SegmentStore store, String logName) throws IOException {
     store.delete(Manifest.fileName(logName));
-    Doubts.forgetFrom(store, 0);
+    Doubts.removeFrom(store, 0);
     deleteData(store);
   }
 

@@ -45,7 +45,7 @@ final class LogSyncer {
 
   /** The in-memory copy of the stream, used to rewrite data after a failed fsync. */
   @FunctionalInterface
-  interface Original {
+  interface RewriteSource {
     /** Opens a reader at {@code offset}; returns null if the offset has been trimmed. */
     @Nullable BacklogReader openReader(long offset);
   }
@@ -59,7 +59,7 @@ final class LogSyncer {
      * The ledger records to append, in order. Each is queued as a function, because a record may
      * include the durable offset, which is known only after the fsync.
      */
-    final List<LongFunction<LedgerRecord>> notes = new ArrayList<>();
+    final List<LongFunction<LedgerRecord>> records = new ArrayList<>();
 
     final List<DurableListener> waiting = new ArrayList<>();
 
@@ -70,8 +70,8 @@ final class LogSyncer {
   }
 
   private final SegmentedLog log;
-  private final Original original;
-  private final LongSupplier writtenAtRest;
+  private final RewriteSource rewriteSource;
+  private final LongSupplier stableWritten;
 
   // Guarded by this.
   private Requests requests = new Requests();
@@ -84,15 +84,15 @@ final class LogSyncer {
   // True after a failed fsync, in which case the bytes are rewritten before the next fsync. The
   // kernel may have dropped the dirty pages, so a plain retry could report success without writing
   // them.
-  private boolean doubtful;
+  private boolean fsyncFailed;
 
   private volatile DurableListener listener = offset -> {};
 
-  LogSyncer(SegmentedLog log, OpenFile open, Original original, LongSupplier writtenAtRest) {
+  LogSyncer(SegmentedLog log, OpenFile open, RewriteSource rewriteSource, LongSupplier stableWritten) {
     this.log = log;
     this.open = open;
-    this.original = original;
-    this.writtenAtRest = writtenAtRest;
+    this.rewriteSource = rewriteSource;
+    this.stableWritten = stableWritten;
     unclosed.add(open);
   }
 
@@ -113,8 +113,8 @@ final class LogSyncer {
   }
 
   /** Queues a record to be appended to the ledger. */
-  synchronized void note(LongFunction<LedgerRecord> record) {
-    requests.notes.add(record);
+  synchronized void queueRecord(LongFunction<LedgerRecord> record) {
+    requests.records.add(record);
   }
 
   /**
@@ -127,8 +127,8 @@ final class LogSyncer {
     long millis = ended.sealedMillis();
     requests.ended.add(open);
     requests.begun.add(next.segment().name());
-    requests.notes.add(durable -> new LedgerRecord.Sealed(ended.start(), end, millis, crc));
-    requests.notes.add(durable -> new LedgerRecord.Rolled(end, millis));
+    requests.records.add(durable -> new LedgerRecord.Sealed(ended.start(), end, millis, crc));
+    requests.records.add(durable -> new LedgerRecord.Rolled(end, millis));
     open = next;
     unclosed.add(next);
   }
@@ -148,7 +148,7 @@ final class LogSyncer {
   synchronized void stop() {
     fsync();
     requests.stop = true;
-    requests.notes.add(durable -> new LedgerRecord.StoppedCleanly(durable, log.nowMillis()));
+    requests.records.add(durable -> new LedgerRecord.StoppedCleanly(durable, log.nowMillis()));
   }
 
   /** Returns the number of finished segments that are still waiting to be made durable. */
@@ -158,7 +158,7 @@ final class LogSyncer {
 
   /** How many ledger records and listeners are queued for the next {@link #complete}. */
   synchronized int waitingRequests() {
-    return requests.notes.size() + requests.waiting.size();
+    return requests.records.size() + requests.waiting.size();
   }
 
   /**
@@ -202,12 +202,12 @@ final class LogSyncer {
     if (rolled) {
       steps.add(log.store()::syncDirectory);
     }
-    steps.add(() -> cycle.notes.forEach(note -> log.ledger().append(note.apply(end))));
+    steps.add(() -> cycle.records.forEach(record -> log.ledger().append(record.apply(end))));
     if (rolled || cycle.stop) {
-      steps.add(log.ledger()::syncWhereThereIsRoom);
+      steps.add(log.ledger()::syncUnlessDiskFull);
     }
     if (rolled) {
-      steps.add(() -> log.list(cycle.begun));
+      steps.add(() -> log.addToManifest(cycle.begun));
       cycle.ended.forEach(ended -> steps.add(this::closeOldest));
     }
     steps.add(() -> publish(end));
@@ -221,12 +221,12 @@ final class LogSyncer {
     if (end <= log.durableOffset()) {
       return;
     }
-    if (doubtful) {
+    if (fsyncFailed) {
       rewrite(target.segment());
     }
-    doubtful = true;
+    fsyncFailed = true;
     log.fsyncs().time(target.file()::sync);
-    doubtful = false;
+    fsyncFailed = false;
   }
 
   /**
@@ -241,8 +241,8 @@ final class LogSyncer {
     long from = Math.max(segment.start(), log.durableOffset());
     // Rewrite everything written so far. The journal kept appending during the failed fsync, and
     // those bytes may have been lost too.
-    long to = segment.end(writtenAtRest.getAsLong());
-    try (BacklogReader reader = original.openReader(from);
+    long to = segment.end(stableWritten.getAsLong());
+    try (BacklogReader reader = rewriteSource.openReader(from);
         SegmentFile file = log.store().open(segment.name().fileName())) {
       for (long at = from; at < to; ) {
         ByteBuffer bytes = reader == null ? null : reader.peek(REWRITE_BYTES_MAX, to);

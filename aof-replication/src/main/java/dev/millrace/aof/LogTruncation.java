@@ -76,7 +76,7 @@ public final class LogTruncation {
     }
     store.delete(last.compressedFileName());
     long end = wholeCommandsEnd(store, last, scanner, offset);
-    note(ledgers, new LedgerRecord.Cut(last.startOffset(), end, 0, clockMillis.getAsLong()));
+    recordCut(ledgers, new LedgerRecord.Cut(last.startOffset(), end, 0, clockMillis.getAsLong()));
     shorten(options, store, manifest, end);
     for (SegmentName name : later) {
       SegmentFiles.delete(store, name);
@@ -104,7 +104,7 @@ public final class LogTruncation {
     }
   }
 
-  private static void note(Ledger.Source ledgers, LedgerRecord.Cut cut) throws IOException {
+  private static void recordCut(Ledger.Source ledgers, LedgerRecord.Cut cut) throws IOException {
     try (Ledger ledger = ledgers.open(false)) {
       ledger.append(cut);
       ledger.sync();

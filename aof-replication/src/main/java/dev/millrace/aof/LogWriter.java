@@ -40,10 +40,10 @@ public final class LogWriter {
    * Creates a writer at the end of the AOF.
    *
    * @param wholeCrc the checksum of the open segment's existing content
-   * @param original the in-memory copy of the stream, from which bytes are written again after a
+   * @param rewriteSource the in-memory copy of the stream, from which bytes are written again after a
    *     failed fsync
    */
-  LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.Original original)
+  LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.RewriteSource rewriteSource)
       throws IOException {
     this.log = log;
     this.store = log.store();
@@ -54,7 +54,7 @@ public final class LogWriter {
     this.barrierMisread = log.stockBarrier().misread();
     this.file = store.open(open.name().fileName());
     this.syncer =
-        new LogSyncer(log, new LogSyncer.OpenFile(open, file), original, this::writtenAtRest);
+        new LogSyncer(log, new LogSyncer.OpenFile(open, file), rewriteSource, this::stableWritten);
   }
 
   /** The syncer that makes this writer's output durable. */
@@ -77,7 +77,7 @@ public final class LogWriter {
    */
   void raiseBarrier() throws IOException {
     log.finishStart();
-    if (barrierSegment != open.start() || isMisreadNew()) {
+    if (barrierSegment != open.start() || isBarrierStale()) {
       long misread = log.stockBarrier().misread();
       log.stockBarrier().raiseFor(open.start());
       barrierSegment = open.start();
@@ -89,18 +89,18 @@ public final class LogWriter {
    * Whether {@link #raiseBarrier} must run again. That is the case if, since its last run, a
    * segment was flagged as one that stock Redis would apply to the wrong database.
    */
-  boolean isMisreadNew() {
+  boolean isBarrierStale() {
     return barrierMisread != log.stockBarrier().misread();
   }
 
   /** Returns the written offset after waiting for any write in progress. Thread-safe. */
-  private synchronized long writtenAtRest() {
+  private synchronized long stableWritten() {
     return written;
   }
 
   /** The checksum of the whole open segment. */
   int writtenCrc() {
-    return Checksums.ofBoth(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
+    return Checksums.combine(wholeCrc, (int) checkpointCrc.getValue(), written - checkpointed);
   }
 
   /** Writes all remaining bytes. They then survive a process crash and are visible to readers. */
@@ -136,7 +136,7 @@ public final class LogWriter {
     long to = written;
     long millis = log.nowMillis();
     int crc = (int) checkpointCrc.getValue();
-    syncer.note(durable ->
+    syncer.queueRecord(durable ->
         new LedgerRecord.Checkpoint(
             segment, from, to, Math.min(durable, to), millis, selectedDb, crc));
     wholeCrc = writtenCrc();
@@ -159,7 +159,7 @@ public final class LogWriter {
     SegmentFile nextFile = store.exists(name) ? store.open(name) : store.create(name);
     checkpoint(selectedDb);
     open.seal(written, wholeCrc, log.nowMillis());
-    log.begin(next);
+    log.addSegment(next);
     syncer.rolled(wholeCrc, new LogSyncer.OpenFile(next, nextFile));
     file = nextFile;
     open = next;

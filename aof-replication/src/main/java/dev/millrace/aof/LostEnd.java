@@ -25,17 +25,17 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
       SegmentStore store, LogFiles files, @Nullable Manifest listed, @Nullable BaseName base)
       throws IOException {
     long from = base == null ? 0 : base.offset();
-    List<SegmentName> there =
+    List<SegmentName> present =
         new ArrayList<>(files.segments().stream().filter(n -> n.startOffset() >= from).toList());
     List<SegmentName> empty = new ArrayList<>();
-    while (there.size() > 1
-        && holdsNothing(store, there.getLast())
-        && !reaches(store, there.get(there.size() - 2), there.getLast())) {
-      empty.addFirst(there.removeLast());
+    while (present.size() > 1
+        && isBlank(store, present.getLast())
+        && !reaches(store, present.get(present.size() - 2), present.getLast())) {
+      empty.addFirst(present.removeLast());
     }
     List<SegmentName> missing = new ArrayList<>();
-    if (listed != null && !(there.isEmpty() && base == null)) {
-      long last = there.isEmpty() ? from - 1 : there.getLast().startOffset();
+    if (listed != null && !(present.isEmpty() && base == null)) {
+      long last = present.isEmpty() ? from - 1 : present.getLast().startOffset();
       for (Manifest.Entry entry : listed.segments()) {
         SegmentName name = entry.segment();
         if (name.startOffset() > last && !empty.contains(name)) {
@@ -79,7 +79,7 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
    * Returns the content's length without trailing zeros. Such zeros are treated as bytes that never
    * reached the disk.
    */
-  static long bytesThere(MemorySegment content) {
+  static long lengthWithoutZeroTail(MemorySegment content) {
     long end = content.byteSize();
     while (end > 0 && content.get(ValueLayout.JAVA_BYTE, end - 1) == 0) {
       end--;
@@ -87,10 +87,10 @@ record LostEnd(List<SegmentName> missing, List<SegmentName> empty) {
     return end;
   }
 
-  private static boolean holdsNothing(SegmentStore store, SegmentName name) throws IOException {
+  private static boolean isBlank(SegmentStore store, SegmentName name) throws IOException {
     try (SegmentFile file = store.openToRead(name.fileName());
         Arena arena = Arena.ofShared()) {
-      return file.size() == 0 || bytesThere(file.map(arena, file.size())) == 0;
+      return file.size() == 0 || lengthWithoutZeroTail(file.map(arena, file.size())) == 0;
     }
   }
 

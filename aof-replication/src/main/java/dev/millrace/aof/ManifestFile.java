@@ -57,11 +57,11 @@ final class ManifestFile {
   /** Adds segments to the manifest, if the AOF has one. */
   void addSegments(List<SegmentName> segments) throws IOException {
     if (listed) {
-      Manifest with = manifest;
+      Manifest updated = manifest;
       for (SegmentName segment : segments) {
-        with = with.plus(segment);
+        updated = updated.plus(segment);
       }
-      write(with);
+      write(updated);
     }
   }
 
@@ -73,9 +73,9 @@ final class ManifestFile {
    * name, or the new manifest is already in place and only its final fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
-    Manifest with = LogFiles.manifestOf(manifest, base, segments);
+    Manifest updated = LogFiles.manifestOf(manifest, base, segments);
     try {
-      write(with);
+      write(updated);
     } catch (IOException e) {
       if (!base.equals(manifest.base()) && !base.equals(onDisk().base())) {
         store.delete(base.fileName());
@@ -125,9 +125,9 @@ final class ManifestFile {
     late.finish();
   }
 
-  private void write(Manifest with) throws IOException {
+  private void write(Manifest updated) throws IOException {
     late.finish();
-    barrier.write(with);
-    manifest = with;
+    barrier.write(updated);
+    manifest = updated;
   }
 }

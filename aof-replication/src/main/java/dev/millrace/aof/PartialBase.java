@@ -88,11 +88,11 @@ public final class PartialBase implements WritableByteChannel {
    * Creates a partial base in an anonymous file, which disappears when it is closed. Returns null
    * if the directory is not writable, or if its free space is less than twice the base's size.
    */
-  public static @Nullable PartialBase createNameless(Path directory, BaseIdentity base)
+  public static @Nullable PartialBase createAnonymous(Path directory, BaseIdentity base)
       throws IOException {
     SegmentStore store = FileSegmentStore.existing(directory);
     return Files.isWritable(directory)
-            && (store.usableBytes() - BaseDraft.ROOM_BESIDE_BYTES) / 2 >= base.bytes()
+            && (store.usableBytes() - BaseDraft.METADATA_RESERVE_BYTES) / 2 >= base.bytes()
         ? new PartialBase(store, base, Lifetime.UNTIL_CLOSED, ScratchFile.openOnDisk(directory))
         : null;
   }
@@ -120,11 +120,11 @@ public final class PartialBase implements WritableByteChannel {
     }
     PartialBase partial =
         new PartialBase(store, base, Lifetime.UNTIL_DELETED, store.open(nameOf(base)));
-    partial.orDiscard(partial::cutToLastFsync);
+    partial.orDiscard(partial::truncateToLastFsync);
     return partial;
   }
 
-  private void cutToLastFsync() throws IOException {
+  private void truncateToLastFsync() throws IOException {
     long bytes = Math.min(openFile().size(), base.bytes());
     // Round the length down to the last completed fsync. If the file ends exactly where an fsync
     // was due, that fsync may not have finished. Subtracting 1 selects the previous fsync in that
@@ -170,7 +170,7 @@ public final class PartialBase implements WritableByteChannel {
   public int write(ByteBuffer bytes) throws IOException {
     int count = bytes.remaining();
     try {
-      BaseDraft.requireRoom(store, "the master's base", position, count);
+      BaseDraft.requireSpace(store, "the master's base", position, count);
       while (bytes.hasRemaining()) {
         appendUpToFsync(bytes);
       }

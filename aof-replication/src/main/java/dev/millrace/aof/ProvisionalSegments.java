@@ -47,14 +47,14 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
       throws IOException {
     for (int next = 1; next < unsealed.size(); next++) {
       long end = unsealed.get(next).startOffset();
-      if (end > state.durable() && !isWhole(store, scanner, state, unsealed.get(next - 1), end)) {
+      if (end > state.durable() && !isIntact(store, scanner, state, unsealed.get(next - 1), end)) {
         return unsealed.subList(next, unsealed.size());
       }
     }
     return List.of();
   }
 
-  private static boolean isWhole(
+  private static boolean isIntact(
       SegmentStore store, StreamScanner scanner, LedgerState state, SegmentName name, long end)
       throws IOException {
     try (SegmentFile file = store.openToRead(name.fileName())) {
@@ -64,7 +64,7 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
     }
     try {
       SegmentCheck.read(store, new SegmentChain.Link(name, end), scanner, false)
-          .requireWhole(state, scanner);
+          .requireIntact(state, scanner);
       return true;
     } catch (LogDamagedException torn) {
       return false;

@@ -60,10 +60,10 @@ public final class RateLimit {
   /**
    * Counts {@code bytes} against the limit, then sleeps until more work is allowed.
    *
-   * @param inVain returns true if the work was cancelled, which ends the sleep early
+   * @param cancelled returns true if the work was cancelled, which ends the sleep early
    */
-  public void keep(long bytes, BooleanSupplier inVain) {
-    sleep(environment, done(bytes), inVain);
+  public void throttle(long bytes, BooleanSupplier cancelled) {
+    sleep(environment, charge(bytes), cancelled);
   }
 
   /** The number of bytes allowed in {@code nanos}; 0 if there is no limit. */
@@ -71,11 +71,11 @@ public final class RateLimit {
     return (long) ((double) bytesPerSecond.getAsLong() * nanos / SECOND_NANOS);
   }
 
-  /** Sleeps for {@code nanos}, if positive, or until {@code inVain} returns true. */
-  public static void sleep(Environment environment, long nanos, BooleanSupplier inVain) {
+  /** Sleeps for {@code nanos}, if positive, or until {@code cancelled} returns true. */
+  public static void sleep(Environment environment, long nanos, BooleanSupplier cancelled) {
     long end = environment.nanoTime() + nanos;
     long left = nanos;
-    while (left > 0 && !inVain.getAsBoolean()) {
+    while (left > 0 && !cancelled.getAsBoolean()) {
       environment.parkNanos(Math.min(left, POLL_NANOS));
       left = end - environment.nanoTime();
     }
@@ -85,7 +85,7 @@ public final class RateLimit {
    * Counts {@code bytes} against the limit and returns the nanoseconds to wait; 0 or less means no
    * wait.
    */
-  long done(long bytes) {
+  long charge(long bytes) {
     long rate = bytesPerSecond.getAsLong();
     if (rate == 0) {
       return 0;

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * @param cleanStop true if the server shut down cleanly; otherwise a new ID always starts at {@link
  *     #end}, because bytes already sent to replicas may be lost (law L5)
  * @param cutBytes length of the truncated torn tail, usually 0
- * @param lacksEnd whether fsynced data is missing at the end; also true if the ledger is lost,
+ * @param tailLost whether fsynced data is missing at the end; also true if the ledger is lost,
  *     because missing data cannot be detected then
  * @param report messages for the operator, one line each
  */
@@ -31,7 +31,7 @@ public record Recovery(
     boolean fresh,
     boolean cleanStop,
     long cutBytes,
-    boolean lacksEnd,
+    boolean tailLost,
     List<String> report) {
   public Recovery {
     segments = List.copyOf(segments);

@@ -41,18 +41,18 @@ final class Retention {
    * been written since (law L7). The data is dropped even if a slow reader still needs it. That
    * reader must then start over.
    */
-  static boolean isTooMuch(long end, long written) {
+  static boolean exceedsMemoryLimit(long end, long written) {
     return written - end > UNSENT_MEMORY_BYTES_MAX;
   }
 
   /** Returns the reason to delete the oldest segment of an in-memory AOF, or null to keep it. */
-  static @Nullable Reason reasonToForget(Segment[] segments, long written, long nowMillis) {
+  static @Nullable Reason reasonToRetireInMemory(Segment[] segments, long written, long nowMillis) {
     Segment oldest = segments[0];
     if (segments.length == 1 || !oldest.isSealed()) {
       return null;
     }
-    boolean much = written - oldest.start() > MEMORY_BYTES_MAX;
-    return much || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS
+    boolean overLimit = written - oldest.start() > MEMORY_BYTES_MAX;
+    return overLimit || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS
         ? new Reason(RetentionLimit.MEMORY, "it takes memory")
         : null;
   }
@@ -62,7 +62,7 @@ final class Retention {
     return bases.isEmpty()
         ? 0
         : storedBytes(segments, segments[0].start(), bases.getFirst().offset())
-            + formerBytes(bases);
+            + oldBaseBytes(bases);
   }
 
   /** The disk usage of the range {@code [from, to)}; partial segments are prorated. */
@@ -106,7 +106,7 @@ final class Retention {
   }
 
   /** Total size of all bases except the newest. */
-  private static long formerBytes(List<BaseInfo> bases) {
+  private static long oldBaseBytes(List<BaseInfo> bases) {
     return bases.stream().skip(1).mapToLong(BaseInfo::bytes).sum();
   }
 
@@ -125,7 +125,7 @@ final class Retention {
    *
    * <p>Segments before a missing or corrupt one are deleted, because readers cannot use them.
    *
-   * @param followedFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without
+   * @param neededFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without
    *     readers
    * @param freeBytes free space on the volume
    */
@@ -133,7 +133,7 @@ final class Retention {
       Segment[] segments,
       List<BaseInfo> bases,
       long written,
-      long followedFrom,
+      long neededFrom,
       long freeBytes,
       LogOptions options,
       long nowMillis) {
@@ -150,18 +150,18 @@ final class Retention {
             RetentionLimit.BAD_SEGMENT, segment.fileName() + " is missing or corrupt");
       }
     }
-    boolean isFollowed = oldest.end(written) > followedFrom;
+    boolean isNeeded = oldest.end(written) > neededFrom;
     long heldBytes =
         storedBytes(segments, oldest.start(), written)
-            + (options.isRetentionAuto() ? 0 : formerBytes(bases));
-    if (!isFollowed && heldBytes > sizeLimit(bases, options)) {
+            + (options.isRetentionAuto() ? 0 : oldBaseBytes(bases));
+    if (!isNeeded && heldBytes > sizeLimit(bases, options)) {
       return new Reason(RetentionLimit.SIZE, "the log holds " + heldBytes + " bytes");
     }
     if (bytesForReplicas(segments, bases) > freeBytes) {
       return new Reason(RetentionLimit.VOLUME, "the volume has " + freeBytes + " bytes left");
     }
     long age = nowMillis - oldest.sealedMillis();
-    if (!isFollowed
+    if (!isNeeded
         && options.retentionMillis() != Long.MAX_VALUE
         && age >= options.retentionMillis()) {
       return new Reason(RetentionLimit.TIME, "sealed " + age + " ms ago");
@@ -192,7 +192,7 @@ final class Retention {
    * Whether segments are still kept for a replica. Its {@link Claim} expires when the AOF has grown
    * by more than {@code sizeLimit} bytes since the replica disconnected.
    */
-  static boolean isInForce(Claim claim, Segment[] segments, long written, long sizeLimit) {
+  static boolean isActive(Claim claim, Segment[] segments, long written, long sizeLimit) {
     return missedBytes(claim, segments, written) <= sizeLimit;
   }
 
@@ -203,7 +203,7 @@ final class Retention {
   static long claimedFrom(List<Claim> claims, Segment[] segments, long written, long sizeLimit) {
     long least = Long.MAX_VALUE;
     for (Claim claim : claims) {
-      if (isInForce(claim, segments, written, sizeLimit)) {
+      if (isActive(claim, segments, written, sizeLimit)) {
         least = Math.min(least, claim.offset());
       }
     }
@@ -238,7 +238,7 @@ final class Retention {
 
   /**
    * Returns how much further a reader of an in-memory AOF may lag before its data is dropped
-   * ({@link #isTooMuch}).
+   * ({@link #exceedsMemoryLimit}).
    */
   static Headroom headroomInMemory(long offset, long end) {
     return Headroom.within(UNSENT_MEMORY_BYTES_MAX, end - offset, ResyncPolicy.LOG_SETTING);

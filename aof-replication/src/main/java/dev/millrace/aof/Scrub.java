@@ -26,7 +26,7 @@ public final class Scrub {
   private final SegmentedLog log;
   private final FileChecks checks;
   private int nextStamp;
-  private @Nullable Verification underWay;
+  private @Nullable Verification inProgress;
   private @Nullable FileStamp openStamp;
   private long openWritten = -1;
   private long openVerifiedMillis;
@@ -40,7 +40,7 @@ public final class Scrub {
   }
 
   /** Whether this scrubber belongs to the given AOF. */
-  public boolean isOf(SegmentedLog other) {
+  public boolean belongsTo(SegmentedLog other) {
     return log == other;
   }
 
@@ -61,19 +61,19 @@ public final class Scrub {
     checkIdleOpenSegment();
     long left = bytesMax;
     for (int i = 0; i < STAMPS_PER_STEP && left > 0; i++) {
-      Verification next = underWay == null ? beginNext(files) : underWay;
+      Verification next = inProgress == null ? beginNext(files) : inProgress;
       if (next == null) {
         return;
       }
-      underWay = null;
+      inProgress = null;
       if (!files.contains(next.file())) {
         continue;
       }
       left -= next.advance(left, bytes -> {});
       if (next.isDone()) {
-        checks.conclude(next);
+        checks.recordResult(next);
       } else {
-        underWay = next;
+        inProgress = next;
       }
     }
   }
@@ -109,7 +109,7 @@ public final class Scrub {
       if (file.isBad() || file.content().bytes() == 0) {
         continue;
       }
-      if (!file.content().isWhole()) {
+      if (!file.content().isComplete()) {
         if (Math.abs(now - openVerifiedMillis) >= openPeriodMillis(file)) {
           openVerifiedMillis = now;
           openVerifiedEnd = file.start() + file.content().bytes();

@@ -126,18 +126,18 @@ final class Segment extends CheckedFile {
   }
 
   @Override
-  void learn(int crc32c) {
+  void recordChecksum(int crc32c) {
     content = new Content(content.bytes(), crc32c, true);
   }
 
   boolean isSealed() {
-    return content.isWhole();
+    return content.isComplete();
   }
 
   /** End of a sealed segment, or {@code written} for the open one. */
   long end(long written) {
     Content now = content;
-    return now.isWhole() ? start() + now.bytes() : Math.max(written, start());
+    return now.isComplete() ? start() + now.bytes() : Math.max(written, start());
   }
 
   long sealedMillis() {
@@ -178,7 +178,7 @@ final class Segment extends CheckedFile {
 
   SegmentInfo info(long written) {
     Content now = content;
-    boolean sealed = now.isWhole();
+    boolean sealed = now.isComplete();
     OffsetRange range = new OffsetRange(start(), end(written));
     return new SegmentInfo(
         name,

@@ -158,19 +158,19 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
    * listed keep their sequence numbers.
    */
   Manifest manifest(@Nullable Manifest listed, @Nullable BaseName base, SegmentName open) {
-    Manifest with = listed;
-    if (with == null) {
-      with = new Manifest(base, base == null ? 0 : 1, List.of());
+    Manifest updated = listed;
+    if (updated == null) {
+      updated = new Manifest(base, base == null ? 0 : 1, List.of());
     }
     List<SegmentName> names = new ArrayList<>(needed.stream().map(Link::name).toList());
     if (!names.contains(open)) {
       names.add(open);
     }
     for (SegmentName name : names) {
-      if (with.segments().stream().noneMatch(e -> e.segment().equals(name))) {
-        with = with.plus(name);
+      if (updated.segments().stream().noneMatch(e -> e.segment().equals(name))) {
+        updated = updated.plus(name);
       }
     }
-    return with;
+    return updated;
   }
 }

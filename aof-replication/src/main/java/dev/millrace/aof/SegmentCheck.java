@@ -68,18 +68,18 @@ final class SegmentCheck {
                 link,
                 0,
                 start + scanner.wholeUnitsEnd(content),
-                start + LostEnd.bytesThere(content)));
+                start + LostEnd.lengthWithoutZeroTail(content)));
   }
 
-  private interface Reading<T> {
+  private interface ContentReader<T> {
     T of(MemorySegment content) throws IOException;
   }
 
-  private static <T> T withContent(SegmentStore store, SegmentChain.Link link, Reading<T> reading)
+  private static <T> T withContent(SegmentStore store, SegmentChain.Link link, ContentReader<T> reader)
       throws IOException {
     try (SegmentFile file = SegmentFiles.open(store, link.name());
         Arena arena = Arena.ofShared()) {
-      return reading.of(file.map(arena, link.end() - link.name().startOffset()));
+      return reader.of(file.map(arena, link.end() - link.name().startOffset()));
     }
   }
 
@@ -97,15 +97,15 @@ final class SegmentCheck {
   }
 
   /** Throws if this segment is corrupt. Not for the last segment, which may have a torn tail. */
-  void requireWhole(LedgerState state, StreamScanner scanner) throws IOException {
+  void requireIntact(LedgerState state, StreamScanner scanner) throws IOException {
     LedgerRecord.Sealed seal = state.sealed(name().startOffset());
     if (seal != null && seal.end() == link.end() && seal.crc32c() == wholeCrc) {
       return;
     }
     List<LedgerRecord.Checkpoint> checkpoints = state.checkpoints(name().startOffset());
-    LedgerRecord.Checkpoint wrong = firstWrong(checkpoints).orElse(null);
-    if (wrong != null) {
-      throw damaged(wrong.from(), "checksum mismatch in the bytes up to " + wrong.offset());
+    LedgerRecord.Checkpoint mismatch = firstMismatch(checkpoints).orElse(null);
+    if (mismatch != null) {
+      throw damaged(mismatch.from(), "checksum mismatch in the bytes up to " + mismatch.offset());
     }
     if (seal != null) {
       throw damaged(checksummedEnd(state), "checksum mismatch in a sealed segment");
@@ -122,7 +122,7 @@ final class SegmentCheck {
     }
   }
 
-  private Optional<LedgerRecord.Checkpoint> firstWrong(List<LedgerRecord.Checkpoint> checkpoints)
+  private Optional<LedgerRecord.Checkpoint> firstMismatch(List<LedgerRecord.Checkpoint> checkpoints)
       throws IOException {
     return withContent(
         store,
@@ -152,14 +152,14 @@ final class SegmentCheck {
   long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
     long start = name().startOffset();
     long end = wholeUnitsEnd;
-    LedgerRecord.Checkpoint wrong = firstWrong(state.checkpoints(start)).orElse(null);
-    if (wrong != null) {
-      long trusted = Math.max(wrong.from(), Math.min(state.durable(), wrong.offset()));
-      if (wrong.offset() <= bytesEnd && wrong.offset() <= state.durable()) {
-        throw damaged(wrong.from(), "checksum mismatch in the bytes up to " + wrong.offset());
+    LedgerRecord.Checkpoint mismatch = firstMismatch(state.checkpoints(start)).orElse(null);
+    if (mismatch != null) {
+      long trusted = Math.max(mismatch.from(), Math.min(state.durable(), mismatch.offset()));
+      if (mismatch.offset() <= bytesEnd && mismatch.offset() <= state.durable()) {
+        throw damaged(mismatch.from(), "checksum mismatch in the bytes up to " + mismatch.offset());
       }
-      if (wrong.offset() <= bytesEnd) {
-        report.add("bytes from " + trusted + " to " + wrong.offset() + " were torn by a crash");
+      if (mismatch.offset() <= bytesEnd) {
+        report.add("bytes from " + trusted + " to " + mismatch.offset() + " were torn by a crash");
         end = lastUnitEnd(Math.min(end, trusted), scanner);
       }
     }
@@ -241,7 +241,7 @@ final class SegmentCheck {
    *
    * @param durable the offset up to which the bytes are known to be fsynced
    */
-  void forceAnew(long durable, long end) throws IOException {
+  void rewriteAndFsync(long durable, long end) throws IOException {
     try (SegmentFile file = store.open(name().fileName())) {
       ByteBuffer bytes = ByteBuffer.allocateDirect(REWRITTEN_BYTES);
       long at = Math.max(0, durable - name().startOffset());
@@ -259,10 +259,10 @@ final class SegmentCheck {
   }
 
   /**
-   * Fsyncs the segment without rewriting it. Used when the disk is too full for {@link #forceAnew}.
+   * Fsyncs the segment without rewriting it. Used when the disk is too full for {@link #rewriteAndFsync}.
    * If even the fsync fails for lack of space, logs a warning instead of throwing.
    */
-  void forceIfPossible() throws IOException {
+  void fsyncIfPossible() throws IOException {
     try {
       store.sync(name().fileName());
     } catch (DiskFullException e) {
@@ -271,7 +271,7 @@ final class SegmentCheck {
   }
 
   /** Appends a checkpoint for the bytes between the last checkpoint and {@code end}. */
-  void noteTail(Ledger ledger, LedgerState state, long end, long now) throws IOException {
+  void checkpointTail(Ledger ledger, LedgerState state, long end, long now) throws IOException {
     long from = checksummedEnd(state);
     if (from >= end) {
       return;

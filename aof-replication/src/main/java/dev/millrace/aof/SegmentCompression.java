@@ -45,15 +45,15 @@ public final class SegmentCompression {
   /**
    * Compresses one segment, or marks it as incompressible.
    *
-   * @param pace called with the number of plain bytes just compressed; may block, and returns
+   * @param throttle called with the number of plain bytes just compressed; may block, and returns
    *     whether to continue
-   * @return false if there was no candidate, or the work was cancelled: by {@code pace}, for lack
+   * @return false if there was no candidate, or the work was cancelled: by {@code throttle}, for lack
    *     of free space, or because the segment was deleted or is being read
    * @throws IOException on failure; the segment stays readable
    */
-  public boolean compressNext(LongPredicate pace) throws IOException {
+  public boolean compressNext(LongPredicate throttle) throws IOException {
     Segment segment = next();
-    return segment != null && new Conversion(log, segments, segment, pace).run();
+    return segment != null && new Conversion(log, segments, segment, throttle).run();
   }
 
   /**
@@ -89,7 +89,7 @@ public final class SegmentCompression {
    */
   void expandFrom(long offset, long spareBytes) throws IOException {
     List<Segment> compressed = new ArrayList<>();
-    log.whileUnchanged(() -> {
+    log.runLocked(() -> {
       plainFrom = offset;
       Arrays.stream(segments.all())
           .filter(each -> each.start() >= offset && each.form() == Segment.Form.COMPRESSED)
@@ -108,7 +108,7 @@ public final class SegmentCompression {
     }
     for (Segment segment : compressed) {
       SegmentFiles.expand(store, segment.name(), Long.MAX_VALUE);
-      log.whileUnchanged(() -> {
+      log.runLocked(() -> {
         segments.exchange(segment, segment.expanded());
         store.delete(segment.fileName());
       });

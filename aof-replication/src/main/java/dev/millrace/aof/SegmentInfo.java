@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param sealed false for the open segment
  * @param crc32c checksum of the whole file; null while it is open, or if the ledger lost it
  * @param sealedMillis when it was sealed, in wall-clock milliseconds; 0 if unknown
- * @param rotten true if it failed verification and is never served
+ * @param corrupt true if it failed verification and is never served
  */
 public record SegmentInfo(
     SegmentName name,
@@ -22,7 +22,7 @@ public record SegmentInfo(
     boolean sealed,
     @Nullable Integer crc32c,
     long sealedMillis,
-    boolean rotten) {
+    boolean corrupt) {
   /** Whether the segment is stored compressed, under {@link SegmentName#compressedFileName}. */
   public boolean isCompressed() {
     return storedBytes < range.lengthBytes();

@@ -97,7 +97,7 @@ public final class SegmentSource implements AutoCloseable {
         bytes = compressed.decodeFrameAt(position);
       }
     } catch (CorruptFrameException e) {
-      throw reported(current, e);
+      throw markCorrupt(current, e);
     }
     return new SegmentPiece(open, position, Math.min(maxBytes, bytes), offset);
   }
@@ -124,13 +124,13 @@ public final class SegmentSource implements AutoCloseable {
       return compressed.framesAt(
           offset - current.start(), endOffset - current.start(), storedBytesMax);
     } catch (CorruptFrameException e) {
-      throw reported(current, e);
+      throw markCorrupt(current, e);
     }
   }
 
   /** Marks the segment as corrupt, so that the receiver's next attempt gets a full sync. */
-  private IOException reported(Segment corrupt, CorruptFrameException e) throws IOException {
-    log.checks().condemn(corrupt, e.problem());
+  private IOException markCorrupt(Segment corrupt, CorruptFrameException e) throws IOException {
+    log.checks().markBad(corrupt, e.problem());
     return e;
   }
 
@@ -155,7 +155,7 @@ public final class SegmentSource implements AutoCloseable {
    * periodically.
    */
   public void requireHeld() throws IOException {
-    pin.requireInForce();
+    pin.requireNotRevoked();
   }
 
   /** Advances past {@code bytes} that have been sent. */
@@ -197,7 +197,7 @@ public final class SegmentSource implements AutoCloseable {
       requireHeld();
       file = next.open(log.store());
     } catch (CorruptFrameException e) {
-      throw reported(next, e);
+      throw markCorrupt(next, e);
     } finally {
       if (file == null) {
         closeFile();

@@ -260,11 +260,11 @@ public final class SegmentedLog implements AutoCloseable {
    * Opens the AOF for a replica, verifying every segment before it is sent (law L8). The offset may
    * exceed the written offset.
    *
-   * @param verifyingPace called with the size of each verified chunk; may block
+   * @param throttle called with the size of each verified chunk; may block
    */
-  public @Nullable SegmentSource openTransfer(long offset, LongConsumer verifyingPace) {
+  public @Nullable SegmentSource openTransfer(long offset, LongConsumer throttle) {
     return SegmentSource.open(
-        this, segments, offset, s -> checks.requireIntact(s, true, verifyingPace));
+        this, segments, offset, s -> checks.requireIntact(s, true, throttle));
   }
 
   /** Returns the factory for writing new base snapshots. */
@@ -315,7 +315,7 @@ public final class SegmentedLog implements AutoCloseable {
       written = found.recovery().end();
       durable = written;
       listedUpTo = segments.open().start();
-      segments.holdAll();
+      segments.resetFirstHeld();
     } finally {
       structure.unlock();
     }
@@ -327,16 +327,16 @@ public final class SegmentedLog implements AutoCloseable {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
     // Fsync the new ID before the next write, or a crash could leave that write under the old ID. A
     // server started from a copy of this AOF may use the old ID for other writes (law L5).
-    health.withRoom(ledger::sync);
+    health.runWithRetry(ledger::sync);
     history = newHistory;
   }
 
   /** Opens the writer; only one may be open at a time. Journal thread. */
-  LogWriter openWriter(LogSyncer.Original original) throws IOException {
+  LogWriter openWriter(LogSyncer.RewriteSource rewriteSource) throws IOException {
     structure.lock();
     try {
       Check.that(writer == null && !closed, "a log has one journal");
-      LogWriter opened = new LogWriter(this, segments.open(), openCrc, original);
+      LogWriter opened = new LogWriter(this, segments.open(), openCrc, rewriteSource);
       writer = opened;
       return opened;
     } finally {
@@ -374,7 +374,7 @@ public final class SegmentedLog implements AutoCloseable {
    * Makes a new open segment visible to readers. The file must already exist. Called by the journal
    * thread, without the lock.
    */
-  void begin(Segment segment) {
+  void addSegment(Segment segment) {
     Check.that(
         segment.start() == written,
         "a gap before a segment: found %d, expected %d",
@@ -384,11 +384,11 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /** Adds new segments to the manifest. All but the last must be durable. */
-  void list(List<SegmentName> begun) throws IOException {
+  void addToManifest(List<SegmentName> added) throws IOException {
     structure.lock();
     try {
-      manifest.addSegments(begun);
-      listedUpTo = begun.getLast().startOffset();
+      manifest.addSegments(added);
+      listedUpTo = added.getLast().startOffset();
       changed.signalAll();
     } finally {
       structure.unlock();
@@ -458,7 +458,7 @@ public final class SegmentedLog implements AutoCloseable {
    * Runs a step under the lock that guards the set of files. If the AOF is closed, skips the step
    * and returns false.
    */
-  boolean whileUnchanged(DiskStep step) throws IOException {
+  boolean runLocked(DiskStep step) throws IOException {
     structure.lock();
     try {
       if (!closed) {
@@ -471,7 +471,7 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   void restoreManifest() throws IOException {
-    whileUnchanged(manifest::restore);
+    runLocked(manifest::restore);
   }
 
   /** The segment that contains the offset; null if it has been deleted. */

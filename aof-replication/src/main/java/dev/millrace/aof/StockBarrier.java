@@ -61,7 +61,7 @@ public final class StockBarrier {
    * as unsafe for stock Redis. Redis would apply that segment to database 0, which may be wrong.
    * Use this method when it is unknown which database each segment starts in.
    */
-  static Manifest suspect(SegmentStore store, Manifest manifest) throws IOException {
+  static Manifest flagMissingSelect(SegmentStore store, Manifest manifest) throws IOException {
     Manifest plain = new Manifest(manifest.base(), manifest.baseSequence(), manifest.segments());
     for (Manifest.Entry entry : manifest.segments().reversed()) {
       try (SegmentFile file = store.openToRead(entry.segment().fileName())) {
@@ -79,10 +79,10 @@ public final class StockBarrier {
    * Flags the AOF as unsafe for stock Redis if any segment in the manifest does not begin with a
    * {@code SELECT}. Does I/O.
    */
-  public void suspectAll() throws IOException {
+  public void flagIfSelectMissing() throws IOException {
     Manifest listed = Manifest.read(store, logName);
     if (listed != null) {
-      misreadAt(suspect(store, listed).misread());
+      misreadAt(flagMissingSelect(store, listed).misread());
     }
   }
 

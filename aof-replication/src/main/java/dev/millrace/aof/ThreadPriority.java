@@ -29,9 +29,9 @@ public final class ThreadPriority {
    * Returns an unstarted low-priority daemon thread. It runs at normal priority if the kernel
    * refuses the change.
    *
-   * @param nice as in {@link #giveWay}
+   * @param nice as in {@link #lower}
    */
-  public static Thread threadGivingWay(
+  public static Thread newLowPriorityThread(
       Environment environment, String name, int nice, Runnable work) {
     if (!environment.hasKernelThreads()) {
       return environment.newThread(name, work);
@@ -40,7 +40,7 @@ public final class ThreadPriority {
         name,
         () -> {
           try {
-            giveWay(nice);
+            lower(nice);
           } catch (IOException e) {
             LOGGER.debug("Cannot lower the priority of thread {}: {}", name, e.getMessage());
           }
@@ -55,7 +55,7 @@ public final class ThreadPriority {
    * @param nice 1 to 19; each step reduces the CPU share by a factor of about 1.25
    * @throws IOException if the kernel refuses
    */
-  public static void giveWay(int nice) throws IOException {
+  public static void lower(int nice) throws IOException {
     Check.that(nice >= 1 && nice <= 19, "nice must be within 1 and 19");
     long result = Native.SETPRIORITY.call(PRIO_PROCESS, CALLING_THREAD, nice);
     if (result < 0) {

@@ -15,10 +15,10 @@ public final class UnitPlaces {
    * up to that offset. If the segment has been deleted, the offset cannot be checked and the result
    * is true.
    */
-  public static boolean isBetween(SegmentedLog log, StreamScanner scanner, long offset)
+  public static boolean isBoundary(SegmentedLog log, StreamScanner scanner, long offset)
       throws IOException {
     try (Pin pin = log.pin(offset)) {
-      return pin == null || lastEnd(log, scanner, offset) == offset;
+      return pin == null || lastBoundary(log, scanner, offset) == offset;
     }
   }
 
@@ -26,7 +26,7 @@ public final class UnitPlaces {
    * Returns the last command or transaction boundary at or before {@code offset}. The caller must
    * hold a {@link Pin} on that offset.
    */
-  public static long lastEnd(SegmentedLog log, StreamScanner scanner, long offset)
+  public static long lastBoundary(SegmentedLog log, StreamScanner scanner, long offset)
       throws IOException {
     Segment segment = log.requireSegmentAt(offset);
     try (SegmentFile file = SegmentFiles.open(log.store(), segment.name());

@@ -57,10 +57,10 @@ final class Verification {
   /**
    * Reads up to {@code bytesMax} more bytes and returns the number read.
    *
-   * @param pace called with the size of each chunk; may block
+   * @param throttle called with the size of each chunk; may block
    * @throws IOException for a failure unrelated to the file, such as a lack of descriptors
    */
-  long advance(long bytesMax, LongConsumer pace) throws IOException {
+  long advance(long bytesMax, LongConsumer throttle) throws IOException {
     long from = position;
     long end = from + Math.min(bytesMax, content.bytes() - from);
     try (SegmentFile open = file.open(store);
@@ -69,7 +69,7 @@ final class Verification {
       while (position < end && problem == null) {
         int bytes = (int) Math.min(READ_BYTES, end - position);
         read(open, buffer.clear().limit(bytes));
-        pace.accept(bytes);
+        throttle.accept(bytes);
       }
     } catch (NoSuchFileException | AccessDeniedException | CorruptFrameException e) {
       problem = unreadable(e);

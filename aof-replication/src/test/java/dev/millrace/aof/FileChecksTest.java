@@ -26,7 +26,7 @@ class FileChecksTest {
   private final Scrub scrub;
 
   /** The ways in which a file can be lost or corrupted. */
-  enum Harm {
+  enum Corruption {
     DELETED,
     TRUNCATED,
     OVERWRITTEN,
@@ -54,7 +54,7 @@ class FileChecksTest {
     return segment(segment).name().fileName();
   }
 
-  private void harm(String file, Harm how) throws IOException {
+  private void corrupt(String file, Corruption how) throws IOException {
     byte[] content = store.get(file);
     switch (how) {
       case DELETED -> store.delete(file);
@@ -71,7 +71,7 @@ class FileChecksTest {
    * Advances the clock by seven hours, and then lets the background check ({@link Scrub}) verify
    * all files in small steps.
    */
-  private void scrubForLong() throws IOException {
+  private void scrubAll() throws IOException {
     fixture.millis += TimeUnit.HOURS.toMillis(7);
     for (long read = 0; read < 2 * store.used(); read += 7) {
       scrub.step(7);
@@ -127,7 +127,7 @@ class FileChecksTest {
     store.put(fileOf(1), store.get(fileOf(1)));
     store.put(new BaseName(0).fileName(), new byte[10]);
 
-    scrubForLong();
+    scrubAll();
 
     assertThat(log.checks().badFiles()).isZero();
     assertThat(log.held().start()).isZero();
@@ -135,11 +135,11 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aCorruptOldSegmentShouldNeverBeSent(Harm how) throws IOException {
+  void l8_aCorruptOldSegmentShouldNeverBeSent(Corruption how) throws IOException {
     long end = segment(1).range().end();
-    harm(fileOf(1), how);
+    corrupt(fileOf(1), how);
 
-    scrubForLong();
+    scrubAll();
 
     assertThat(log.checks().badFiles()).isOne();
     assertThat(log.checks().needsRepair()).isFalse();
@@ -151,9 +151,9 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void corruptionAfterTheLatestSnapshotShouldRequireANewSnapshot(Harm how) throws IOException {
-    harm(fileOf(3), how);
-    scrubForLong();
+  void corruptionAfterTheLatestSnapshotShouldRequireANewSnapshot(Corruption how) throws IOException {
+    corrupt(fileOf(3), how);
+    scrubAll();
 
     assertThat(log.checks().repairOffset()).isEqualTo(segment(3).range().end());
     repair();
@@ -161,8 +161,8 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aCorruptOpenSegmentShouldNeverBeSent(Harm how) throws IOException {
-    harm(fileOf(4), how);
+  void l8_aCorruptOpenSegmentShouldNeverBeSent(Corruption how) throws IOException {
+    corrupt(fileOf(4), how);
 
     try (SegmentSource source = log.openTransfer(segment(4).range().start(), bytes -> {})) {
       assertThatThrownBy(() -> Check.present(source, "held").next(1))
@@ -174,11 +174,11 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void l8_aCorruptSnapshotShouldNeverBeSent(Harm how) throws IOException {
+  void l8_aCorruptSnapshotShouldNeverBeSent(Corruption how) throws IOException {
     BaseInfo base = log.bases().getFirst();
     String file = new BaseName(base.offset()).fileName();
-    harm(file, how);
-    scrubForLong();
+    corrupt(file, how);
+    scrubAll();
 
     assertThatThrownBy(() -> log.openBase(base)).hasMessageContaining(file);
     assertThat(log.checks().needsRepair()).isTrue();
@@ -189,12 +189,12 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource(names = "DECAYED", mode = EnumSource.Mode.EXCLUDE)
-  void l8_shouldDetectThatAFileChangedAfterItWasVerified(Harm how) throws IOException {
-    harm(fileOf(0), how);
+  void l8_shouldDetectThatAFileChangedAfterItWasVerified(Corruption how) throws IOException {
+    corrupt(fileOf(0), how);
     log.checks().checkFrom(0);
     assertThat(log.held().start()).isEqualTo(segment(1).range().start());
 
-    harm(new BaseName(log.bases().getFirst().offset()).fileName(), how);
+    corrupt(new BaseName(log.bases().getFirst().offset()).fileName(), how);
     log.checks().checkForRestart();
     assertThat(log.checks().needsRepair()).isTrue();
   }
@@ -202,15 +202,15 @@ class FileChecksTest {
   @Test
   void verificationShouldIgnoreFilesDeletedByRetention() throws IOException {
     fixture.millis += TimeUnit.HOURS.toMillis(7);
-    Verification underWay = new Verification(store, Check.present(log.segmentAt(0), "held"));
-    underWay.advance(3, bytes -> {});
+    Verification inProgress = new Verification(store, Check.present(log.segmentAt(0), "held"));
+    inProgress.advance(3, bytes -> {});
     log.configure(log.options().withRetention(0, 0));
     log.retire();
 
-    underWay.advance(Long.MAX_VALUE, bytes -> {});
-    log.checks().conclude(underWay);
+    inProgress.advance(Long.MAX_VALUE, bytes -> {});
+    log.checks().recordResult(inProgress);
 
-    assertThat(underWay.problem()).isNotNull();
+    assertThat(inProgress.problem()).isNotNull();
     assertThat(log.checks().badFiles()).isZero();
   }
 

@@ -23,15 +23,15 @@ class FileTroubleTest {
   void shouldReportTheFileOwnerWhenAccessIsDenied() throws Exception {
     Path file = Files.writeString(directory.resolve("dump.rdb"), "");
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r-----"));
-    String us = Files.getOwner(file).toString();
+    String user = Files.getOwner(file).toString();
 
     assertThat(FileTrouble.of(new AccessDeniedException(file.toString())))
         .isEqualTo(
             file
                 + ": Permission denied (this process runs as "
-                + us
+                + user
                 + "; the file belongs to "
-                + us
+                + user
                 + ", mode 640)");
   }
 
@@ -63,8 +63,8 @@ class FileTroubleTest {
   void shouldWrapOnlyExceptionsThatLackADescription() {
     IOException full = new DiskFullException("no room for x", new IOException("full"));
 
-    assertThat(FileTrouble.inWords(full)).isSameAs(full);
-    assertThat(FileTrouble.inWords(new NoSuchFileException("/a")))
+    assertThat(FileTrouble.withReadableMessage(full)).isSameAs(full);
+    assertThat(FileTrouble.withReadableMessage(new NoSuchFileException("/a")))
         .hasMessage("/a: No such file or directory");
   }
 

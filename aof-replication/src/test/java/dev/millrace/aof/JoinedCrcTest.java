@@ -20,7 +20,7 @@ class JoinedCrcTest {
     for (int i = 0; i < 500; i++) {
       int end = random.nextInt(1 << random.nextInt(23));
       int cut = random.nextInt(end + 1);
-      assertThat(Checksums.ofBoth(crc(0, cut), crc(cut, end), end - cut))
+      assertThat(Checksums.combine(crc(0, cut), crc(cut, end), end - cut))
           .as("%d bytes, cut at %d", end, cut)
           .isEqualTo(crc(0, end));
     }

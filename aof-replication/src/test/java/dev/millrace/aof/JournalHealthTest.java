@@ -12,9 +12,9 @@ import org.junit.jupiter.api.Test;
 class JournalHealthTest {
   private final AtomicInteger attempts = new AtomicInteger();
 
-  private void runStepThatMissesItsFile(int times) throws IOException {
+  private void runStepWithMissingFile(int times) throws IOException {
     new JournalHealth(LogFixture.fresh().log, (_, _) -> {})
-        .withRoom(() -> {
+        .runWithRetry(() -> {
           if (attempts.incrementAndGet() <= times) {
             throw new NoSuchFileException("temp_appendonly.aof.manifest");
           }
@@ -23,13 +23,13 @@ class JournalHealthTest {
 
   @Test
   void shouldRetryAfterAFileIsDeletedExternally() throws IOException {
-    runStepThatMissesItsFile(1);
+    runStepWithMissingFile(1);
     assertThat(attempts).hasValue(2);
   }
 
   @Test
   void shouldFailIfAFileStaysMissing() {
-    assertThatThrownBy(() -> runStepThatMissesItsFile(Integer.MAX_VALUE))
+    assertThatThrownBy(() -> runStepWithMissingFile(Integer.MAX_VALUE))
         .isInstanceOf(NoSuchFileException.class);
   }
 }

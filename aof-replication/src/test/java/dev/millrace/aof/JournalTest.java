@@ -75,13 +75,13 @@ class JournalTest {
   }
 
   @BeforeEach
-  void withoutAnythingWritten() {
+  void assertNothingWritten() {
     assertThat(log.writtenOffset()).isZero();
   }
 
   @AfterEach
-  void shouldHaveLetGoOfEverything() {
-    journal.giveUp();
+  void closeAndCheckForLeaks() {
+    journal.abortWaits();
     ring.close();
     backlog.close();
     assertThat(failures).isEmpty();
@@ -322,7 +322,7 @@ class JournalTest {
       append(stream.next());
       drain();
       AtomicInteger failing = new AtomicInteger(3);
-      store.syncFindsNoRoom = name -> name.startsWith("stream-") && failing.getAndDecrement() > 0;
+      store.syncHitsEnospc = name -> name.startsWith("stream-") && failing.getAndDecrement() > 0;
       // Trigger a failing fsync. With appendfsync always, the write triggers it. With everysec, the
       // switch to a new segment does.
       append(stream.next());
@@ -347,7 +347,7 @@ class JournalTest {
   void aFailedFsyncShouldBeFatalIfTheDataHasLeftTheBacklog() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.NO));
     long before = durable.get();
-    store.syncFindsNoRoom = name -> name.startsWith("stream-");
+    store.syncHitsEnospc = name -> name.startsWith("stream-");
     while (stream.end() < 1 << 18) {
       append(stream.next());
     }

@@ -38,16 +38,16 @@ class LedgerLossTest {
   enum Loss {
     DELETED {
       @Override
-      void of(Path ledger) throws IOException {
-        for (Path path : below(ledger).reversed()) {
+      void applyTo(Path ledger) throws IOException {
+        for (Path path : walk(ledger).reversed()) {
           Files.delete(path);
         }
       }
     },
     CUT_SHORT {
       @Override
-      void of(Path ledger) throws IOException {
-        for (Path path : below(ledger)) {
+      void applyTo(Path ledger) throws IOException {
+        for (Path path : walk(ledger)) {
           if (Files.isRegularFile(path)) {
             try (FileChannel file = FileChannel.open(path, StandardOpenOption.WRITE)) {
               file.truncate(0);
@@ -58,15 +58,15 @@ class LedgerLossTest {
     },
     A_FILE_IN_ITS_PLACE {
       @Override
-      void of(Path ledger) throws IOException {
-        DELETED.of(ledger);
+      void applyTo(Path ledger) throws IOException {
+        DELETED.applyTo(ledger);
         Files.writeString(ledger, "no folder");
       }
     };
 
-    abstract void of(Path ledger) throws IOException;
+    abstract void applyTo(Path ledger) throws IOException;
 
-    private static List<Path> below(Path directory) throws IOException {
+    private static List<Path> walk(Path directory) throws IOException {
       try (Stream<Path> files = Files.walk(directory)) {
         return files.toList();
       }
@@ -113,7 +113,7 @@ class LedgerLossTest {
     DirectWriter writer = new DirectWriter(log);
     writeSegment(writer);
     awaitLastRecord(log);
-    loss.of(parent.resolve("log").resolve(LedgerFiles.DIRECTORY));
+    loss.applyTo(parent.resolve("log").resolve(LedgerFiles.DIRECTORY));
     writeSegment(writer);
     writeSegment(writer);
     writer.finish(0);
@@ -133,7 +133,7 @@ class LedgerLossTest {
   void shouldInvalidateTheLedgerIfATruncationCannotBeRecorded() throws IOException {
     Path log = parent.resolve("log");
     FileSegmentStore files = new FileSegmentStore(log);
-    AtomicLong room = new AtomicLong(Long.MAX_VALUE);
+    AtomicLong freeBytes = new AtomicLong(Long.MAX_VALUE);
     SegmentStore store =
         (SegmentStore)
             Proxy.newProxyInstance(
@@ -141,23 +141,23 @@ class LedgerLossTest {
                 new Class<?>[] {SegmentStore.class},
                 (proxy, method, arguments) ->
                     method.getName().equals("usableBytes")
-                        ? room.get()
+                        ? freeBytes.get()
                         : method.invoke(files, arguments));
-    LedgerRecord said = new LedgerRecord.Started(1, 1);
-    LedgerRecord takenBack = new LedgerRecord.Cut(0, 1, 1, 2);
+    LedgerRecord started = new LedgerRecord.Started(1, 1);
+    LedgerRecord truncation = new LedgerRecord.Cut(0, 1, 1, 2);
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
-      ledger.append(said);
+      ledger.append(started);
       ledger.sync();
-      room.set(0);
-      ledger.append(takenBack);
-      ledger.syncWhereThereIsRoom();
-      assertThat(LedgerFiles.read(log)).containsExactly(said);
+      freeBytes.set(0);
+      ledger.append(truncation);
+      ledger.syncUnlessDiskFull();
+      assertThat(LedgerFiles.read(log)).containsExactly(started);
       ledger.sync();
       assertThat(LedgerFiles.read(log)).isEmpty();
-      room.set(Long.MAX_VALUE);
-      await().until(() -> LedgerFiles.read(log).contains(takenBack));
+      freeBytes.set(Long.MAX_VALUE);
+      await().until(() -> LedgerFiles.read(log).contains(truncation));
     }
-    assertThat(LedgerFiles.read(log)).containsExactly(said, takenBack);
+    assertThat(LedgerFiles.read(log)).containsExactly(started, truncation);
   }
 
   @Test
@@ -166,7 +166,7 @@ class LedgerLossTest {
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
       ledger.append(new LedgerRecord.Started(0, 0));
       ledger.sync();
-      Loss.A_FILE_IN_ITS_PLACE.of(store.directory());
+      Loss.A_FILE_IN_ITS_PLACE.applyTo(store.directory());
       LedgerRecord unwritable = new LedgerRecord.Started(1, 1);
       ledger.append(unwritable);
       ledger.sync();

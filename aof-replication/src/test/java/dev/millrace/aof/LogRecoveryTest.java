@@ -159,7 +159,7 @@ class LogRecoveryTest {
     for (int crash = 0; crash < 3; crash++) {
       SegmentedLog log = reopen(store, ledger);
       assertThat(log.history().covers(before.id(), stream.end())).isTrue();
-      assertThat(log.history().nameOfStream(stream.end())).isEqualTo(before.id());
+      assertThat(log.history().psyncId(stream.end())).isEqualTo(before.id());
       ledger = ledger.reopened();
       store = store.copy();
     }
@@ -212,10 +212,10 @@ class LogRecoveryTest {
     SegmentInfo sealed = fixture.log.segments().get(1);
     byte[] whole = fixture.store.get(sealed.name().fileName());
     for (int position = 0; position < whole.length; position++) {
-      byte[] rotten = whole.clone();
-      rotten[position] ^= (byte) (1 << (position % 8));
+      byte[] corrupt = whole.clone();
+      corrupt[position] ^= (byte) (1 << (position % 8));
       MemoryStore store = fixture.store.copy();
-      store.put(sealed.name().fileName(), rotten);
+      store.put(sealed.name().fileName(), corrupt);
       long at = sealed.range().start() + position;
       assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened()))
           .as("byte %d", position)
@@ -235,9 +235,9 @@ class LogRecoveryTest {
     fixture.writer.sync();
     fixture.write(stream.next());
     fixture.writer.checkpoint(0);
-    byte[] rotten = fixture.store.get(fixture.lastSegment());
-    rotten[40] ^= 1;
-    fixture.store.put(fixture.lastSegment(), rotten);
+    byte[] corrupt = fixture.store.get(fixture.lastSegment());
+    corrupt[40] ^= 1;
+    fixture.store.put(fixture.lastSegment(), corrupt);
     assertThatThrownBy(() -> reopen(fixture.store.copy(), fixture.ledger.reopened()))
         .isInstanceOf(LogDamagedException.class);
   }
@@ -364,9 +364,9 @@ class LogRecoveryTest {
         .isEqualTo(stream.end());
 
     String first = fixture.log.segments().get(0).name().fileName();
-    byte[] rotten = fixture.store.get(first);
-    rotten[0] = 'x';
-    fixture.store.put(first, rotten);
+    byte[] corrupt = fixture.store.get(first);
+    corrupt[0] = 'x';
+    fixture.store.put(first, corrupt);
     assertThatThrownBy(() -> reopen(fixture.store.copy(), lost()))
         .isInstanceOf(LogDamagedException.class);
   }
@@ -570,9 +570,9 @@ class LogRecoveryTest {
     LogFixture fixture = LogFixture.threeSegments(stream);
     SegmentInfo middle = fixture.log.segments().get(1);
     MemoryStore store = fixture.store.copy();
-    byte[] rotten = store.get(middle.name().fileName());
-    rotten[rotten.length / 2] ^= 1;
-    store.put(middle.name().fileName(), rotten);
+    byte[] corrupt = store.get(middle.name().fileName());
+    corrupt[corrupt.length / 2] ^= 1;
+    store.put(middle.name().fileName(), corrupt);
     long[] offset = {0};
     assertThatThrownBy(() -> reopen(store, fixture.ledger.reopened()))
         .isInstanceOfSatisfying(LogDamagedException.class, e -> offset[0] = e.offset());

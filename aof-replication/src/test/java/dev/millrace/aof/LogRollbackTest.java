@@ -102,21 +102,21 @@ class LogRollbackTest {
 
     // Append the new master's writes. A restart must recover them, together with the data from
     // before the divergence point.
-    TestStream masters = new TestStream(8);
+    TestStream masterStream = new TestStream(8);
     DirectWriter writer = new DirectWriter(fixture.log);
-    writer.write(ByteBuffer.wrap(masters.add(TestStream.select(0))));
-    writer.write(ByteBuffer.wrap(masters.next()));
+    writer.write(ByteBuffer.wrap(masterStream.add(TestStream.select(0))));
+    writer.write(ByteBuffer.wrap(masterStream.next()));
     writer.roll(0);
-    writer.write(ByteBuffer.wrap(masters.add(TestStream.select(0))));
+    writer.write(ByteBuffer.wrap(masterStream.add(TestStream.select(0))));
     writer.finish(0);
     SegmentedLog again =
         LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     assertThat(again.recovery().report()).noneMatch(line -> line.contains("torn"));
-    assertThat(again.recovery().end()).isEqualTo(fork.offset() + masters.end());
+    assertThat(again.recovery().end()).isEqualTo(fork.offset() + masterStream.end());
     long from = again.recovery().replayFrom();
     ByteArrayOutputStream expected = new ByteArrayOutputStream();
     expected.writeBytes(stream.bytes(from, fork.offset()));
-    expected.writeBytes(masters.bytes());
+    expected.writeBytes(masterStream.bytes());
     assertThat(LogFixture.replayed(again, from)).isEqualTo(expected.toByteArray());
     assertThat(discardedBytes(fixture.store)).isEqualTo(stream.bytes(fork.offset(), stream.end()));
   }
@@ -128,8 +128,8 @@ class LogRollbackTest {
     ForkPoint fork = forkIn(fixture, stream.end() - 200);
     // A rollback saves the discarded writes to a file. With 1 free byte, that file does not fit.
     // With 10,000 free bytes it fits, but would leave too little free space.
-    for (long room : new long[] {1, 10_000}) {
-      fixture.store.setCapacity(fixture.store.used() + room);
+    for (long freeBytes : new long[] {1, 10_000}) {
+      fixture.store.setCapacity(fixture.store.used() + freeBytes);
       assertThatThrownBy(() -> new LogCut(fixture.log, fork)).isInstanceOf(IOException.class);
       assertThat(fixture.store.files()).noneMatch(name -> name.startsWith("temp"));
     }

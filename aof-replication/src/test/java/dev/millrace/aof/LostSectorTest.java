@@ -131,7 +131,7 @@ class LostSectorTest {
     assertThat(log.checks().doubts()).isEqualTo(2);
     assertThat(log.recovery().report()).singleElement().asString().contains("each of 2 commands");
     assertThat(Doubts.in(store)).containsExactly(first, second);
-    Doubts.forgetFrom(store, second);
+    Doubts.removeFrom(store, second);
     assertThat(Doubts.in(store)).containsExactly(first);
   }
 

@@ -68,12 +68,12 @@ class MemoryFileStoreTest {
   @Test
   void shouldPutScratchFilesInMemoryOnlyWhenTheDiskIsFull(@TempDir Path directory)
       throws IOException {
-    for (long roomBytes : new long[] {1L << 30, 0}) {
-      try (FileChannel file = ScratchFile.open(directory, roomBytes)) {
+    for (long freeBytes : new long[] {1L << 30, 0}) {
+      try (FileChannel file = ScratchFile.open(directory, freeBytes)) {
         file.write(ByteBuffer.wrap(new byte[] {7}));
         ByteBuffer read = ByteBuffer.allocate(1);
         assertThat(file.read(read, 0)).isEqualTo(1);
-        assertThat(scratchFilesInMemory()).isEqualTo(roomBytes == 0 ? 1 : 0);
+        assertThat(scratchFilesInMemory()).isEqualTo(freeBytes == 0 ? 1 : 0);
       }
       assertThat(directory).isEmptyDirectory();
     }

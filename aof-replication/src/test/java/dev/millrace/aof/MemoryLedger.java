@@ -13,7 +13,7 @@ class MemoryLedger implements Ledger {
   private final List<LedgerRecord> before;
   private final List<LedgerRecord> all;
   private int synced;
-  private boolean aside;
+  private boolean invalidated;
   boolean full;
 
   MemoryLedger(List<LedgerRecord> before) {
@@ -44,12 +44,12 @@ class MemoryLedger implements Ledger {
   }
 
   MemoryLedger reopened() {
-    return new MemoryLedger(aside ? List.of() : all);
+    return new MemoryLedger(invalidated ? List.of() : all);
   }
 
-  MemoryLedger afterPowerCut(RandomGenerator chance) {
+  MemoryLedger afterPowerCut(RandomGenerator random) {
     return new MemoryLedger(
-        aside ? List.of() : all.subList(0, chance.nextInt(synced, all.size() + 1)));
+        invalidated ? List.of() : all.subList(0, random.nextInt(synced, all.size() + 1)));
   }
 
   @Override
@@ -69,12 +69,12 @@ class MemoryLedger implements Ledger {
 
   @Override
   public void sync() {
-    aside = full;
-    syncWhereThereIsRoom();
+    invalidated = full;
+    syncUnlessDiskFull();
   }
 
   @Override
-  public void syncWhereThereIsRoom() {
+  public void syncUnlessDiskFull() {
     if (!full) {
       synced = all.size();
     }

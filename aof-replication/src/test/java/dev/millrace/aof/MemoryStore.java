@@ -52,8 +52,8 @@ final class MemoryStore implements SegmentStore {
 
   private static final class Inode {
     private byte[] content = {};
-    private byte[] forced = {};
-    private final List<Write> unforced = new ArrayList<>();
+    private byte[] synced = {};
+    private final List<Write> unsynced = new ArrayList<>();
   }
 
   /**
@@ -93,7 +93,7 @@ final class MemoryStore implements SegmentStore {
    * Selects the files whose fsync fails with ENOSPC. This happens on volumes that allocate space
    * only when data is flushed.
    */
-  Predicate<String> syncFindsNoRoom = name -> false;
+  Predicate<String> syncHitsEnospc = name -> false;
 
   int syncs;
 
@@ -110,12 +110,12 @@ final class MemoryStore implements SegmentStore {
   }
 
   /** Returns one possible state of the disk after a power cut. */
-  MemoryStore afterPowerCut(RandomGenerator chance) {
+  MemoryStore afterPowerCut(RandomGenerator random) {
     MemoryStore left = new MemoryStore();
     Map<String, Inode> survived = new TreeMap<>(syncedNames);
-    int luck = chance.nextInt(0, 101);
+    int survivalPercent = random.nextInt(0, 101);
     for (Link link : unsyncedLinks) {
-      if (chance.nextInt(100) < luck) {
+      if (random.nextInt(100) < survivalPercent) {
         if (link.removed != null) {
           survived.remove(link.removed);
         }
@@ -124,17 +124,17 @@ final class MemoryStore implements SegmentStore {
         }
       }
     }
-    survived.forEach((name, inode) -> left.put(name, content(inode, chance)));
+    survived.forEach((name, inode) -> left.put(name, content(inode, random)));
     return left;
   }
 
-  private static byte[] content(Inode inode, RandomGenerator chance) {
-    byte[] content = inode.forced;
-    int luck = chance.nextInt(0, 101);
-    for (Write write : inode.unforced) {
+  private static byte[] content(Inode inode, RandomGenerator random) {
+    byte[] content = inode.synced;
+    int survivalPercent = random.nextInt(0, 101);
+    for (Write write : inode.unsynced) {
       byte[] bytes = write.bytes;
       if (bytes == null) {
-        if (chance.nextInt(100) < luck) {
+        if (random.nextInt(100) < survivalPercent) {
           content = Arrays.copyOf(content, Math.min(content.length, write.position));
         }
         continue;
@@ -142,7 +142,7 @@ final class MemoryStore implements SegmentStore {
       for (int from = 0; from < bytes.length; ) {
         int at = write.position + from;
         int n = Math.min(bytes.length - from, PAGE - at % PAGE);
-        if (chance.nextInt(100) < luck) {
+        if (random.nextInt(100) < survivalPercent) {
           content = Arrays.copyOf(content, Math.max(content.length, at + n));
           System.arraycopy(bytes, from, content, at, n);
         }
@@ -165,7 +165,7 @@ final class MemoryStore implements SegmentStore {
   void put(String name, byte[] content) {
     Inode inode = new Inode();
     inode.content = content.clone();
-    inode.forced = inode.content.clone();
+    inode.synced = inode.content.clone();
     names.put(name, inode);
     syncedNames.put(name, inode);
   }
@@ -305,7 +305,7 @@ final class MemoryStore implements SegmentStore {
       inode.content =
           Arrays.copyOf(inode.content, Math.max(inode.content.length, at + chunk.length));
       System.arraycopy(chunk, 0, inode.content, at, chunk.length);
-      inode.unforced.add(new Write(at, chunk));
+      inode.unsynced.add(new Write(at, chunk));
       if (full) {
         throw new DiskFullException("no room for " + name, new IOException("full"));
       }
@@ -327,24 +327,24 @@ final class MemoryStore implements SegmentStore {
       if (syncFails.test(name)) {
         throw new IOException("Input/output error");
       }
-      if (syncFindsNoRoom.test(name)) {
+      if (syncHitsEnospc.test(name)) {
         // Behave like Linux: a failed fsync marks the unwritten pages as clean, so the next fsync
         // succeeds without writing them.
-        inode.unforced.clear();
+        inode.unsynced.clear();
         throw new DiskFullException("no room for " + name, new IOException("full"));
       }
       syncs++;
-      for (Write write : inode.unforced) {
-        inode.forced = write.applied(inode.forced);
+      for (Write write : inode.unsynced) {
+        inode.synced = write.applied(inode.synced);
       }
-      inode.unforced.clear();
+      inode.unsynced.clear();
     }
 
     @Override
     public void truncate(long size) throws IOException {
       observer.before("truncate " + name);
       inode.content = Arrays.copyOf(inode.content, (int) size);
-      inode.unforced.add(new Write((int) size, null));
+      inode.unsynced.add(new Write((int) size, null));
     }
 
     @Override

@@ -52,9 +52,9 @@ class PowerCutTest {
     fixture.write(units.add(TestStream.select(0)));
     fixture.writer.sync();
     fixture.write(units.next());
-    fixture.store.syncFindsNoRoom = name -> true;
+    fixture.store.syncHitsEnospc = name -> true;
     assertThatThrownBy(fixture.writer::sync).isInstanceOf(DiskFullException.class);
-    fixture.store.syncFindsNoRoom = name -> false;
+    fixture.store.syncHitsEnospc = name -> false;
     // The fsync failed, but the data is still in the page cache, so the file looks complete.
     SegmentedLog found =
         LogFixture.open(fixture.store, fixture.ledger.reopened(), LogFixture.OPTIONS);

@@ -26,7 +26,7 @@ class RateLimitTest {
   @Test
   void shouldNotSplitOrDelaySendsWithoutALimit() {
     assertThat(limit.step(MEGABYTE)).isEqualTo(MEGABYTE);
-    assertThat(limit.done(1000 * MEGABYTE)).isZero();
+    assertThat(limit.charge(1000 * MEGABYTE)).isZero();
   }
 
   @Test
@@ -38,7 +38,7 @@ class RateLimitTest {
       long step = limit.step(MEGABYTE);
       assertThat(step).isEqualTo(RateLimit.STEP_BYTES);
       sent += step;
-      now.addAndGet(Math.max(0, limit.done(step)));
+      now.addAndGet(Math.max(0, limit.charge(step)));
     }
     assertThat(now.get() - began).isBetween(10 * SECOND - 5 * MILLI, 10 * SECOND + MILLI);
   }
@@ -48,7 +48,7 @@ class RateLimitTest {
     rate.set(64 * MEGABYTE);
     long began = now.get();
     for (long sent = 0; sent < 64 * MEGABYTE; sent += RateLimit.STEP_BYTES) {
-      now.addAndGet(Math.max(0, limit.done(RateLimit.STEP_BYTES)) + MILLI / 10);
+      now.addAndGet(Math.max(0, limit.charge(RateLimit.STEP_BYTES)) + MILLI / 10);
     }
     assertThat(now.get() - began).isBetween(SECOND - 5 * MILLI, SECOND + 5 * MILLI);
   }
@@ -56,9 +56,9 @@ class RateLimitTest {
   @Test
   void shouldNotBurstAfterALongPause() {
     rate.set(MEGABYTE);
-    limit.done(RateLimit.STEP_BYTES);
+    limit.charge(RateLimit.STEP_BYTES);
     now.addAndGet(60 * SECOND);
-    long wait = limit.done(RateLimit.STEP_BYTES);
+    long wait = limit.charge(RateLimit.STEP_BYTES);
     assertThat(wait).isGreaterThan(50 * MILLI);
   }
 
@@ -69,15 +69,15 @@ class RateLimitTest {
     assertThat(limit.step(60)).isEqualTo(60);
     rate.set(1);
     assertThat(limit.step(MEGABYTE)).isEqualTo(1);
-    assertThat(limit.done(MEGABYTE)).isBetween(SECOND - 3 * MILLI, SECOND);
+    assertThat(limit.charge(MEGABYTE)).isBetween(SECOND - 3 * MILLI, SECOND);
   }
 
   @Test
   void shouldFollowAChangeOfTheLimit() {
     rate.set(1);
-    limit.done(1);
+    limit.charge(1);
     rate.set(0);
     assertThat(limit.step(MEGABYTE)).isEqualTo(MEGABYTE);
-    assertThat(limit.done(MEGABYTE)).isZero();
+    assertThat(limit.charge(MEGABYTE)).isZero();
   }
 }

@@ -214,9 +214,9 @@ class RealDiskTest {
     try (FileSegmentFile file =
             new FileSegmentFile(directory().resolve("any"), StandardOpenOption.READ);
         Arena arena = Arena.ofConfined()) {
-      assertThat(file.copied(arena, content.length, refused).toArray(ValueLayout.JAVA_BYTE))
+      assertThat(file.readIntoArena(arena, content.length, refused).toArray(ValueLayout.JAVA_BYTE))
           .isEqualTo(content);
-      assertThatThrownBy(() -> file.copied(arena, content.length + 1, refused)).isSameAs(refused);
+      assertThatThrownBy(() -> file.readIntoArena(arena, content.length + 1, refused)).isSameAs(refused);
     }
   }
 
@@ -256,7 +256,7 @@ class RealDiskTest {
   }
 
   /** Starts redis-server on a copy of the directory, runs one command, and stops it. */
-  private String queryRedis(String... question) throws Exception {
+  private String queryRedis(String... command) throws Exception {
     Path redis = Files.createTempDirectory(parent, "redis");
     Path copy = Files.createDirectory(redis.resolve("appendonlydir"));
     try (Stream<Path> files = Files.list(directory())) {
@@ -290,20 +290,20 @@ class RealDiskTest {
             assertThat(server.isAlive()).as(Files.readString(redis.resolve("log"))).isTrue();
             return Files.exists(socket) && "PONG".equals(client(socket, "PING"));
           });
-      return client(socket, question);
+      return client(socket, command);
     } finally {
       server.destroy();
       assertThat(server.waitFor(10, TimeUnit.SECONDS)).isTrue();
     }
   }
 
-  private static String client(Path socket, String... words) throws Exception {
+  private static String client(Path socket, String... arguments) throws Exception {
     List<String> command =
-        Stream.concat(Stream.of("redis-cli", "-s", socket.toString()), Stream.of(words)).toList();
+        Stream.concat(Stream.of("redis-cli", "-s", socket.toString()), Stream.of(arguments)).toList();
     Process client = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String answer =
+    String reply =
         new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();
     client.waitFor();
-    return answer;
+    return reply;
   }
 }

@@ -182,8 +182,8 @@ class RetentionTest {
     fixture.store.setCapacity(fixture.store.used());
     fixture.log.retire();
 
-    own.requireInForce();
-    reader.requireInForce();
+    own.requireNotRevoked();
+    reader.requireNotRevoked();
     assertThat(fixture.log.held().start()).isZero();
   }
 
@@ -201,10 +201,10 @@ class RetentionTest {
     fixture.store.setCapacity(fixture.store.used() + 1);
     fixture.log.retire();
     assertThat(fixture.log.bases()).hasSize(1);
-    replica.requireInForce();
+    replica.requireNotRevoked();
 
     fixture.log.drafts().newBase(stream.end(), 2 * stream.end()).close();
-    assertThatThrownBy(replica::requireInForce).hasMessageContaining("lack of free space");
+    assertThatThrownBy(replica::requireNotRevoked).hasMessageContaining("lack of free space");
   }
 
   @Test
@@ -339,6 +339,6 @@ class RetentionTest {
     source.close();
     assertThat(fixture.log.held().start()).isEqualTo(second.range().end());
     assertThat(fixture.log.openTransfer(second.range().start())).isNull();
-    assertThat(fixture.log.segments().get(1).rotten()).isTrue();
+    assertThat(fixture.log.segments().get(1).corrupt()).isTrue();
   }
 }

@@ -68,7 +68,7 @@ class SegmentCompressionTest {
       for (long from : new long[] {0, 1, FRAME - 1, FRAME, LARGE, stream.end() - 1}) {
         assertThat(read(each, from)).isEqualTo(stream.bytes(from, stream.end()));
       }
-      assertThat(UnitPlaces.lastEnd(each, new RespScanner(), FRAME + 7))
+      assertThat(UnitPlaces.lastBoundary(each, new RespScanner(), FRAME + 7))
           .isEqualTo(stream.boundaryBefore(FRAME + 7));
     }
   }
@@ -437,9 +437,9 @@ class SegmentCompressionTest {
   }
 
   private byte[] truncatedAt(MemoryStore disk, long offset) throws IOException {
-    MemoryLedger noted = ledger.reopened();
-    LogTruncation.truncate(OPTIONS, disk, noted.source(), new RespScanner(), () -> 0, offset);
-    return read(LogFixture.open(disk, noted.reopened(), OPTIONS), 0);
+    MemoryLedger reopenedLedger = ledger.reopened();
+    LogTruncation.truncate(OPTIONS, disk, reopenedLedger.source(), new RespScanner(), () -> 0, offset);
+    return read(LogFixture.open(disk, reopenedLedger.reopened(), OPTIONS), 0);
   }
 
   private SegmentedLog reopen(MemoryStore disk) throws IOException {

@@ -81,7 +81,7 @@ class SlowFsyncTest {
     }
   }
 
-  private void letTheDiskCatchUp() {
+  private void runPendingFsyncs() {
     while (!cycles.isEmpty()) {
       cycles.remove().run();
     }
@@ -112,7 +112,7 @@ class SlowFsyncTest {
     journal.onTimeout(0);
     assertThat(journal.idleNanos()).as("during the fsync").isLessThan(SECOND_NANOS / 10);
 
-    letTheDiskCatchUp();
+    runPendingFsyncs();
     assertThat(log.durableOffset()).isEqualTo(stream.end());
     assertThat(journal.idleNanos()).isEqualTo(SECOND_NANOS);
   }
@@ -150,7 +150,7 @@ class SlowFsyncTest {
     fill(5);
     int before = store.syncs;
 
-    letTheDiskCatchUp();
+    runPendingFsyncs();
 
     assertThat(store.syncs - before).as("five segments and one manifest").isEqualTo(6);
     assertThat(durable).isSorted().endsWith(stream.end());
@@ -170,13 +170,13 @@ class SlowFsyncTest {
   @Test
   void shouldCompleteASyncRequestOnlyAfterTheFsync() throws Exception {
     fill(2);
-    List<Long> answers = new ArrayList<>();
-    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) answers::add);
-    assertThat(answers).isEmpty();
+    List<Long> completed = new ArrayList<>();
+    control(StreamEvent.Kind.SYNC_REQUEST, (DurableListener) completed::add);
+    assertThat(completed).isEmpty();
 
-    letTheDiskCatchUp();
+    runPendingFsyncs();
 
-    assertThat(answers).containsExactly(stream.end());
+    assertThat(completed).containsExactly(stream.end());
   }
 
   @Test
@@ -184,7 +184,7 @@ class SlowFsyncTest {
     fill(3);
 
     control(StreamEvent.Kind.STOP, journal);
-    letTheDiskCatchUp();
+    runPendingFsyncs();
 
     assertThat(journal.state()).isEqualTo(JournalState.STOPPED);
     SplittableRandom random = new SplittableRandom(1);
@@ -199,7 +199,7 @@ class SlowFsyncTest {
   void shouldFailWhenABackgroundFsyncFails() throws Exception {
     fill(2);
     store.syncFails = name -> true;
-    letTheDiskCatchUp();
+    runPendingFsyncs();
 
     journal.onTimeout(0);
 
@@ -231,7 +231,7 @@ class SlowFsyncTest {
     String manifest = Manifest.fileName(LogFixture.OPTIONS.name());
     byte[] old = store.get(manifest);
     fill(3);
-    letTheDiskCatchUp();
+    runPendingFsyncs();
     MemoryStore left = store.copy();
     left.put(manifest, old);
     String second = log.segments().get(1).name().fileName();

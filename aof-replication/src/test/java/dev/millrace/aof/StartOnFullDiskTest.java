@@ -19,20 +19,20 @@ class StartOnFullDiskTest {
 
   @Test
   void shouldOpenOnAFullDiskAfterACrashAtAnyStep() throws IOException {
-    expectToBeOpenedOnAFullDisk(new MemoryStore(), new MemoryLedger(List.of()));
+    assertOpensOnFullDisk(new MemoryStore(), new MemoryLedger(List.of()));
     for (String step : List.of("sealed", "create stream", "sync directory", "rename temp_")) {
       LogFixture fixture = LogFixture.threeSegments(stream);
       String last = fixture.lastSegment();
-      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+      assertOpensOnFullDisk(fixture.store.copy(), fixture.ledger.reopened());
       if (step.equals("sealed")) {
         sealWithoutSuccessor(fixture);
       } else {
         crashDuring(fixture, step);
       }
-      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+      assertOpensOnFullDisk(fixture.store.copy(), fixture.ledger.reopened());
       byte[] torn = fixture.store.get(last);
       fixture.store.put(last, Arrays.copyOf(torn, torn.length - 1));
-      expectToBeOpenedOnAFullDisk(fixture.store.copy(), fixture.ledger.reopened());
+      assertOpensOnFullDisk(fixture.store.copy(), fixture.ledger.reopened());
     }
   }
 
@@ -54,7 +54,7 @@ class StartOnFullDiskTest {
    * Checks that two startups in a row succeed on a full disk, and that writes work again once space
    * is available.
    */
-  private static void expectToBeOpenedOnAFullDisk(MemoryStore store, MemoryLedger first)
+  private static void assertOpensOnFullDisk(MemoryStore store, MemoryLedger first)
       throws IOException {
     MemoryLedger ledger = first;
     // Delete the temporary manifest before filling the disk. Otherwise startup would delete it, and

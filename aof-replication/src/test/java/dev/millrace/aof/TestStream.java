@@ -21,10 +21,10 @@ final class TestStream {
     boundaries.add(0L);
   }
 
-  static byte[] command(String... words) {
-    StringBuilder text = new StringBuilder("*" + words.length + "\r\n");
-    for (String word : words) {
-      text.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+  static byte[] command(String... arguments) {
+    StringBuilder text = new StringBuilder("*" + arguments.length + "\r\n");
+    for (String argument : arguments) {
+      text.append('$').append(argument.length()).append("\r\n").append(argument).append("\r\n");
     }
     return text.toString().getBytes(StandardCharsets.ISO_8859_1);
   }

@@ -154,12 +154,12 @@ public final class Backlog implements AutoCloseable {
     long from = position;
     long left = bytes;
     while (left > 0) {
-      long at = place();
-      long here = Math.min(left, roomInBlock());
-      MemorySegment.copy(source, from, BlockMemory.ALL, at, here);
-      from += here;
-      left -= here;
-      appended += here;
+      long at = nextAddress();
+      long chunkBytes = Math.min(left, roomInBlock());
+      MemorySegment.copy(source, from, BlockMemory.ALL, at, chunkBytes);
+      from += chunkBytes;
+      left -= chunkBytes;
+      appended += chunkBytes;
     }
   }
 
@@ -174,12 +174,12 @@ public final class Backlog implements AutoCloseable {
     int position = from;
     int left = length;
     while (left > 0) {
-      long at = place();
-      int here = (int) Math.min(left, roomInBlock());
-      MemorySegment.copy(source, position, BlockMemory.ALL, ValueLayout.JAVA_BYTE, at, here);
-      position += here;
-      left -= here;
-      appended += here;
+      long at = nextAddress();
+      int chunkBytes = (int) Math.min(left, roomInBlock());
+      MemorySegment.copy(source, position, BlockMemory.ALL, ValueLayout.JAVA_BYTE, at, chunkBytes);
+      position += chunkBytes;
+      left -= chunkBytes;
+      appended += chunkBytes;
     }
   }
 
@@ -382,7 +382,7 @@ public final class Backlog implements AutoCloseable {
   // ---- writer internals
 
   /** Returns the address of the next byte, starting a new block if the current one is full. */
-  private long place() {
+  private long nextAddress() {
     int position = (int) (appended & (blockBytes - 1));
     if (position == 0 || current == null) {
       beginBlock();

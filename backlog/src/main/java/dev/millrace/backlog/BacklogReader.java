@@ -54,12 +54,12 @@ public final class BacklogReader implements AutoCloseable {
    */
   public @Nullable BlockSlice next(int maxBytes, long limitOffset) {
     int length = prepareRead(maxBytes, limitOffset);
-    Block here = block;
-    if (length == 0 || here == null) {
+    Block current = block;
+    if (length == 0 || current == null) {
       return null;
     }
-    here.retain();
-    BlockSlice slice = new BlockSlice(here, offset, (int) (offset & blockMask), length);
+    current.retain();
+    BlockSlice slice = new BlockSlice(current, offset, (int) (offset & blockMask), length);
     advance(length);
     return slice;
   }
@@ -71,24 +71,24 @@ public final class BacklogReader implements AutoCloseable {
    */
   public @Nullable ByteBuffer peek(int maxBytes, long limitOffset) {
     int length = prepareRead(maxBytes, limitOffset);
-    Block here = block;
-    if (length == 0 || here == null) {
+    Block current = block;
+    if (length == 0 || current == null) {
       return null;
     }
-    ByteBuffer over = view;
-    if (over == null) {
-      over = here.view(0, blockBytes);
-      view = over;
+    ByteBuffer buffer = view;
+    if (buffer == null) {
+      buffer = current.view(0, blockBytes);
+      view = buffer;
     }
     int position = (int) (offset & blockMask);
-    return over.limit(position + length).position(position);
+    return buffer.limit(position + length).position(position);
   }
 
   /** Advances past {@code bytes} of the bytes returned by {@link #peek}. */
   public void advance(int bytes) {
     int position = (int) (offset & blockMask);
-    Block here = block;
-    if (here == null) {
+    Block current = block;
+    if (current == null) {
       throw new IllegalStateException("a reader at " + offset + " went on without having looked");
     }
     Check.that(bytes >= 0 && bytes <= blockBytes - position, "a reader went on by %d bytes", bytes);
@@ -97,7 +97,7 @@ public final class BacklogReader implements AutoCloseable {
       // The block is fully read, so release it. Each BlockSlice holds its own reference.
       block = null;
       view = null;
-      here.release();
+      current.release();
     }
   }
 
@@ -134,11 +134,11 @@ public final class BacklogReader implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    Block here = block;
-    if (here != null) {
+    Block current = block;
+    if (current != null) {
       block = null;
       view = null;
-      here.release();
+      current.release();
     }
   }
 }

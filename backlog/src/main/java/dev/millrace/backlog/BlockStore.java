@@ -50,7 +50,7 @@ final class BlockStore {
 
   /** Checks up to {@code blocks} retired blocks and frees those without readers. */
   void reclaim(int blocks) {
-    for (int looked = 0; looked < blocks && !retired.isEmpty(); looked++) {
+    for (int checked = 0; checked < blocks && !retired.isEmpty(); checked++) {
       if (nextRetired >= retired.size()) {
         nextRetired = 0;
       }

@@ -31,9 +31,9 @@ public record ForkPoint(ReplicationId id, long offset) {
     theirs.earlier().forEach(one -> known.add(one.id()));
     ForkPoint furthest = null;
     for (ReplicationId id : known) {
-      long here = Math.min(end, ours.validUpTo(id));
-      long there = Math.min(theirEnd, theirs.validUpTo(id));
-      long shared = Math.min(here, there);
+      long ourLimit = Math.min(end, ours.validUpTo(id));
+      long theirLimit = Math.min(theirEnd, theirs.validUpTo(id));
+      long shared = Math.min(ourLimit, theirLimit);
       if (shared > 0 && (furthest == null || shared > furthest.offset)) {
         furthest = new ForkPoint(id, shared);
       }

@@ -27,8 +27,8 @@ public final class Mappings {
 
   private Mappings() {}
 
-  public static void observe(@Nullable Observer only) {
-    observer = only;
+  public static void observe(@Nullable Observer newObserver) {
+    observer = newObserver;
   }
 
   public static void mapped(long address, long bytes) {

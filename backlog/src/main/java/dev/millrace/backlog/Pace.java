@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
  * therefore nap first: it sleeps for a fixed time, and then polls the ring. It waits for a wake-up
  * only if there is still no event. Under load, napping saves wake-ups and gives larger batches.
  *
- * <p>Owned by: the consumer; {@link #napNanos} and {@link #hurry} are thread-safe.
+ * <p>Owned by: the consumer; {@link #napNanos} and {@link #wakeUp} are thread-safe.
  */
 public final class Pace implements SequenceBarrier {
   private final Environment environment;
   private final SequenceBarrier barrier;
-  private final AdaptiveWaitStrategy waiting;
+  private final AdaptiveWaitStrategy waitStrategy;
   private final BooleanSupplier endOfWait = this::isWaitOver;
   private @Nullable LongSupplier idleNanos;
   private long wanted;
@@ -36,10 +36,10 @@ public final class Pace implements SequenceBarrier {
   private volatile long napNanos;
   private volatile @Nullable Thread consumer;
 
-  Pace(Environment environment, SequenceBarrier barrier, AdaptiveWaitStrategy waiting) {
+  Pace(Environment environment, SequenceBarrier barrier, AdaptiveWaitStrategy waitStrategy) {
     this.environment = environment;
     this.barrier = barrier;
-    this.waiting = waiting;
+    this.waitStrategy = waitStrategy;
   }
 
   /**
@@ -72,7 +72,7 @@ public final class Pace implements SequenceBarrier {
    * awake, it skips its next sleep. Call when a client is waiting for the latest event to be
    * handled. Thread-safe; costs a system call only if the consumer is parked.
    */
-  public void hurry() {
+  public void wakeUp() {
     LockSupport.unpark(consumer);
   }
 
@@ -92,7 +92,7 @@ public final class Pace implements SequenceBarrier {
     }
     LongSupplier idle = idleNanos;
     boolean isOver =
-        waiting.await(
+        waitStrategy.await(
             endOfWait, idle == null ? AdaptiveWaitStrategy.NO_DEADLINE : since + idle.getAsLong());
     isNapWorthwhile = isOver && environment.nanoTime() - since < nanos;
     if (!isOver) {

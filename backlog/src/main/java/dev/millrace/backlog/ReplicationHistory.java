@@ -71,11 +71,11 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * Returns the offset up to which the given ID is valid: {@link Long#MAX_VALUE} for the current
    * ID, -1 for an unknown ID.
    */
-  public long validUpTo(ReplicationId asked) {
-    if (asked.equals(id)) {
+  public long validUpTo(ReplicationId requestedId) {
+    if (requestedId.equals(id)) {
       return Long.MAX_VALUE;
     }
-    Earlier known = find(earlier, asked);
+    Earlier known = find(earlier, requestedId);
     return known == null ? -1 : known.validUpTo();
   }
 
@@ -95,11 +95,11 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * <p>Redis counts offsets from 1. The replica therefore sends {@code start + 1} in its PSYNC, and
    * {@code second_repl_offset} is {@link #previousValidUpTo} + 1.
    *
-   * @param asked the replica's replication ID
+   * @param requestedId the replica's replication ID
    * @param start how many bytes of the stream the replica has
    */
-  public boolean covers(ReplicationId asked, long start) {
-    return start <= validUpTo(asked);
+  public boolean covers(ReplicationId requestedId, long start) {
+    return start <= validUpTo(requestedId);
   }
 
   /**
@@ -108,7 +108,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * but those bytes are not part of this server's stream.
    */
   public ReplicationHistory fork(ReplicationId newId, long offset) {
-    if (isNothing(offset)) {
+    if (isBlank(offset)) {
       return startingWith(newId);
     }
     return new ReplicationHistory(newId, earlierAfterSwitch(offset, newId), true);
@@ -118,7 +118,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * Whether the stream is empty and its only replication ID was generated locally. No other server
    * can share such a history.
    */
-  public boolean isNothing(long end) {
+  public boolean isBlank(long end) {
     return idIsOwn && earlier.isEmpty() && end == 0;
   }
 
@@ -153,7 +153,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * <p>The history keeps the IDs of the discarded writes, because replicas may still use those IDs.
    * Their validity now ends at the divergence point.
    */
-  public ReplicationHistory backAt(ForkPoint fork) {
+  public ReplicationHistory rolledBackTo(ForkPoint fork) {
     if (!fork.id().equals(id)) {
       return adopt(fork.id(), fork.offset());
     }
@@ -178,8 +178,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
     // Put the replaced ID first in the list. Put it second if this server generated the ID and
     // wrote nothing under it. The first entry thus remains the ID of the most recent writes, which
     // this server sends in its PSYNC even after several ID changes.
-    int place = isNothingUnderId(offset) ? Math.min(1, all.size()) : 0;
-    all.add(place, new Earlier(id, offset));
+    int index = isIdUnused(offset) ? Math.min(1, all.size()) : 0;
+    all.add(index, new Earlier(id, offset));
     return shortened(all);
   }
 
@@ -189,14 +189,14 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    */
   private static List<Earlier> shortened(List<Earlier> all) {
     while (all.size() > EARLIER_MAX) {
-      int least = all.size() - 1;
+      int dropIndex = all.size() - 1;
       for (int i = all.size() - 1; i > 0; i--) {
         if (all.get(i).validUpTo() == all.get(i - 1).validUpTo()) {
-          least = i;
+          dropIndex = i;
           break;
         }
       }
-      all.remove(least);
+      all.remove(dropIndex);
     }
     return all;
   }
@@ -208,11 +208,11 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    *
    * @param end the end offset of this server's stream
    */
-  public ReplicationId nameOfStream(long end) {
-    return isNothingUnderId(end) ? earlier.getFirst().id() : id;
+  public ReplicationId psyncId(long end) {
+    return isIdUnused(end) ? earlier.getFirst().id() : id;
   }
 
-  private boolean isNothingUnderId(long end) {
+  private boolean isIdUnused(long end) {
     return idIsOwn && !earlier.isEmpty() && end <= earlier.getFirst().validUpTo();
   }
 }

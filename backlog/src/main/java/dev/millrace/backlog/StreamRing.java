@@ -35,7 +35,7 @@ public final class StreamRing implements AutoCloseable {
   private static final long NOTHING = -1;
 
   private final Environment environment;
-  private final AdaptiveWaitStrategy waiting;
+  private final AdaptiveWaitStrategy waitStrategy;
   private final RingBuffer<StreamEvent> ring;
   private final ConsumerFailureListener failures;
   private final List<Consumer> consumers = new ArrayList<>();
@@ -65,8 +65,8 @@ public final class StreamRing implements AutoCloseable {
    */
   public StreamRing(Environment environment, int capacity, ConsumerFailureListener failures) {
     this.environment = environment;
-    this.waiting = new AdaptiveWaitStrategy(environment);
-    this.ring = RingBuffer.createSingleProducer(StreamEvent::new, capacity, waiting);
+    this.waitStrategy = new AdaptiveWaitStrategy(environment);
+    this.ring = RingBuffer.createSingleProducer(StreamEvent::new, capacity, waitStrategy);
     this.failures = failures;
   }
 
@@ -80,7 +80,7 @@ public final class StreamRing implements AutoCloseable {
     // Limit a batch to half of the ring. A consumer frees its entries only when the batch ends, and
     // the producer needs free entries in the meantime.
     int batchMax = Math.max(1, ring.getBufferSize() / 2);
-    Pace pace = new Pace(environment, ring.newBarrier(), waiting);
+    Pace pace = new Pace(environment, ring.newBarrier(), waitStrategy);
     BatchEventProcessor<StreamEvent> processor =
         new BatchEventProcessorBuilder().setMaxBatchSize(batchMax).build(ring, pace, handler);
     processor.setExceptionHandler(new FailureReport(threadName, failures));
@@ -124,7 +124,7 @@ public final class StreamRing implements AutoCloseable {
   public boolean tryPublishAppended(long offset, int selectedDb) {
     checkOffset(offset);
     if (flush() && ring.hasAvailableCapacity(1)) {
-      enter(StreamEvent.Kind.APPENDED, offset, selectedDb, null);
+      publish(StreamEvent.Kind.APPENDED, offset, selectedDb, null);
       return true;
     }
     if (waitingAppended != NOTHING) {
@@ -143,10 +143,10 @@ public final class StreamRing implements AutoCloseable {
   public boolean tryPublishControl(
       StreamEvent.Kind kind, long offset, int selectedDb, @Nullable Object payload) {
     Check.that(kind != StreamEvent.Kind.APPENDED, "APPENDED is no control event");
-    boolean nothingWaits = flush();
-    if (nothingWaits && ring.hasAvailableCapacity(1)) {
+    boolean flushed = flush();
+    if (flushed && ring.hasAvailableCapacity(1)) {
       checkOffset(offset);
-      enter(kind, offset, selectedDb, payload);
+      publish(kind, offset, selectedDb, payload);
       return true;
     }
     if (!hasRoom()) {
@@ -172,12 +172,12 @@ public final class StreamRing implements AutoCloseable {
   public boolean flush() {
     while (!waitingControls.isEmpty() && ring.hasAvailableCapacity(1)) {
       StreamEvent event = waitingControls.removeFirst();
-      enter(event.kind(), event.offset(), event.selectedDb(), event.payload());
+      publish(event.kind(), event.offset(), event.selectedDb(), event.payload());
     }
     if (waitingAppended != NOTHING && waitingControls.isEmpty() && ring.hasAvailableCapacity(1)) {
       long offset = waitingAppended;
       waitingAppended = NOTHING;
-      enter(StreamEvent.Kind.APPENDED, offset, waitingAppendedDb, null);
+      publish(StreamEvent.Kind.APPENDED, offset, waitingAppendedDb, null);
     }
     return waitingControls.isEmpty() && waitingAppended == NOTHING;
   }
@@ -227,15 +227,15 @@ public final class StreamRing implements AutoCloseable {
     boolean interrupted = false;
     for (Consumer consumer : consumers) {
       // Call halt() repeatedly, because a thread that is not running yet misses the call.
-      long patience = JOIN_MILLIS_MAX;
-      while (consumer.thread.isAlive() && patience > 0) {
+      long remainingMillis = JOIN_MILLIS_MAX;
+      while (consumer.thread.isAlive() && remainingMillis > 0) {
         try {
           consumer.processor.halt();
           environment.join(consumer.thread, TimeUnit.MILLISECONDS.toNanos(10));
         } catch (InterruptedException e) {
           interrupted = true;
         }
-        patience -= 10;
+        remainingMillis -= 10;
       }
       Check.that(!consumer.thread.isAlive(), "%s does not end", consumer.thread.getName());
     }
@@ -244,14 +244,14 @@ public final class StreamRing implements AutoCloseable {
     }
   }
 
-  private void enter(StreamEvent.Kind kind, long offset, int db, @Nullable Object payload) {
+  private void publish(StreamEvent.Kind kind, long offset, int db, @Nullable Object payload) {
     long sequence = ring.next();
     // Nothing may throw between next() and publish(), because an unpublished entry blocks the ring.
     ring.get(sequence).set(kind, offset, db, payload);
     ring.publish(sequence);
     if (kind != StreamEvent.Kind.APPENDED) {
       for (int i = 0; i < consumers.size(); i++) {
-        consumers.get(i).pace.hurry();
+        consumers.get(i).pace.wakeUp();
       }
     }
   }

@@ -89,20 +89,20 @@ class AdaptiveWaitStrategyTest {
   void shouldNotSpinWhileWaiting() throws Exception {
     AdaptiveWaitStrategy waiting = new AdaptiveWaitStrategy(Environment.SYSTEM, 2);
     AtomicBoolean done = new AtomicBoolean();
-    AtomicLong looks = new AtomicLong();
+    AtomicLong checks = new AtomicLong();
     Thread sleeper =
         new Thread(() ->
             waiting.await(
                 () -> {
-                  looks.incrementAndGet();
+                  checks.incrementAndGet();
                   return done.get();
                 },
                 AdaptiveWaitStrategy.NO_DEADLINE));
     sleeper.start();
     await().until(() -> sleeper.getState() == Thread.State.WAITING);
-    long looksAsleep = looks.get();
+    long checksAsleep = checks.get();
     waiting.await(() -> false, System.nanoTime() + SECOND / 20);
-    assertThat(looks.get()).isEqualTo(looksAsleep).isLessThan(5);
+    assertThat(checks.get()).isEqualTo(checksAsleep).isLessThan(5);
     done.set(true);
     waiting.signalAllWhenBlocking();
     sleeper.join();

@@ -37,8 +37,8 @@ class BacklogConcurrencyTest {
   @Test
   void shouldGiveEveryReaderTheSameBytesWhileTrimming() throws Exception {
     long mapped = BlockMemory.mappedBytes();
-    AtomicLong slicesElsewhere = new AtomicLong();
-    BlockingQueue<BlockSlice> elsewhere = new ArrayBlockingQueue<>(16);
+    AtomicLong slicesReleased = new AtomicLong();
+    BlockingQueue<BlockSlice> handedOff = new ArrayBlockingQueue<>(16);
     Backlog backlog = new Backlog(0, 4 * BLOCK, BLOCK, 16 * BLOCK);
     Hold hold = backlog.hold(0);
     BacklogReader journal = requireNonNull(backlog.openReader(0));
@@ -50,15 +50,15 @@ class BacklogConcurrencyTest {
       SplittableRandom journaling = random.split();
       ends.add(submit(threads, () -> follow(backlog, journal, hold, journaling)));
       SplittableRandom feeding = random.split();
-      ends.add(submit(threads, () -> handOn(backlog, feeder, elsewhere, feeding)));
-      ends.add(submit(threads, () -> compareAndRelease(elsewhere, slicesElsewhere)));
+      ends.add(submit(threads, () -> feed(backlog, feeder, handedOff, feeding)));
+      ends.add(submit(threads, () -> compareAndRelease(handedOff, slicesReleased)));
       SplittableRandom jumping = random.split();
       ends.add(submit(threads, () -> reopen(backlog, jumping)));
       for (Future<Long> end : ends) {
         assertThat(end.get()).as("seed %d, failure %s", seed, failure).isEqualTo(TOTAL);
       }
     }
-    assertThat(slicesElsewhere.get()).isPositive();
+    assertThat(slicesReleased.get()).isPositive();
     hold.close();
     journal.close();
     feeder.close();
@@ -138,16 +138,16 @@ class BacklogConcurrencyTest {
    * passed to another thread, which releases it. If the reader falls behind, it skips the bytes
    * that were trimmed.
    */
-  private long handOn(
+  private long feed(
       Backlog backlog,
       BacklogReader first,
-      BlockingQueue<BlockSlice> elsewhere,
+      BlockingQueue<BlockSlice> handedOff,
       SplittableRandom random) {
     BacklogReader reader = first;
     while (reader.offset() < TOTAL) {
       BlockSlice slice = reader.next(1 + random.nextInt(6000));
       if (slice != null) {
-        while (!elsewhere.offer(slice)) {
+        while (!handedOff.offer(slice)) {
           pause();
         }
       } else if (reader.fellBehind()) {
@@ -233,13 +233,13 @@ class BacklogConcurrencyTest {
         backlog.publish();
         BacklogReader reader = requireNonNull(backlog.openReader(100));
         BlockSlice slice = requireNonNull(reader.next(10));
-        Callable<Void> letGo =
+        Callable<Void> release =
             () -> {
               reader.close();
               slice.release();
               return null;
             };
-        Future<Void> released = threads.submit(letGo);
+        Future<Void> released = threads.submit(release);
         backlog.close();
         released.get(10, TimeUnit.SECONDS);
         assertThat(BlockMemory.mappedBytes()).isEqualTo(mapped);

@@ -137,13 +137,13 @@ class BacklogLawsTest {
       backlog.publish();
       assertThat(backlog.hasRoom(BLOCK)).isFalse();
       journal.advance(40 * BLOCK);
-      int asked = 0;
+      int attempts = 0;
       while (!backlog.hasRoom(BLOCK)) {
-        asked++;
-        assertThat(asked).as("never made room").isLessThan(20);
+        attempts++;
+        assertThat(attempts).as("never made room").isLessThan(20);
       }
       assertThat(backlog.held().lengthBytes() + BLOCK).isLessThanOrEqualTo(backlog.limitBytes());
-      assertThat(asked).as("the trimming is gradual").isPositive();
+      assertThat(attempts).as("the trimming is gradual").isPositive();
     }
   }
 

@@ -264,17 +264,17 @@ class BacklogTest {
       long end = 4000 + 3 * BLOCK;
       while (reader.offset() < end) {
         long offset = reader.offset();
-        ByteBuffer shown = requireNonNull(reader.peek(1500, end));
+        ByteBuffer peeked = requireNonNull(reader.peek(1500, end));
         int toBlockEnd = BLOCK - (int) (offset % BLOCK);
-        assertThat(shown.remaining())
+        assertThat(peeked.remaining())
             .isEqualTo((int) Math.min(Math.min(1500, toBlockEnd), end - offset));
-        assertThat(requireNonNull(reader.peek(1500, end)).remaining()).isEqualTo(shown.remaining());
+        assertThat(requireNonNull(reader.peek(1500, end)).remaining()).isEqualTo(peeked.remaining());
         assertThat(reader.offset()).isEqualTo(offset);
-        for (int i = 0; i < shown.remaining(); i++) {
-          assertThat(shown.get(shown.position() + i)).isEqualTo(pattern(offset + i));
+        for (int i = 0; i < peeked.remaining(); i++) {
+          assertThat(peeked.get(peeked.position() + i)).isEqualTo(pattern(offset + i));
         }
         // Consume only some of the peeked bytes; the next peek returns the rest.
-        reader.advance(Math.max(1, shown.remaining() - 100));
+        reader.advance(Math.max(1, peeked.remaining() - 100));
       }
       assertThat(reader.peek(1, Long.MAX_VALUE)).isNull();
       assertThatThrownBy(() -> reader.advance(BLOCK)).isInstanceOf(AssertionError.class);
@@ -287,11 +287,11 @@ class BacklogTest {
         BacklogReader reader = requireNonNull(backlog.openReader(0))) {
       fill(backlog, 100);
       backlog.publish();
-      ByteBuffer shown = requireNonNull(reader.peek(100, Long.MAX_VALUE));
+      ByteBuffer peeked = requireNonNull(reader.peek(100, Long.MAX_VALUE));
       fill(backlog, 10 * BLOCK);
       backlog.publish();
       for (int i = 0; i < 100; i++) {
-        assertThat(shown.get(i)).isEqualTo(pattern(i));
+        assertThat(peeked.get(i)).isEqualTo(pattern(i));
       }
       reader.advance(100);
       assertThat(requireNonNull(reader.peek(1, Long.MAX_VALUE)).get(100)).isEqualTo(pattern(100));

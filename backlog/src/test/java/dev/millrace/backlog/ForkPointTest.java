@@ -59,14 +59,14 @@ class ForkPointTest {
 
   @Test
   void aRollbackShouldKeepOnlyTheCommonHistory() {
-    ReplicationHistory went =
-        own(C, new Earlier(A, 150), new Earlier(D, 40)).backAt(new ForkPoint(A, 100));
-    assertThat(went.id()).isEqualTo(A);
-    assertThat(went.idIsOwn()).isFalse();
-    assertThat(went.nameOfStream(100)).isEqualTo(A);
-    assertThat(went.validUpTo(C)).isEqualTo(100);
-    assertThat(went.validUpTo(D)).isEqualTo(40);
-    assertThat(own(A, new Earlier(D, 40)).backAt(new ForkPoint(A, 30)))
+    ReplicationHistory rolledBack =
+        own(C, new Earlier(A, 150), new Earlier(D, 40)).rolledBackTo(new ForkPoint(A, 100));
+    assertThat(rolledBack.id()).isEqualTo(A);
+    assertThat(rolledBack.idIsOwn()).isFalse();
+    assertThat(rolledBack.psyncId(100)).isEqualTo(A);
+    assertThat(rolledBack.validUpTo(C)).isEqualTo(100);
+    assertThat(rolledBack.validUpTo(D)).isEqualTo(40);
+    assertThat(own(A, new Earlier(D, 40)).rolledBackTo(new ForkPoint(A, 30)))
         .isEqualTo(new ReplicationHistory(A, List.of(new Earlier(D, 30)), false));
   }
 
@@ -99,11 +99,11 @@ class ForkPointTest {
       ForkPoint fork = ForkPoint.of(history, end(), master.history, master.end());
       if (fork == null) {
         stream = master.stream;
-        ReplicationHistory told = master.history;
-        history = new ReplicationHistory(told.id(), told.earlier(), false);
+        ReplicationHistory masterHistory = master.history;
+        history = new ReplicationHistory(masterHistory.id(), masterHistory.earlier(), false);
         return;
       }
-      history = history.backAt(fork).adopt(master.history, fork.offset());
+      history = history.rolledBackTo(fork).adopt(master.history, fork.offset());
       int from = (int) fork.offset();
       int to = (int) Math.min(master.end(), fork.offset() + bytes);
       keep(to);

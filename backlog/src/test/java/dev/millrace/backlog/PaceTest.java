@@ -97,10 +97,10 @@ class PaceTest {
             throw new IllegalStateException(e);
           }
         });
-    pace.hurry(); // no waiter yet
+    pace.wakeUp(); // no waiter yet
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
-    pace.hurry();
+    pace.wakeUp();
     // hurry() ends the batching delay even though nothing has been published yet.
     await().until(() -> waiting.sleepers() == 1);
     ring.publish(ring.next());

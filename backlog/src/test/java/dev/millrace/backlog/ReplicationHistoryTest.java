@@ -73,7 +73,7 @@ class ReplicationHistoryTest {
       history = history.fork(ReplicationId.random(random), 30);
     }
     assertThat(history.earlier()).hasSize(ReplicationHistory.EARLIER_MAX);
-    assertThat(history.nameOfStream(30)).isEqualTo(C);
+    assertThat(history.psyncId(30)).isEqualTo(C);
     assertThat(history.covers(A, 10)).isTrue();
     for (int start = 0; start < ReplicationHistory.EARLIER_MAX; start++) {
       history = history.fork(ReplicationId.random(random), 31 + start);
@@ -85,24 +85,24 @@ class ReplicationHistoryTest {
   @Test
   void aHistoryShouldBeEmptyUntilTheServerWritesOrFollowsAMaster() {
     ReplicationHistory own = ReplicationHistory.startingWith(A);
-    assertThat(own.isNothing(0)).isTrue();
-    assertThat(own.isNothing(1)).isFalse();
+    assertThat(own.isBlank(0)).isTrue();
+    assertThat(own.isBlank(1)).isFalse();
     assertThat(own.fork(B, 0)).isEqualTo(ReplicationHistory.startingWith(B));
-    assertThat(ReplicationHistory.ofMaster(A).isNothing(0)).isFalse();
-    assertThat(ReplicationHistory.ofMaster(A).fork(B, 0).isNothing(0)).isFalse();
+    assertThat(ReplicationHistory.ofMaster(A).isBlank(0)).isFalse();
+    assertThat(ReplicationHistory.ofMaster(A).fork(B, 0).isBlank(0)).isFalse();
   }
 
   @Test
   void shouldReportTheReplicationIdOfTheLastWrite() {
     ReplicationHistory own = ReplicationHistory.startingWith(A).fork(B, 10);
-    assertThat(own.nameOfStream(10)).isEqualTo(A);
-    assertThat(own.nameOfStream(11)).isEqualTo(B);
+    assertThat(own.psyncId(10)).isEqualTo(A);
+    assertThat(own.psyncId(11)).isEqualTo(B);
     assertThat(own.adopt(C, 10).earlier()).containsExactly(new Earlier(A, 10), new Earlier(B, 10));
     assertThat(own.adopt(C, 11).earlier()).containsExactly(new Earlier(B, 11), new Earlier(A, 10));
     // An ID that came from the master is reported even before anything is written under it, because
     // the master may no longer recognize our older IDs.
-    assertThat(own.adopt(C, 11).nameOfStream(11)).isEqualTo(C);
-    assertThat(ReplicationHistory.startingWith(A).nameOfStream(0)).isEqualTo(A);
+    assertThat(own.adopt(C, 11).psyncId(11)).isEqualTo(C);
+    assertThat(ReplicationHistory.startingWith(A).psyncId(0)).isEqualTo(A);
   }
 
   @Test

@@ -21,18 +21,18 @@ class StreamRingTest {
   /** A consumer that records its events. It can be blocked at the first event. */
   private static final class Recorder implements EventHandler<StreamEvent> {
     final List<String> seen = Collections.synchronizedList(new ArrayList<>());
-    final CountDownLatch mayGoOn;
+    final CountDownLatch unblocked;
     final AtomicInteger idle = new AtomicInteger();
     volatile String thread = "";
 
-    Recorder(boolean heldUp) {
-      mayGoOn = new CountDownLatch(heldUp ? 1 : 0);
+    Recorder(boolean blocked) {
+      unblocked = new CountDownLatch(blocked ? 1 : 0);
     }
 
     @Override
     public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) throws Exception {
       thread = Thread.currentThread().getName();
-      mayGoOn.await();
+      unblocked.await();
       seen.add(event.toString());
       if ("throw".equals(event.payload())) {
         throw new IllegalStateException("as asked");
@@ -129,7 +129,7 @@ class StreamRingTest {
       assertThat(ring.flush()).isFalse();
       assertThat(ring.isDrained()).isFalse();
 
-      slow.mayGoOn.countDown();
+      slow.unblocked.countDown();
       drain(ring);
 
       assertThat(slow.seen)
@@ -155,7 +155,7 @@ class StreamRingTest {
       assertThat(ring.hasRoom()).isFalse();
       // The rejected control event must have no effect.
       assertThat(ring.tryPublishAppended(taken, 0)).isFalse();
-      slow.mayGoOn.countDown();
+      slow.unblocked.countDown();
       drain(ring);
       assertThat(ring.hasRoom()).isTrue();
       assertThat(slow.seen).hasSize(taken + 1);

@@ -9,7 +9,7 @@ import java.util.function.BooleanSupplier;
  * Counts consumed items and lets the producer wait for them. All thread handoff benchmarks signal
  * completion through this class, so they differ only in how items reach the consumer.
  *
- * <p>Threads: one consumer calls {@link #upTo}, and one producer calls {@link #await}.
+ * <p>Threads: one consumer calls {@link #set}, and one producer calls {@link #await}.
  */
 final class Arrivals {
   private final AtomicLong arrived = new AtomicLong();
@@ -18,14 +18,14 @@ final class Arrivals {
   private long expected;
 
   /** Sets the total number of items consumed so far, and wakes the producer. */
-  void upTo(long number) {
+  void set(long number) {
     arrived.set(number);
     wait.signalAllWhenBlocking();
   }
 
   /** Adds to the consumed count. */
-  void more(long count) {
-    upTo(arrived.get() + count);
+  void add(long count) {
+    set(arrived.get() + count);
   }
 
   /** Waits until the consumed count reaches {@code number}. */

@@ -31,7 +31,7 @@ public final class ColdCopies implements Callable<Integer> {
   private static final long SEED = 20_26;
   private static final int COPY_BYTES = 1000;
   private static final int COPIES_PER_MILLI = 32;
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long LONGEST_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final int DIGITS = 3;
 
@@ -107,7 +107,7 @@ public final class ColdCopies implements Callable<Integer> {
         MemorySegment.copy(memory, from, to, 0, COPY_BYTES);
         nanos.recordValue(Math.min(LONGEST_NANOS, System.nanoTime() - start));
       }
-      LockSupport.parkNanos(REST_NANOS);
+      LockSupport.parkNanos(PAUSE_NANOS);
     }
     return nanos;
   }

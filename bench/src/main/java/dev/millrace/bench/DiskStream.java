@@ -92,7 +92,7 @@ final class DiskStream implements AutoCloseable {
   /** Waits until everything published is fsynced. */
   void awaitDurable() {
     Arrivals arrivals = new Arrivals();
-    DurableListener listener = arrivals::upTo;
+    DurableListener listener = arrivals::set;
     control(StreamEvent.Kind.SYNC_REQUEST, listener);
     arrivals.await(backlog.appendedOffset());
   }

@@ -116,12 +116,12 @@ public class ReplicationBenchmark {
       do {
         header = nextLine();
       } while (header.isEmpty());
-      List<String> words = new ArrayList<>();
+      List<String> arguments = new ArrayList<>();
       for (int left = Integer.parseInt(header.substring(1)); left > 0; left--) {
         nextLine();
-        words.add(nextLine());
+        arguments.add(nextLine());
       }
-      return words;
+      return arguments;
     }
 
     private String nextLine() throws IOException {
@@ -175,10 +175,10 @@ public class ReplicationBenchmark {
     replica.link.getOutputStream().write(Replica.GETACK);
     long wanted = replica.offset + replica.sets.length;
     replica.offset = wanted + Replica.GETACK.length;
-    List<String> words;
+    List<String> arguments;
     do {
-      words = replica.nextCommand();
-    } while (!words.get(1).equals("ACK") || Long.parseLong(words.get(2)) < wanted);
+      arguments = replica.nextCommand();
+    } while (!arguments.get(1).equals("ACK") || Long.parseLong(arguments.get(2)) < wanted);
     return wanted;
   }
 

@@ -64,7 +64,7 @@ public class RequestRingBenchmark {
         }
         ring.release();
         if (taken > 0) {
-          arrivals.more(taken);
+          arrivals.add(taken);
         }
       }
     }
@@ -122,7 +122,7 @@ public class RequestRingBenchmark {
             ended |= next == END;
             taken++;
           }
-          arrivals.more(taken);
+          arrivals.add(taken);
         }
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

@@ -47,7 +47,7 @@ public class StreamRingBenchmark {
     @Override
     public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
       if (endOfBatch) {
-        arrivals.upTo(event.offset());
+        arrivals.set(event.offset());
       }
     }
   }

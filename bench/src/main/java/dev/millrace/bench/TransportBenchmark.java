@@ -56,7 +56,7 @@ public class TransportBenchmark {
   /** Replies with as many bytes as it has received. */
   private final class Responder implements Endpoint {
     private final Link link;
-    private int owed;
+    private int pendingBytes;
 
     Responder(Link link) {
       this.link = link;
@@ -64,18 +64,18 @@ public class TransportBenchmark {
 
     @Override
     public void received(long address, int bytes) {
-      owed += bytes;
+      pendingBytes += bytes;
       link.send();
     }
 
     @Override
     public void unsent(Spans into) {
-      into.add(reply.address(), owed);
+      into.add(reply.address(), pendingBytes);
     }
 
     @Override
     public void sent(long bytes) {
-      owed -= (int) bytes;
+      pendingBytes -= (int) bytes;
       unanswered -= (int) bytes;
     }
 

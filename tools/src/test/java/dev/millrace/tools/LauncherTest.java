@@ -63,9 +63,9 @@ class LauncherTest {
     builder.environment().put("PATH", tools.toString());
     builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
     Process process = builder.redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();
-    return said;
+    return output;
   }
 
   private static List<String> filesOf(Path directory) throws IOException {

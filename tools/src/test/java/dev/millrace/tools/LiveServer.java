@@ -23,7 +23,7 @@ public final class LiveServer implements AutoCloseable {
 
   /** Starts a server with additional command-line arguments. */
   public LiveServer(Path directory, String... more) throws Exception {
-    ServerParts plugins = ServerParts.found();
+    ServerParts plugins = ServerParts.load();
     Config config = new Config(Mode.STANDALONE, plugins::declare);
     List<String> arguments =
         new ArrayList<>(

@@ -112,9 +112,9 @@ class MonitoringTest {
     try (RespClient client = RespClient.connect(master.port());
         ScriptedMaster newer =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+CONTINUE\r\n*1\r\n$6\r\nNOSUCH\r\n");
-              link.stay();
+              link.readUntilClosed();
             })) {
       client.text("SET", "key", "value", "EX", 1000);
       assertThat(client.wire("INCR", "key")).startsWith("-ERR");
@@ -218,7 +218,7 @@ class MonitoringTest {
     processes.add(
         new ServerProcess(
             "millrace", node.port(), new ProcessBuilder(command), home.resolve("log")));
-    processes.getLast().awaitAnswer();
+    processes.getLast().awaitReady();
     return node;
   }
 

@@ -35,7 +35,7 @@ class QuickStartTest {
 
   @Test
   void everyCommandShouldPrintTheDocumentedOutput() throws Exception {
-    Map<String, String> own =
+    Map<String, String> replacements =
         Map.of(
             "7001",
             "" + ServerProcess.freePort(),
@@ -46,9 +46,9 @@ class QuickStartTest {
             " -p",
             " -h 127.0.0.1 -p");
     String page =
-        Pattern.compile(String.join("|", own.keySet()))
+        Pattern.compile(String.join("|", replacements.keySet()))
             .matcher(Files.readString(Path.of("../docs/quick-start.md")))
-            .replaceAll(found -> own.get(found.group()));
+            .replaceAll(found -> replacements.get(found.group()));
 
     for (Matcher block = Pattern.compile("(?s)```sh\n(.*?)```").matcher(page); block.find(); ) {
       for (String line : block.group(1).lines().toList()) {
@@ -81,6 +81,6 @@ class QuickStartTest {
     servers.add(
         new ServerProcess(
             "server", port, new ProcessBuilder(command), root.resolve(port + ".log")));
-    servers.getLast().awaitAnswer();
+    servers.getLast().awaitReady();
   }
 }

@@ -13,16 +13,16 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the effective JVM settings that result from the server's flag files. */
 class ServerFlagsTest {
-  private static String settings(String... ofTheUser) throws Exception {
+  private static String settings(String... userFlags) throws Exception {
     List<String> command = new ArrayList<>();
     command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
     command.addAll(List.of("@../config/program.flags", "@../config/server.flags"));
-    command.addAll(List.of(ofTheUser));
+    command.addAll(List.of(userFlags));
     command.addAll(List.of("-XX:+PrintFlagsFinal", "-version"));
     Process java = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(java.waitFor()).as(said).isZero();
-    return said;
+    String output = new String(java.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(java.waitFor()).as(output).isZero();
+    return output;
   }
 
   @Test

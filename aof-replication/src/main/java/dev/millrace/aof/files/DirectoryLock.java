@@ -37,7 +37,7 @@ public final class DirectoryLock implements AutoCloseable {
    * How long a starting server should wait in {@link #take} while the server that holds the lock is
    * shutting down.
    */
-  public static final Duration WHILE_ENDING = Duration.ofSeconds(60);
+  public static final Duration SHUTDOWN_WAIT = Duration.ofSeconds(60);
 
   private static final String SUFFIX = ".lock";
   private static final String ENDING = "ending";
@@ -50,12 +50,12 @@ public final class DirectoryLock implements AutoCloseable {
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path path;
-  private final String taking;
+  private final String token;
   private String owner;
   private @Nullable LockFile file;
 
-  private DirectoryLock(Path path, String owner, String taking) {
-    this.taking = taking;
+  private DirectoryLock(Path path, String owner, String token) {
+    this.token = token;
     this.path = path;
     this.owner = owner;
   }
@@ -65,34 +65,34 @@ public final class DirectoryLock implements AutoCloseable {
    * the file cannot be created, logs a warning and succeeds anyway.
    *
    * @param owner a description of the caller, shown to other processes
-   * @param patience how long to wait for an owner that is shutting down
+   * @param timeout how long to wait for an owner that is shutting down
    * @throws DirectoryInUseException if it has another owner, in this or another process
    */
   public static DirectoryLock take(
-      Environment environment, Path directory, String owner, Duration patience)
+      Environment environment, Path directory, String owner, Duration timeout)
       throws DirectoryInUseException {
-    Path whole = directory.toAbsolutePath().normalize();
+    Path absolute = directory.toAbsolutePath().normalize();
     DirectoryLock lock =
         new DirectoryLock(
-            whole.resolveSibling(whole.getFileName() + SUFFIX),
+            absolute.resolveSibling(absolute.getFileName() + SUFFIX),
             owner,
             Long.toHexString(environment.nanoTime()));
     try {
       long started = environment.nanoTime();
-      boolean told = false;
-      boolean ending = false;
-      while (!lock.isTaken()) {
+      boolean logged = false;
+      boolean shuttingDown = false;
+      while (!lock.tryLock()) {
         String[] found = read(lock.path).split("\n", -1);
         // If the lock file is missing, assume that the owner's state is unchanged. An owner that is
         // shutting down deletes the file just before it releases the lock.
-        ending = found.length > 2 ? found[2].equals(ENDING) : ending;
-        long wait = ending ? patience.toNanos() : Math.min(patience.toNanos(), GRACE_NANOS);
+        shuttingDown = found.length > 2 ? found[2].equals(ENDING) : shuttingDown;
+        long wait = shuttingDown ? timeout.toNanos() : Math.min(timeout.toNanos(), GRACE_NANOS);
         if (environment.nanoTime() - started >= wait) {
-          throw new DirectoryInUseException(whole, found[0]);
+          throw new DirectoryInUseException(absolute, found[0]);
         }
-        if (ending && !told) {
-          told = true;
-          LOG.info("Waiting for {}, which is shutting down, to release {}", found[0], whole);
+        if (shuttingDown && !logged) {
+          logged = true;
+          LOG.info("Waiting for {}, which is shutting down, to release {}", found[0], absolute);
         }
         environment.parkNanos(POLL_NANOS);
       }
@@ -101,13 +101,13 @@ public final class DirectoryLock implements AutoCloseable {
     } catch (IOException e) {
       LOG.warn(
           "Cannot lock {} ({}): a second server could use the same directory undetected",
-          whole,
+          absolute,
           e.getMessage());
     }
     return lock;
   }
 
-  private boolean isTaken() throws IOException {
+  private boolean tryLock() throws IOException {
     for (int attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
       LockFile opened = Volume.of(path).createLockFile(path);
       boolean kept = false;
@@ -149,29 +149,29 @@ public final class DirectoryLock implements AutoCloseable {
     }
   }
 
-  private String text(boolean ending) {
-    return owner + "\n" + taking + "\n" + (ending ? ENDING : "");
+  private String text(boolean shuttingDown) {
+    return owner + "\n" + token + "\n" + (shuttingDown ? ENDING : "");
   }
 
   /**
    * Records in the lock file whether this server is shutting down. If it is, a starting server
    * waits for the lock instead of failing.
    */
-  public synchronized void ending(boolean isEnding) {
-    writeOwner(isEnding);
+  public synchronized void setShuttingDown(boolean isShuttingDown) {
+    writeOwner(isShuttingDown);
   }
 
   /** Updates the owner description in the lock file. */
-  public synchronized void owner(String described) {
-    owner = described;
+  public synchronized void owner(String description) {
+    owner = description;
     writeOwner(false);
   }
 
-  private void writeOwner(boolean ending) {
+  private void writeOwner(boolean shuttingDown) {
     LockFile held = file;
     if (held != null) {
       try {
-        held.write(text(ending));
+        held.write(text(shuttingDown));
       } catch (IOException e) {
         // The lock stays valid even if the owner description cannot be written.
         LOG.debug("Cannot write the owner to lock file {}: {}", path, e.toString());

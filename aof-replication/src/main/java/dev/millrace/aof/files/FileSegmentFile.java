@@ -55,7 +55,7 @@ public final class FileSegmentFile implements SegmentFile {
     try {
       return FileChannel.open(path, options);
     } catch (IOException e) {
-      throw told(e, path);
+      throw translate(e, path);
     }
   }
 
@@ -66,7 +66,7 @@ public final class FileSegmentFile implements SegmentFile {
 
   @Override
   public long size() throws IOException {
-    return repeated(FileChannel::size);
+    return withReopen(FileChannel::size);
   }
 
   @Override
@@ -74,14 +74,14 @@ public final class FileSegmentFile implements SegmentFile {
     write.bytes = bytes;
     write.first = bytes.position();
     write.position = position;
-    repeated(write);
+    withReopen(write);
   }
 
   @Override
   public int read(ByteBuffer into, long position) throws IOException {
     int first = into.position();
     return (int)
-        repeated(c -> {
+        withReopen(c -> {
           into.position(first);
           return (long) c.read(into, position);
         });
@@ -102,7 +102,7 @@ public final class FileSegmentFile implements SegmentFile {
       // because a retry could report success even though data was lost.
       throw new InterruptedIOException("interrupted during fsync of " + path);
     } catch (IOException e) {
-      throw told(e, path);
+      throw translate(e, path);
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
@@ -112,7 +112,7 @@ public final class FileSegmentFile implements SegmentFile {
 
   @Override
   public void truncate(long size) throws IOException {
-    repeated(c -> c.truncate(size).size());
+    withReopen(c -> c.truncate(size).size());
   }
 
   @Override
@@ -124,21 +124,21 @@ public final class FileSegmentFile implements SegmentFile {
       return channel.map(FileChannel.MapMode.READ_ONLY, 0, bytes, arena);
     } catch (IOException e) {
       // Some user-space file systems do not support mmap, so fall back to reading.
-      return copied(arena, bytes, e);
+      return readIntoArena(arena, bytes, e);
     }
   }
 
   /**
    * Reads the file into the arena. Used when {@link #map} cannot use mmap.
    *
-   * @param unmapped the error from mmap, which is rethrown if the file is too short
+   * @param mapFailure the error from mmap, which is rethrown if the file is too short
    */
-  public MemorySegment copied(Arena arena, long bytes, IOException unmapped) throws IOException {
+  public MemorySegment readIntoArena(Arena arena, long bytes, IOException mapFailure) throws IOException {
     MemorySegment copy = arena.allocate(bytes);
     for (long at = 0; at < bytes; at += COPIED_BYTES) {
       long piece = Math.min(COPIED_BYTES, bytes - at);
       if (!readFully(copy.asSlice(at, piece).asByteBuffer(), at)) {
-        throw unmapped;
+        throw mapFailure;
       }
     }
     return copy.asReadOnly();
@@ -195,7 +195,7 @@ public final class FileSegmentFile implements SegmentFile {
     }
   }
 
-  private long repeated(Operation operation) throws IOException {
+  private long withReopen(Operation operation) throws IOException {
     boolean interrupted = false;
     try {
       while (true) {
@@ -209,7 +209,7 @@ public final class FileSegmentFile implements SegmentFile {
           // An interrupt of another thread closed the shared channel.
           reopen(used);
         } catch (IOException e) {
-          throw told(e, path);
+          throw translate(e, path);
         }
       }
     } finally {
@@ -226,21 +226,21 @@ public final class FileSegmentFile implements SegmentFile {
     if (channel.equals(broken)) {
       // Do not create the file again. If the segment has been deleted, for example while it was
       // being sent, reopening must fail.
-      OpenOption[] again =
+      OpenOption[] reopenOptions =
           Arrays.stream(options)
               .filter(o -> o != StandardOpenOption.CREATE_NEW)
               .toArray(OpenOption[]::new);
-      channel = openChannel(path, again);
+      channel = openChannel(path, reopenOptions);
     }
   }
 
   /** Converts an out-of-space error to a DiskFullException; returns other errors unchanged. */
-  static IOException told(IOException e, Path path) {
+  static IOException translate(IOException e, Path path) {
     if (e instanceof NoSuchFileException || e instanceof FileAlreadyExistsException) {
       return e;
     }
-    String said = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-    boolean full = said.contains("no space left") || said.contains("quota exceeded");
+    String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
+    boolean full = message.contains("no space left") || message.contains("quota exceeded");
     if (!full) {
       // The OS error message may not be in English, so also check whether the volume is full.
       Path parent = path.toAbsolutePath().getParent();

@@ -22,7 +22,7 @@ public final class FileSegmentStore implements SegmentStore {
   private final boolean mayCreate;
 
   /** True from the directory's creation until its parent has been fsynced. Guarded by this. */
-  private boolean isNameVolatile;
+  private boolean parentNeedsFsync;
 
   /**
    * Opens the directory, creating it if necessary. Its parent must exist. If the directory is
@@ -62,9 +62,9 @@ public final class FileSegmentStore implements SegmentStore {
       createDirectory();
     }
     Path parent = directory.toAbsolutePath().getParent();
-    if (isNameVolatile && parent != null) {
+    if (parentNeedsFsync && parent != null) {
       syncDirectory(parent);
-      isNameVolatile = false;
+      parentNeedsFsync = false;
     }
   }
 
@@ -72,11 +72,11 @@ public final class FileSegmentStore implements SegmentStore {
     if (!mayCreate) {
       throw new NoSuchFileException(directory.toString());
     }
-    isNameVolatile = true;
+    parentNeedsFsync = true;
     try {
       Files.createDirectories(directory);
     } catch (IOException e) {
-      throw FileSegmentFile.told(e, directory);
+      throw FileSegmentFile.translate(e, directory);
     }
   }
 

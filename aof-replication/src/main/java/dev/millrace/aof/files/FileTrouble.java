@@ -45,9 +45,9 @@ public final class FileTrouble {
       case NotDirectoryException _ -> "Not a directory";
       case DirectoryNotEmptyException _ -> "Directory not empty";
       case FileSystemException other when other.getReason() != null -> other.getReason();
-      case InvalidPathException unspeakable ->
-          unspeakable.getReason().startsWith("Malformed")
-              ? unspeakable.getInput()
+      case InvalidPathException invalid ->
+          invalid.getReason().startsWith("Malformed")
+              ? invalid.getInput()
                   + ": the name cannot be encoded in the current locale; start the server with"
                   + " LC_ALL=C.UTF-8"
               : "No such file or directory";
@@ -63,10 +63,10 @@ public final class FileTrouble {
   }
 
   /** Wraps a file system exception with a readable message; returns other exceptions unchanged. */
-  public static Exception inWords(Exception failure) {
-    boolean mute =
+  public static Exception withReadableMessage(Exception failure) {
+    boolean isCryptic =
         failure instanceof FileSystemException || failure instanceof FileNotFoundException;
-    return mute ? new IOException(of(failure), failure) : failure;
+    return isCryptic ? new IOException(of(failure), failure) : failure;
   }
 
   private static String plain(Throwable failure) {
@@ -91,7 +91,7 @@ public final class FileTrouble {
           + "; "
           + culprit(Path.of(file).toAbsolutePath())
           + ")";
-    } catch (IOException | UnsupportedOperationException notToBeSeen) {
+    } catch (IOException | UnsupportedOperationException e) {
       return "Permission denied";
     }
   }
@@ -102,17 +102,17 @@ public final class FileTrouble {
    * file itself, or its directory if the file does not exist.
    */
   private static String culprit(Path file) throws IOException {
-    Deque<Path> folders = new ArrayDeque<>();
+    Deque<Path> directories = new ArrayDeque<>();
     for (Path each = file.getParent(); each != null; each = each.getParent()) {
-      folders.addFirst(each);
+      directories.addFirst(each);
     }
-    for (Path folder : folders) {
-      if (!Files.isExecutable(folder)) {
-        return ownerOf("the directory " + folder, folder);
+    for (Path directory : directories) {
+      if (!Files.isExecutable(directory)) {
+        return ownerOf("the directory " + directory, directory);
       }
     }
-    if (!Files.exists(file) && !folders.isEmpty()) {
-      return ownerOf("the directory " + folders.getLast(), folders.getLast());
+    if (!Files.exists(file) && !directories.isEmpty()) {
+      return ownerOf("the directory " + directories.getLast(), directories.getLast());
     }
     return ownerOf(Files.isDirectory(file) ? "the directory" : "the file", file);
   }

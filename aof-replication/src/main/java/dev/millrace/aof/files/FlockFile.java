@@ -42,7 +42,7 @@ final class FlockFile implements LockFile {
     try (Arena arena = Arena.ofConfined()) {
       long name = arena.allocateFrom(path.toString()).address();
       return new FlockFile(
-          (int) done("open", OPEN, name, O_RDWR | flags | O_CLOEXEC, OWNER_WRITES_ALL_READ, 0));
+          (int) callOrThrow("open", OPEN, name, O_RDWR | flags | O_CLOEXEC, OWNER_WRITES_ALL_READ, 0));
     }
   }
 
@@ -63,8 +63,8 @@ final class FlockFile implements LockFile {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment bytes = arena.allocateFrom(text);
       long length = bytes.byteSize() - 1;
-      done("pwrite", PWRITE, descriptor, bytes.address(), length, 0);
-      done("ftruncate", FTRUNCATE, descriptor, length, 0, 0);
+      callOrThrow("pwrite", PWRITE, descriptor, bytes.address(), length, 0);
+      callOrThrow("ftruncate", FTRUNCATE, descriptor, length, 0, 0);
     }
   }
 
@@ -73,7 +73,7 @@ final class FlockFile implements LockFile {
     Descriptors.close(descriptor);
   }
 
-  private static long done(
+  private static long callOrThrow(
       String what, SystemCall call, long first, long second, long third, long fourth)
       throws IOException {
     long result;

@@ -15,7 +15,7 @@ public final class ScratchFile {
 
   // With less free space than this, a volume counts as full: creating a file might succeed, but
   // writing would not.
-  private static final long ROOM_BYTES_MIN = 16L << 20;
+  private static final long FREE_BYTES_MIN = 16L << 20;
 
   private ScratchFile() {}
 
@@ -27,8 +27,8 @@ public final class ScratchFile {
     return open(directory, FileSegmentStore.usableBytes(directory));
   }
 
-  public static FileChannel open(Path directory, long roomBytes) throws IOException {
-    if (roomBytes >= ROOM_BYTES_MIN && Files.isWritable(directory)) {
+  public static FileChannel open(Path directory, long freeBytes) throws IOException {
+    if (freeBytes >= FREE_BYTES_MIN && Files.isWritable(directory)) {
       try {
         return onDisk(directory, ScratchFile::openNamed);
       } catch (IOException e) {

@@ -21,7 +21,7 @@ import java.lang.foreign.ValueLayout;
 public final class Sendfile {
   // Maximum bytes per sendfile call. This keeps a call down to tens of microseconds. On a
   // non-preemptive kernel, no other thread can use the core until the call returns.
-  private static final long MOST_BYTES = 128 << 10;
+  private static final long CHUNK_BYTES_MAX = 128 << 10;
   private static final short POLLOUT = 4;
   private static final int MSG_NOSIGNAL = 0x4000;
 
@@ -51,17 +51,17 @@ public final class Sendfile {
       long deadline = System.nanoTime() + timeoutMillis * 1_000_000L;
       long sent = 0;
       while (sent < bytes) {
-        long most = Math.min(bytes - sent, MOST_BYTES);
+        long chunkBytes = Math.min(bytes - sent, CHUNK_BYTES_MAX);
         long n;
         if (copy == null) {
           offset.set(ValueLayout.JAVA_LONG, 0, position + sent);
-          n = SENDFILE.call(socket, file, offset.address(), most, 0, 0);
+          n = SENDFILE.call(socket, file, offset.address(), chunkBytes, 0, 0);
           if (SystemCall.isUnsupported(n)) {
-            copy = arena.allocate(MOST_BYTES);
+            copy = arena.allocate(CHUNK_BYTES_MAX);
             continue;
           }
         } else {
-          n = PREAD.call(file, copy.address(), most, position + sent, 0, 0);
+          n = PREAD.call(file, copy.address(), chunkBytes, position + sent, 0, 0);
           n = n > 0 ? SEND.call(socket, copy.address(), n, MSG_NOSIGNAL, 0, 0) : n;
         }
         if (n > 0) {

@@ -30,12 +30,12 @@ public final class WholeFile {
   /**
    * Atomically replaces a file's content.
    *
-   * @param fresh the temporary file, in the same directory
+   * @param temporary the temporary file, in the same directory
    */
-  public static void write(Path file, Path fresh, byte[] content) throws IOException {
+  public static void write(Path file, Path temporary, byte[] content) throws IOException {
     try (FileChannel out =
         FileChannel.open(
-            fresh,
+            temporary,
             StandardOpenOption.CREATE,
             StandardOpenOption.WRITE,
             StandardOpenOption.TRUNCATE_EXISTING)) {
@@ -45,12 +45,12 @@ public final class WholeFile {
       }
       out.force(true);
     }
-    replace(file, fresh);
+    replace(file, temporary);
   }
 
   /** Renames an already fsynced file over {@code file} and fsyncs the directory. */
-  public static void replace(Path file, Path fresh) throws IOException {
-    Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+  public static void replace(Path file, Path temporary) throws IOException {
+    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     FileSegmentStore.syncDirectory(directoryOf(file));
   }
 }

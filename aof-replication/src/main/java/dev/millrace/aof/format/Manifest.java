@@ -164,11 +164,11 @@ public record Manifest(
       }
       String[] words = line.trim().split("\\s+");
       if (words.length != 6 || !words[0].equals("file") || !words[2].equals("seq")) {
-        throw notUnderstood(number, line);
+        throw invalidLine(number, line);
       }
       long sequence = SegmentName.parseOffset(words[3], 0, words[3].length());
       if (sequence < 1 || !words[4].equals("type")) {
-        throw notUnderstood(number, line);
+        throw invalidLine(number, line);
       }
       switch (words[5]) {
         case "b" -> {
@@ -178,13 +178,13 @@ public record Manifest(
           base = BaseName.parse(words[1]).orElse(null);
           baseSequence = sequence;
           if (base == null) {
-            throw notUnderstood(number, line);
+            throw invalidLine(number, line);
           }
         }
         case "i" -> {
           SegmentName name = SegmentName.parse(words[1]).orElse(null);
           if (name == null) {
-            throw notUnderstood(number, line);
+            throw invalidLine(number, line);
           }
           Entry last = segments.isEmpty() ? null : segments.getLast();
           if (last != null
@@ -199,7 +199,7 @@ public record Manifest(
             misread = Math.max(misread, SegmentName.parseOffset(line, MISREAD.length(), end));
           }
         }
-        default -> throw notUnderstood(number, line);
+        default -> throw invalidLine(number, line);
       }
     }
     return new Manifest(base, baseSequence, segments, misread);
@@ -218,7 +218,7 @@ public record Manifest(
         : text;
   }
 
-  private static IllegalArgumentException notUnderstood(int number, String line) {
+  private static IllegalArgumentException invalidLine(int number, String line) {
     return new IllegalArgumentException("line " + number + " is invalid: " + line);
   }
 

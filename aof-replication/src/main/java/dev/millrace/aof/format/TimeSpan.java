@@ -15,7 +15,7 @@ public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
    * The longest gap between two consecutive {@link TimeMark}s that still counts as one-second
    * resolution.
    */
-  public static final long KNOWN_MILLIS = 1250;
+  public static final long GAP_MILLIS_MAX = 1250;
 
   /** Summarizes a sorted list of {@link TimeMark}s. Returns null if the list is empty. */
   public static @Nullable TimeSpan of(List<TimeMark> marks) {
@@ -31,6 +31,6 @@ public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
    * between them.
    */
   public static boolean areClose(TimeMark before, TimeMark next) {
-    return before.offset() == next.offset() || next.millis() - before.millis() <= KNOWN_MILLIS;
+    return before.offset() == next.offset() || next.millis() - before.millis() <= GAP_MILLIS_MAX;
   }
 }

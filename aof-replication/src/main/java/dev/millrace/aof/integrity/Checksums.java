@@ -21,12 +21,12 @@ public final class Checksums {
   private static final int POLYNOMIAL = 0x82F63B78;
 
   /** Lookup table: entry i is x^(8 · 2^i), the factor that advances a checksum over 2^i bytes. */
-  private static final int[] FOLLOWED_BY = new int[Long.SIZE - 1];
+  private static final int[] SHIFT_FACTORS = new int[Long.SIZE - 1];
 
   static {
     int power = 1 << 31 - 8;
-    for (int i = 0; i < FOLLOWED_BY.length; i++) {
-      FOLLOWED_BY[i] = power;
+    for (int i = 0; i < SHIFT_FACTORS.length; i++) {
+      SHIFT_FACTORS[i] = power;
       power = product(power, power);
     }
   }
@@ -34,10 +34,10 @@ public final class Checksums {
   private Checksums() {}
 
   /** Returns the checksum of two adjacent byte ranges together, given the checksum of each. */
-  public static int ofBoth(int first, int second, long secondBytes) {
+  public static int combine(int first, int second, long secondBytes) {
     int moved = first;
     for (long left = secondBytes; left != 0; left &= left - 1) {
-      moved = product(moved, FOLLOWED_BY[Long.numberOfTrailingZeros(left)]);
+      moved = product(moved, SHIFT_FACTORS[Long.numberOfTrailingZeros(left)]);
     }
     return moved ^ second;
   }

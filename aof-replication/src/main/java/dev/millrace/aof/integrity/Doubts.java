@@ -91,7 +91,7 @@ public final class Doubts {
    * Removes the offsets at or after {@code end} from the marker files. Call when the AOF is
    * truncated or replaced.
    */
-  public static void forgetFrom(SegmentStore store, long end) throws IOException {
+  public static void removeFrom(SegmentStore store, long end) throws IOException {
     for (List<Long> offsets : byFirstOffset(store).values()) {
       if (offsets.getFirst() >= end) {
         store.delete(fileName(offsets.getFirst()));

@@ -13,7 +13,7 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
   private final String file;
   private final long offset;
   private final String problem;
-  private final String mendingCommand;
+  private final String repairCommand;
 
   /**
    * Describes the corruption.
@@ -22,21 +22,21 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
    * @param offset replication offset of the first untrusted byte, or -1 if there is no single
    *     location
    * @param problem description of the corruption
-   * @param mendingCommand the command line that would repair it
+   * @param repairCommand the command line that would repair it
    */
-  public LogDamagedException(String file, long offset, String problem, String mendingCommand) {
+  public LogDamagedException(String file, long offset, String problem, String repairCommand) {
     super(
         problem
             + " in "
             + file
             + (offset < 0 ? "" : " at replication offset " + offset)
             + "; check it with `millrace aof verify`, repair it with `"
-            + mendingCommand
+            + repairCommand
             + "`");
     this.file = file;
     this.offset = offset;
     this.problem = problem;
-    this.mendingCommand = mendingCommand;
+    this.repairCommand = repairCommand;
   }
 
   /** Name of the corrupt file. */
@@ -55,7 +55,7 @@ public sealed class LogDamagedException extends IOException permits AnnotatedLog
   }
 
   /** The command line that would repair the AOF. */
-  public String mendingCommand() {
-    return mendingCommand;
+  public String repairCommand() {
+    return repairCommand;
   }
 }

@@ -45,14 +45,14 @@ final class CheckpointThinning {
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.Checkpoint next) {
         if (last != null) {
-          boolean isOne =
+          boolean canMerge =
               last.segment() == next.segment()
                   && last.offset() == next.from()
                   && next.offset() - last.from() <= bytesMax
                   && next.millis() - since <= (newest.millis() - next.millis()) / PARTS;
-          if (isOne) {
+          if (canMerge) {
             kept.remove(lastIndex);
-            next = both(last, next);
+            next = merge(last, next);
           } else {
             since = last.millis();
           }
@@ -67,7 +67,7 @@ final class CheckpointThinning {
     return kept;
   }
 
-  private static LedgerRecord.Checkpoint both(
+  private static LedgerRecord.Checkpoint merge(
       LedgerRecord.Checkpoint first, LedgerRecord.Checkpoint second) {
     return new LedgerRecord.Checkpoint(
         first.segment(),
@@ -76,6 +76,6 @@ final class CheckpointThinning {
         Math.max(first.durable(), second.durable()),
         second.millis(),
         second.selectedDb(),
-        Checksums.ofBoth(first.crc32c(), second.crc32c(), second.offset() - second.from()));
+        Checksums.combine(first.crc32c(), second.crc32c(), second.offset() - second.from()));
   }
 }

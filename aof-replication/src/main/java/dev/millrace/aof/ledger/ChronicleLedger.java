@@ -43,9 +43,9 @@ public final class ChronicleLedger implements Ledger {
   private static final long UNTIL_NOTIFIED = 0;
 
   private static final int WAITING_MAX = 10_000;
-  private static final long ROOM_BYTES_MIN = 8L << 20;
-  private static final long ROOM_AGAIN_MILLIS = 200;
-  private static final long FIRST_OPENING_MILLIS = 2_000;
+  private static final long FREE_BYTES_MIN = 8L << 20;
+  private static final long SPACE_POLL_MILLIS = 200;
+  private static final long CREATE_DELAY_MILLIS = 2_000;
   private static final long RETRY_MILLIS = 10_000;
   private static final long STALE_RETRY_MILLIS = 1_000;
 
@@ -53,7 +53,7 @@ public final class ChronicleLedger implements Ledger {
   private final SegmentStore store;
   private final LedgerFiles files;
   private final Thread thread;
-  private LedgerDigest known = new LedgerDigest();
+  private LedgerDigest digest = new LedgerDigest();
   // Consecutive failures to write the ledger.
   private int failures;
   // Whether the ledger's unavailability has been logged.
@@ -62,8 +62,8 @@ public final class ChronicleLedger implements Ledger {
   // Guarded by this.
   private final ArrayDeque<LedgerRecord> waiting = new ArrayDeque<>();
   private @Nullable List<LedgerRecord> found;
-  private @Nullable IOException unreadable;
-  private @Nullable IOException unwritable;
+  private @Nullable IOException readFailure;
+  private @Nullable IOException writeFailure;
   // How many records have been appended, taken from the queue, and fsynced so far. syncRequested is
   // the number that had been appended at the last fsync request.
   private long appended;
@@ -82,7 +82,7 @@ public final class ChronicleLedger implements Ledger {
     this.store = store;
     this.files = new LedgerFiles(store.directory());
     if (fresh) {
-      files.putAside();
+      files.renameToOld();
     }
     thread = environment.newThread("millrace-ledger", this::run);
     thread.start();
@@ -95,10 +95,10 @@ public final class ChronicleLedger implements Ledger {
 
   @Override
   public synchronized List<LedgerRecord> records() throws IOException {
-    await(() -> found != null || unreadable != null);
+    await(() -> found != null || readFailure != null);
     List<LedgerRecord> read = found;
     if (read == null) {
-      throw new IOException("the ledger cannot be read", unreadable);
+      throw new IOException("the ledger cannot be read", readFailure);
     }
     return read;
   }
@@ -106,14 +106,14 @@ public final class ChronicleLedger implements Ledger {
   @Override
   public synchronized void append(LedgerRecord record) {
     if (waiting.size() >= WAITING_MAX) {
-      if (record instanceof LedgerRecord.Checkpoint || record.isOfResync()) {
+      if (record instanceof LedgerRecord.Checkpoint || record.isResyncRecord()) {
         return;
       }
       // Make room for an essential record by dropping a checkpoint, of which there are always many.
-      var any = waiting.iterator();
-      while (any.hasNext()) {
-        if (any.next() instanceof LedgerRecord.Checkpoint) {
-          any.remove();
+      var iterator = waiting.iterator();
+      while (iterator.hasNext()) {
+        if (iterator.next() instanceof LedgerRecord.Checkpoint) {
+          iterator.remove();
           taken++;
           break;
         }
@@ -127,32 +127,32 @@ public final class ChronicleLedger implements Ledger {
   @Override
   public synchronized void sync() throws IOException {
     requiredUpTo = appended;
-    force();
+    fsync();
   }
 
   @Override
-  public synchronized void syncWhereThereIsRoom() throws IOException {
+  public synchronized void syncUnlessDiskFull() throws IOException {
     try {
-      force();
+      fsync();
     } catch (DiskFullException e) {
       LOG.warn("Cannot sync the ledger, so it lags behind the AOF: {}", e.getMessage());
     }
   }
 
-  private synchronized void force() throws IOException {
+  private synchronized void fsync() throws IOException {
     long upTo = appended;
     syncRequested = Math.max(syncRequested, upTo);
-    unwritable = null;
+    writeFailure = null;
     notifyAll();
-    await(() -> synced >= upTo || unwritable != null || suspended || !thread.isAlive());
+    await(() -> synced >= upTo || writeFailure != null || suspended || !thread.isAlive());
     if (synced >= upTo || suspended) {
       return;
     }
     // Callers recognize a full disk by the exception's type, so do not wrap it.
-    if (unwritable instanceof DiskFullException) {
-      throw unwritable;
+    if (writeFailure instanceof DiskFullException) {
+      throw writeFailure;
     }
-    throw new IOException("the ledger cannot be written", unwritable);
+    throw new IOException("the ledger cannot be written", writeFailure);
   }
 
   private interface Condition {
@@ -184,14 +184,14 @@ public final class ChronicleLedger implements Ledger {
 
   private void run() {
     if (!read()) {
-      awaitNeed();
+      delayCreation();
     }
-    boolean atWork = true;
-    while (atWork) {
+    boolean running = true;
+    while (running) {
       try {
-        atWork = writeGeneration();
+        running = writeGeneration();
       } catch (IOException | RuntimeException | Error e) {
-        atWork = recoverFrom(e);
+        running = recoverFrom(e);
       }
     }
   }
@@ -203,19 +203,19 @@ public final class ChronicleLedger implements Ledger {
     try {
       generations = files.generations();
       for (Path generation : generations) {
-        LedgerGeneration.read(generation, known::add);
+        LedgerGeneration.read(generation, digest::add);
       }
     } catch (IOException | RuntimeException | Error e) {
       failure = e instanceof IOException io ? io : new IOException(e);
       // Do not use a partly read ledger. One of the unreadable records may have invalidated the
       // records read so far.
-      known = new LedgerDigest();
+      digest = new LedgerDigest();
     }
     synchronized (this) {
       if (failure == null) {
-        found = known.records();
+        found = digest.records();
       }
-      unreadable = failure;
+      readFailure = failure;
       notifyAll();
     }
     return !generations.isEmpty();
@@ -228,8 +228,8 @@ public final class ChronicleLedger implements Ledger {
    * <p>The delay ends at the latest when the first checkpoint is queued, so that the ledger is
    * ready before the first segment is full.
    */
-  private synchronized void awaitNeed() {
-    long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(FIRST_OPENING_MILLIS);
+  private synchronized void delayCreation() {
+    long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CREATE_DELAY_MILLIS);
     await(() ->
         syncRequested > synced
             || closing
@@ -244,7 +244,7 @@ public final class ChronicleLedger implements Ledger {
   private boolean writeGeneration() throws IOException {
     try (LedgerGeneration current = nextGeneration()) {
       while (current.count() < GENERATION_RECORDS_MAX && !isSuspended()) {
-        if (!work(current)) {
+        if (!writeBatch(current)) {
           return false;
         }
         succeeded();
@@ -258,7 +258,7 @@ public final class ChronicleLedger implements Ledger {
    * generations.
    */
   private LedgerGeneration nextGeneration() throws IOException {
-    if (!awaitRoom()) {
+    if (!awaitSpace()) {
       throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
@@ -272,12 +272,12 @@ public final class ChronicleLedger implements Ledger {
     LedgerGeneration generation = LedgerGeneration.create(files.next(old));
     boolean done = false;
     try {
-      for (LedgerRecord record : known.records()) {
+      for (LedgerRecord record : digest.records()) {
         generation.append(record);
       }
       generation.complete();
       files.sync();
-      generation.requireWhole();
+      generation.requireIntact();
       for (Path path : old) {
         LedgerFiles.delete(path);
       }
@@ -291,36 +291,36 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /** Writes the queued records and fsyncs if requested; returns false once closed. */
-  private boolean work(LedgerGeneration current) throws IOException {
+  private boolean writeBatch(LedgerGeneration current) throws IOException {
     synchronized (this) {
       await(() -> !waiting.isEmpty() || syncRequested > synced || closing, UNTIL_NOTIFIED);
     }
-    if (!awaitRoom()) {
+    if (!awaitSpace()) {
       return false;
     }
     if (isSuspended()) {
       return true;
     }
-    boolean force;
+    boolean fsync;
     boolean last;
     long upTo;
     List<LedgerRecord> batch;
     synchronized (this) {
-      force = syncRequested > synced;
+      fsync = syncRequested > synced;
       last = closing;
       batch = take();
       upTo = taken;
     }
-    current.requireWhole();
+    current.requireIntact();
     for (LedgerRecord record : batch) {
       current.append(record);
     }
-    if (force) {
+    if (fsync) {
       current.sync();
       files.sync();
     }
     synchronized (this) {
-      if (force) {
+      if (fsync) {
         synced = upTo;
       }
       notifyAll();
@@ -336,7 +336,7 @@ public final class ChronicleLedger implements Ledger {
     List<LedgerRecord> batch = new ArrayList<>(waiting);
     waiting.clear();
     taken += batch.size();
-    batch.forEach(known::add);
+    batch.forEach(digest::add);
     return batch;
   }
 
@@ -377,7 +377,7 @@ public final class ChronicleLedger implements Ledger {
       stale = new IOException(FileTrouble.of(failure), failure);
     } else {
       try {
-        files.putAside();
+        files.renameToOld();
       } catch (IOException e) {
         stale = e;
       }
@@ -398,15 +398,15 @@ public final class ChronicleLedger implements Ledger {
     }
     synchronized (this) {
       suspended = stale == null;
-      unwritable = stale;
+      writeFailure = stale;
       notifyAll();
     }
-    awaitAnotherTry();
+    awaitRetry();
   }
 
-  private synchronized void awaitAnotherTry() {
-    long rest = suspended ? RETRY_MILLIS : STALE_RETRY_MILLIS;
-    long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(rest);
+  private synchronized void awaitRetry() {
+    long backoffMillis = suspended ? RETRY_MILLIS : STALE_RETRY_MILLIS;
+    long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(backoffMillis);
     while (!closing && environment.nanoTime() - until < 0) {
       await(() ->
           closing || environment.nanoTime() - until >= 0 || waiting.size() >= WAITING_MAX / 2);
@@ -422,33 +422,33 @@ public final class ChronicleLedger implements Ledger {
    * outdated records, and lets the thread continue. The ledger then needs a new {@link
    * LedgerGeneration}.
    */
-  private boolean awaitRoom() throws IOException {
+  private boolean awaitSpace() throws IOException {
     while (true) {
-      long room = store.usableBytes();
-      if (room >= ROOM_BYTES_MIN) {
+      long freeBytes = store.usableBytes();
+      if (freeBytes >= FREE_BYTES_MIN) {
         return true;
       }
       synchronized (this) {
         if (requiredUpTo > synced && !suspended) {
-          files.putAside();
+          files.renameToOld();
           suspended = true;
           outageLogged = true;
           LOG.warn(
               "Not enough disk space for ledger {}; the AOF continues without it until space"
                   + " is freed: {} bytes free",
               files.directory(),
-              room);
+              freeBytes);
         }
-        unwritable =
+        writeFailure =
             new DiskFullException(
-                "not enough disk space for the ledger: " + room + " bytes free",
+                "not enough disk space for the ledger: " + freeBytes + " bytes free",
                 new IOException("volume of " + files.directory()));
         notifyAll();
         if (closing) {
           return false;
         }
         try {
-          environment.waitOn(this, TimeUnit.MILLISECONDS.toNanos(ROOM_AGAIN_MILLIS));
+          environment.waitOn(this, TimeUnit.MILLISECONDS.toNanos(SPACE_POLL_MILLIS));
         } catch (InterruptedException e) {
           throw new IOException("the ledger's thread was interrupted", e);
         }

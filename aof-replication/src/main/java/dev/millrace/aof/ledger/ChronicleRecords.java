@@ -82,7 +82,7 @@ final class ChronicleRecords implements RecordQueue {
   private static void registerShutdownHook() {
     try {
       PriorityHook.add(0, () -> {});
-    } catch (IllegalStateException ending) {
+    } catch (IllegalStateException shuttingDown) {
       LOG.debug("cannot open the ledger while the process is shutting down");
     }
   }
@@ -140,7 +140,7 @@ final class ChronicleRecords implements RecordQueue {
     }
     try (ChronicleQueue queue = builder(directory).readOnly(true).build();
         ExcerptTailer tailer = queue.createTailer().toStart()) {
-      byte[] bytes = new byte[LedgerCodec.MOST_BYTES];
+      byte[] bytes = new byte[LedgerCodec.RECORD_BYTES_MAX];
       while (true) {
         try (DocumentContext context = tailer.readingDocument()) {
           if (!context.isPresent()) {
@@ -159,7 +159,7 @@ final class ChronicleRecords implements RecordQueue {
 
   private static @Nullable ByteBuffer copy(DocumentContext context, byte[] buffer) {
     var wire = context.wire();
-    if (wire == null || wire.bytes().readRemaining() > LedgerCodec.MOST_BYTES) {
+    if (wire == null || wire.bytes().readRemaining() > LedgerCodec.RECORD_BYTES_MAX) {
       return null;
     }
     int n = (int) wire.bytes().readRemaining();

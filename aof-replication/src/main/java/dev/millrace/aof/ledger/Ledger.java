@@ -40,7 +40,7 @@ public interface Ledger extends Closeable {
    * Fsyncs all appended records, unless the disk is full. In that case recovery may still use the
    * ledger, without the newest records.
    */
-  void syncWhereThereIsRoom() throws IOException;
+  void syncUnlessDiskFull() throws IOException;
 
   @Override
   void close() throws IOException;

@@ -29,14 +29,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class LedgerCodec {
   /** Maximum size of an encoded record. */
-  static final int MOST_BYTES = 4096;
+  static final int RECORD_BYTES_MAX = 4096;
 
   private static final int TEXT_BYTES = 1000;
 
   private LedgerCodec() {}
 
   public static byte[] encode(LedgerRecord record) {
-    ByteBuffer to = ByteBuffer.allocate(MOST_BYTES);
+    ByteBuffer to = ByteBuffer.allocate(RECORD_BYTES_MAX);
     to.putInt(0);
     switch (record) {
       case LedgerRecord.Started r -> kind(to, 1).putLong(r.offset()).putLong(r.millis());
@@ -69,8 +69,8 @@ public final class LedgerCodec {
         text(to, d.replica());
         text(to, d.outcome().name());
         text(to, d.rule().name());
-        text(to, d.askedId());
-        to.putLong(d.askedStart());
+        text(to, d.requestedId());
+        to.putLong(d.requestedStart());
         text(to, d.explanation());
         text(to, d.setting());
         range(to, d.memory());
@@ -142,8 +142,8 @@ public final class LedgerCodec {
         String replica = text(in);
         ResyncDecision.Outcome outcome = ResyncDecision.Outcome.valueOf(text(in));
         ResyncDecision.Rule rule = ResyncDecision.Rule.valueOf(text(in));
-        String askedId = text(in);
-        long askedStart = in.getLong();
+        String requestedId = text(in);
+        long requestedStart = in.getLong();
         String explanation = text(in);
         String setting = text(in);
         OffsetRange memory = kind == 9 ? null : range(in);
@@ -151,7 +151,7 @@ public final class LedgerCodec {
         yield new LedgerRecord.Resync(
             millis,
             new ResyncDecision(
-                replica, outcome, rule, askedId, askedStart, explanation, setting, memory, log));
+                replica, outcome, rule, requestedId, requestedStart, explanation, setting, memory, log));
       }
       case 14 -> {
         long millis = in.getLong();

@@ -19,14 +19,14 @@ final class LedgerDigest {
   private static final int RECORDS_MIN = 4096;
 
   private List<LedgerRecord> records = new ArrayList<>();
-  private int shortenedAt = RECORDS_MIN;
+  private int compactAt = RECORDS_MIN;
 
   void add(LedgerRecord record) {
     records.add(record);
-    if (records.size() >= shortenedAt) {
+    if (records.size() >= compactAt) {
       records = CheckpointThinning.of(of(records));
       // Compact again when the list has doubled, so that the amortized cost per record is constant.
-      shortenedAt = Math.max(RECORDS_MIN, 2 * records.size());
+      compactAt = Math.max(RECORDS_MIN, 2 * records.size());
     }
   }
 
@@ -44,7 +44,7 @@ final class LedgerDigest {
     List<LedgerRecord> kept = new ArrayList<>();
     for (LedgerRecord record : records) {
       switch (record) {
-        case LedgerRecord.Restarted r -> kept.removeIf(k -> !k.isOfResync());
+        case LedgerRecord.Restarted r -> kept.removeIf(k -> !k.isResyncRecord());
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
         case LedgerRecord.HistoryChanged h ->
             kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
@@ -58,7 +58,7 @@ final class LedgerDigest {
       }
       kept.add(record);
     }
-    return withoutGone(kept);
+    return withoutDeleted(kept);
   }
 
   private static boolean isStartOrStop(LedgerRecord record) {
@@ -81,12 +81,12 @@ final class LedgerDigest {
    *
    * @return whether to keep the deletion record itself; always false
    */
-  private static boolean isForgotten(Set<Long> gone, long which) {
-    gone.add(which);
+  private static boolean markDeleted(Set<Long> deleted, long offset) {
+    deleted.add(offset);
     return false;
   }
 
-  private static List<LedgerRecord> withoutGone(List<LedgerRecord> records) {
+  private static List<LedgerRecord> withoutDeleted(List<LedgerRecord> records) {
     Set<Long> segments = new HashSet<>();
     Set<Long> bases = new HashSet<>();
     int decisions = 0;
@@ -95,8 +95,8 @@ final class LedgerDigest {
     for (LedgerRecord record : records.reversed()) {
       boolean keep =
           switch (record) {
-            case LedgerRecord.Retired r -> isForgotten(segments, r.segment());
-            case LedgerRecord.BaseRetired b -> isForgotten(bases, b.offset());
+            case LedgerRecord.Retired r -> markDeleted(segments, r.segment());
+            case LedgerRecord.BaseRetired b -> markDeleted(bases, b.offset());
             case LedgerRecord.Rolled r -> !segments.contains(r.segment());
             case LedgerRecord.Checkpoint c -> !segments.contains(c.segment());
             case LedgerRecord.Sealed s -> !segments.contains(s.segment());

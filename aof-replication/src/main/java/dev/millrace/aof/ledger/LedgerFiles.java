@@ -34,7 +34,7 @@ public final class LedgerFiles {
   private static final String DELETED_PREFIX = "deleted-";
   private static final int DIGITS = 10;
   private static final int READ_ATTEMPTS = 8;
-  private static final long READ_AGAIN_NANOS = 25_000_000;
+  private static final long READ_RETRY_NANOS = 25_000_000;
 
   private final Path directory;
 
@@ -48,7 +48,7 @@ public final class LedgerFiles {
   }
 
   /** Renames the ledger to {@code ledger.old}, so that readers no longer find it. */
-  void putAside() throws IOException {
+  void renameToOld() throws IOException {
     if (Files.exists(directory)) {
       Path old = directory.resolveSibling(OLD_DIRECTORY);
       deleteTree(old);
@@ -102,16 +102,16 @@ public final class LedgerFiles {
    * rename.
    */
   static void delete(Path generation) throws IOException {
-    Path gone = generation.resolveSibling(DELETED_PREFIX + generation.getFileName());
-    deleteTree(gone);
-    Files.move(generation, gone, StandardCopyOption.ATOMIC_MOVE);
-    deleteTree(gone);
+    Path deleted = generation.resolveSibling(DELETED_PREFIX + generation.getFileName());
+    deleteTree(deleted);
+    Files.move(generation, deleted, StandardCopyOption.ATOMIC_MOVE);
+    deleteTree(deleted);
   }
 
   /** Finishes any {@link #delete} that a crash interrupted. */
   private void deleteLeftovers() throws IOException {
-    try (DirectoryStream<Path> gone = Files.newDirectoryStream(directory, DELETED_PREFIX + "*")) {
-      for (Path path : gone) {
+    try (DirectoryStream<Path> deleted = Files.newDirectoryStream(directory, DELETED_PREFIX + "*")) {
+      for (Path path : deleted) {
         deleteTree(path);
       }
     }
@@ -148,8 +148,8 @@ public final class LedgerFiles {
       } catch (IOException e) {
         failure = e;
       }
-      boolean undisturbed = files.generations().equals(generations);
-      if (undisturbed && failure == null) {
+      boolean unchanged = files.generations().equals(generations);
+      if (unchanged && failure == null) {
         return digest.records();
       }
       if (attempt == READ_ATTEMPTS) {
@@ -158,7 +158,7 @@ public final class LedgerFiles {
             : new IOException(
                 "the ledger in " + files.directory + " changes faster than it can be read");
       }
-      LockSupport.parkNanos(attempt * READ_AGAIN_NANOS);
+      LockSupport.parkNanos(attempt * READ_RETRY_NANOS);
     }
   }
 }

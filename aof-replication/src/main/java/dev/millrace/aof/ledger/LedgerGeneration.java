@@ -67,7 +67,7 @@ final class LedgerGeneration implements AutoCloseable {
    * then stop: the records would be lost, and writing to a truncated memory-mapped file can crash
    * the process.
    */
-  void requireWhole() throws IOException {
+  void requireIntact() throws IOException {
     for (Map.Entry<String, Long> file : sizes.entrySet()) {
       if (Files.size(directory.resolve(file.getKey())) < file.getValue()) {
         throw new IOException(directory.resolve(file.getKey()) + " is truncated");

@@ -11,7 +11,7 @@ import dev.millrace.backlog.ReplicationHistory;
  */
 public sealed interface LedgerRecord {
   /** Whether this is an informational resync record, on which recovery does not depend. */
-  default boolean isOfResync() {
+  default boolean isResyncRecord() {
     return this instanceof Resync || this instanceof ResyncEnded;
   }
 

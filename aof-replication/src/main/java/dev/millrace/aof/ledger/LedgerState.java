@@ -31,7 +31,7 @@ public final class LedgerState {
 
   public void apply(LedgerRecord record) {
     empty = false;
-    if (!(record instanceof LedgerRecord.StoppedCleanly) && !record.isOfResync()) {
+    if (!(record instanceof LedgerRecord.StoppedCleanly) && !record.isResyncRecord()) {
       cleanStop = -1;
     }
     switch (record) {
@@ -81,7 +81,7 @@ public final class LedgerState {
    * Whether the ledger has a checksum for data past the given end of the AOF. A power cut can cause
    * this, by losing the data but not its checksum.
    */
-  public boolean notesPast(long end) {
+  public boolean hasChecksumPast(long end) {
     return checkpoints.values().stream().anyMatch(c -> !c.isEmpty() && c.lastKey() > end)
         || sealed.values().stream().anyMatch(s -> s.end() > end);
   }
@@ -114,7 +114,7 @@ public final class LedgerState {
   }
 
   /** Returns the error message for an AOF that has lost fsynced data at its end. */
-  public String endsTooEarly(long end) {
+  public String describeLostTail(long end) {
     return "the AOF ends before offset "
         + durable
         + ", up to which it had been fsynced: "

@@ -16,7 +16,7 @@ public final class NoLedger implements Ledger {
   public void sync() {}
 
   @Override
-  public void syncWhereThereIsRoom() {}
+  public void syncUnlessDiskFull() {}
 
   @Override
   public void close() {}

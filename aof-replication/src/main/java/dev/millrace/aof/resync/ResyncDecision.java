@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * @param replica the replica's display name
  * @param outcome the kind of resync
  * @param rule the deciding rule
- * @param askedId the requested replication ID, or {@code ?} for none
- * @param askedStart the replica's offset, or -1 for none
+ * @param requestedId the requested replication ID, or {@code ?} for none
+ * @param requestedStart the replica's offset, or -1 for none
  * @param explanation one line with the request, the available ranges, the rule and the setting
  * @param setting the directive that would have changed the outcome; empty if there is none
  * @param memory the backlog's range; null if absent or unknown
@@ -20,8 +20,8 @@ public record ResyncDecision(
     String replica,
     Outcome outcome,
     Rule rule,
-    String askedId,
-    long askedStart,
+    String requestedId,
+    long requestedStart,
     String explanation,
     String setting,
     @Nullable OffsetRange memory,

@@ -33,57 +33,57 @@ public final class ResyncPolicy {
 
   private ResyncPolicy() {}
 
-  public static ResyncDecision decide(ResyncRequest asked) {
-    ReplicationId id = asked.askedId();
-    long start = asked.askedStart();
+  public static ResyncDecision decide(ResyncRequest request) {
+    ReplicationId id = request.requestedId();
+    long start = request.requestedStart();
     if (id == null) {
-      return full(asked, Rule.FIRST_SYNC, "it has no replication ID yet", "");
+      return full(request, Rule.FIRST_SYNC, "it has no replication ID yet", "");
     }
-    long validUpTo = asked.sources().history().validUpTo(id);
+    long validUpTo = request.sources().history().validUpTo(id);
     if (validUpTo < 0) {
-      return full(asked, Rule.UNKNOWN_HISTORY, "its replication ID is unknown", "");
+      return full(request, Rule.UNKNOWN_HISTORY, "its replication ID is unknown", "");
     }
     if (start > validUpTo) {
-      return full(asked, Rule.DIVERGED, "the histories diverged at offset " + validUpTo, "");
+      return full(request, Rule.DIVERGED, "the histories diverged at offset " + validUpTo, "");
     }
-    if (start < 0 || start > asked.sources().end()) {
+    if (start < 0 || start > request.sources().end()) {
       return full(
-          asked,
+          request,
           Rule.AHEAD,
-          "it is ahead of the stream, which ends at " + asked.sources().end(),
+          "it is ahead of the stream, which ends at " + request.sources().end(),
           "");
     }
-    if (!asked.betweenCommands()) {
-      return full(asked, Rule.WITHIN_COMMAND, "no command begins at its offset", "");
+    if (!request.betweenCommands()) {
+      return full(request, Rule.WITHIN_COMMAND, "no command begins at its offset", "");
     }
-    return decideByOffset(asked, start);
+    return decideByOffset(request, start);
   }
 
-  private static ResyncDecision decideByOffset(ResyncRequest asked, long start) {
-    OffsetRange backlog = asked.sources().backlog();
-    OffsetRange log = asked.sources().log();
-    long gapBytes = asked.sources().end() - start;
+  private static ResyncDecision decideByOffset(ResyncRequest request, long start) {
+    OffsetRange backlog = request.sources().backlog();
+    OffsetRange log = request.sources().log();
+    long gapBytes = request.sources().end() - start;
     if (backlog != null && backlog.serves(start)) {
-      return new Answer(asked)
-          .as(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "its offset is in the backlog", "");
+      return new DecisionBuilder(request)
+          .build(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "its offset is in the backlog", "");
     }
     if (log == null) {
       // Tell the operator that appendonly would have avoided this full sync. A larger backlog would
       // have helped too, but unlike the AOF, it does not survive a restart.
       return full(
-          asked, Rule.BEFORE_BACKLOG, "its offset is no longer in the backlog", LOG_SETTING);
+          request, Rule.BEFORE_BACKLOG, "its offset is no longer in the backlog", LOG_SETTING);
     }
     if (!log.serves(start)) {
-      RetentionLimit limit = asked.sources().logLimit();
-      return full(asked, Rule.BEFORE_LOG, limit.explanation(), limit.setting());
+      RetentionLimit limit = request.sources().logLimit();
+      return full(request, Rule.BEFORE_LOG, limit.explanation(), limit.setting());
     }
-    long allowedBytes = allowedGap(asked.sources());
+    long allowedBytes = allowedGap(request.sources());
     if (gapBytes > allowedBytes) {
       String cost = gapBytes + " missed bytes exceed the allowed " + allowedBytes;
-      return full(asked, Rule.GAP_TOO_COSTLY, cost, GAP_SETTING);
+      return full(request, Rule.GAP_TOO_COSTLY, cost, GAP_SETTING);
     }
-    return new Answer(asked)
-        .as(Outcome.FROM_LOG, Rule.IN_LOG, "its offset is in the AOF", BACKLOG_SETTING);
+    return new DecisionBuilder(request)
+        .build(Outcome.FROM_LOG, Rule.IN_LOG, "its offset is in the AOF", BACKLOG_SETTING);
   }
 
   /** The maximum number of missed bytes for a partial resync from the AOF. */
@@ -100,40 +100,40 @@ public final class ResyncPolicy {
   }
 
   private static ResyncDecision full(
-      ResyncRequest asked, Rule rule, String because, String setting) {
-    return new Answer(asked).as(Outcome.FULL, rule, because, setting);
+      ResyncRequest request, Rule rule, String reason, String setting) {
+    return new DecisionBuilder(request).build(Outcome.FULL, rule, reason, setting);
   }
 
   /** Builds the decision and its explanation. */
-  private record Answer(ResyncRequest asked) {
-    ResyncDecision as(Outcome outcome, Rule rule, String because, String setting) {
-      ReplicationId id = asked.askedId();
-      String askedId = id == null ? "?" : id.toString();
-      long start = id == null ? -1 : asked.askedStart();
+  private record DecisionBuilder(ResyncRequest request) {
+    ResyncDecision build(Outcome outcome, Rule rule, String reason, String setting) {
+      ReplicationId id = request.requestedId();
+      String requestedId = id == null ? "?" : id.toString();
+      long start = id == null ? -1 : request.requestedStart();
       StringBuilder line = new StringBuilder(200);
-      line.append(asked.replica()).append(" asked for ").append(askedId).append(" at ");
-      line.append(start).append("; held: backlog ").append(describe(asked.sources().backlog()));
-      line.append(", AOF ").append(describe(asked.sources().log())).append("; ");
+      line.append(request.replica()).append(" asked for ").append(requestedId).append(" at ");
+      line.append(start).append("; held: backlog ").append(describe(request.sources().backlog()));
+      line.append(", AOF ").append(describe(request.sources().log())).append("; ");
       line.append(
           switch (outcome) {
             case FROM_BACKLOG -> "partial resync from the backlog";
             case FROM_LOG -> "partial resync from the AOF";
             case FULL -> "full sync";
           });
-      line.append(", because ").append(because).append(" (").append(rule).append(')');
+      line.append(", because ").append(reason).append(" (").append(rule).append(')');
       if (!setting.isEmpty()) {
         line.append("; ").append(setting).append(" would change that");
       }
       return new ResyncDecision(
-          asked.replica(),
+          request.replica(),
           outcome,
           rule,
-          askedId,
+          requestedId,
           start,
           line.toString(),
           setting,
-          asked.sources().backlog(),
-          asked.sources().log());
+          request.sources().backlog(),
+          request.sources().log());
     }
 
     private static String describe(@Nullable OffsetRange range) {

@@ -24,7 +24,7 @@ public final class BaseClaims {
    * Maximum number of reserved bases that are kept in addition to {@code LogOptions.basesKept} (law
    * L7).
    */
-  public static final int SPARED_MAX = 2;
+  public static final int RESERVED_MAX = 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(BaseClaims.class);
 
@@ -68,7 +68,7 @@ public final class BaseClaims {
    * Creates and deletes marker files to match the current reservations. A failure is only logged,
    * because it must not stop the AOF; the next call retries.
    */
-  public void mark() {
+  public void writeMarkers() {
     Set<String> wanted = new TreeSet<>();
     claims.forEach(claim -> wanted.add(claim.marker()));
     if (wanted.equals(markers) && !hasFailed) {

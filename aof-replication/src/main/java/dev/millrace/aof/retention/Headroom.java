@@ -34,7 +34,7 @@ public record Headroom(
   }
 
   /** Adds a time limit of {@code periodMillis}, of which {@code usedMillis} have elapsed. */
-  public Headroom during(long periodMillis, long usedMillis) {
+  public Headroom withTimeLimit(long periodMillis, long usedMillis) {
     long left = periodMillis - Math.clamp(usedMillis, 0, periodMillis);
     return new Headroom(bytes, windowBytes, setting, left, periodMillis);
   }

@@ -53,7 +53,7 @@ public final class Pin implements AutoCloseable {
    * Throws if the pin was revoked. The owner must then close its files at once, because an open
    * file keeps its disk space after it is deleted.
    */
-  public void requireInForce() throws IOException {
+  public void requireNotRevoked() throws IOException {
     RetentionLimit limit = revokedBy;
     if (limit != null) {
       throw new IOException(limit.lossAt(offset));

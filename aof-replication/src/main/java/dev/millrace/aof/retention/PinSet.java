@@ -45,7 +45,7 @@ public final class PinSet {
    * Whether any pin below the given offset belongs to the server itself rather than to a reader.
    * Such a pin cannot be revoked.
    */
-  public boolean isServerBefore(long end) {
+  public boolean hasServerPinBefore(long end) {
     return Arrays.stream(all())
         .anyMatch(pin -> pin.holder() == Pin.Holder.SERVER && pin.offset() < end);
   }

@@ -89,8 +89,8 @@ public final class EnvelopeReader implements ReadableByteChannel {
     // The caller's buffer now holds only the few bytes that we read to detect the format. For an
     // RDB, read more: more data always follows, and the loader expects full buffers. For a
     // replication stream, return now, because another read could block.
-    boolean readsOn = expected == Envelope.RDB && into.hasRemaining();
-    return readsOn ? count + Math.max(0, source.read(into)) : count;
+    boolean readMore = expected == Envelope.RDB && into.hasRemaining();
+    return readMore ? count + Math.max(0, source.read(into)) : count;
   }
 
   @Override

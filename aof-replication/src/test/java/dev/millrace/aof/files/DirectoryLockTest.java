@@ -19,8 +19,8 @@ import org.junit.jupiter.api.io.TempDir;
 class DirectoryLockTest {
   @TempDir Path data;
 
-  private DirectoryLock take(String owner, Duration patience) throws IOException {
-    return DirectoryLock.take(Environment.SYSTEM, data.resolve("log"), owner, patience);
+  private DirectoryLock take(String owner, Duration timeout) throws IOException {
+    return DirectoryLock.take(Environment.SYSTEM, data.resolve("log"), owner, timeout);
   }
 
   @Test
@@ -54,11 +54,11 @@ class DirectoryLockTest {
   @Test
   void shouldWaitForAnOwnerThatIsShuttingDown() throws Exception {
     DirectoryLock first = take("process 1", Duration.ZERO);
-    first.ending(true);
+    first.setShuttingDown(true);
     CompletableFuture<DirectoryLock> next =
         CompletableFuture.supplyAsync(() -> {
           try {
-            return take("process 2", DirectoryLock.WHILE_ENDING);
+            return take("process 2", DirectoryLock.SHUTDOWN_WAIT);
           } catch (IOException e) {
             throw new java.io.UncheckedIOException(e);
           }
@@ -80,8 +80,8 @@ class DirectoryLockTest {
             DirectoryLock.take(Environment.SYSTEM, nowhere, "process 1", Duration.ZERO);
         DirectoryLock other =
             DirectoryLock.take(Environment.SYSTEM, nowhere, "process 2", Duration.ZERO)) {
-      unguarded.ending(true);
-      other.ending(true);
+      unguarded.setShuttingDown(true);
+      other.setShuttingDown(true);
       assertThat(data).isEmptyDirectory();
     }
   }

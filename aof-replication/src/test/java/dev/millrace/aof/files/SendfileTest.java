@@ -96,9 +96,9 @@ class SendfileTest {
   @Test
   void shouldFallBackToCopyingIfSendfileIsUnsupported() throws IOException {
     // The kernel generates this file on read and does not support sendfile(2) for it.
-    Path made = Path.of("/proc/self/cmdline");
-    byte[] expected = Files.readAllBytes(made);
-    int descriptor = Descriptors.openToRead(made);
+    Path procFile = Path.of("/proc/self/cmdline");
+    byte[] expected = Files.readAllBytes(procFile);
+    int descriptor = Descriptors.openToRead(procFile);
     try {
       CompletableFuture<byte[]> received = receive(expected.length - 3);
       assertThat(

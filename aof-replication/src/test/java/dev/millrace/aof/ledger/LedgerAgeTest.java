@@ -59,17 +59,17 @@ class LedgerAgeTest {
   void shouldStayBoundedOverAYearOfOneWritePerSecond() {
     QuietServer server = new QuietServer();
     LedgerDigest digest = new LedgerDigest();
-    int most = 0;
+    int max = 0;
     for (int second = 1; second <= YEAR_SECONDS; second++) {
       digest.add(server.next());
       if (server.isSegmentFull()) {
         server.roll().forEach(digest::add);
       }
       if (second % 100_000 == 0) {
-        most = Math.max(most, digest.records().size());
+        max = Math.max(max, digest.records().size());
       }
     }
-    assertThat(most).isLessThan(RECORDS_MAX);
+    assertThat(max).isLessThan(RECORDS_MAX);
 
     // Compaction merges checkpoints, but together they must still cover every byte. Each one may
     // span at most 1/200 of its age, so recent ones stay precise.
@@ -90,17 +90,17 @@ class LedgerAgeTest {
   void ledgerFilesShouldBeCompactedWhileTheServerRuns() throws IOException {
     FileSegmentStore store = new FileSegmentStore(directory);
     QuietServer server = new QuietServer();
-    long most = 0;
+    long max = 0;
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
       for (int i = 1; i <= 120_000; i++) {
         ledger.append(server.next());
         if (i % 5_000 == 0) {
           ledger.sync();
-          most = Math.max(most, bytesOnDisk());
+          max = Math.max(max, bytesOnDisk());
         }
       }
     }
-    assertThat(most).isLessThan(8L << 20);
+    assertThat(max).isLessThan(8L << 20);
     assertThat(new LedgerFiles(directory).generations()).hasSize(1);
     try (Ledger ledger = ChronicleLedger.in(Environment.SYSTEM, store).open(false)) {
       assertThat(ledger.records()).hasSizeLessThan(RECORDS_MAX);
@@ -138,7 +138,7 @@ class LedgerAgeTest {
       assertThat(point.crc32c()).isEqualTo(crc(bytes, (int) point.from(), (int) point.offset()));
     }
     byte[] text = "123456789".getBytes(StandardCharsets.US_ASCII);
-    assertThat(Checksums.ofBoth(crc(text, 0, 4), crc(text, 4, 9), 5)).isEqualTo(0xE3069283);
+    assertThat(Checksums.combine(crc(text, 0, 4), crc(text, 4, 9), 5)).isEqualTo(0xE3069283);
   }
 
   private static int crc(byte[] bytes, int from, int to) {

@@ -97,14 +97,14 @@ class ResyncPolicyTest {
   @Test
   void l5_anOffsetInsideACommandRequiresAFullSync() {
     for (long start : new long[] {100, 900, 1000}) {
-      ResyncRequest asked =
+      ResyncRequest request =
           new ResyncRequest(
               "r",
               OURS,
               start,
               false,
               new ResyncSources(HISTORY, 1000, BACKLOG, LOG, RetentionLimit.SIZE, 0, 0));
-      expect(ResyncPolicy.decide(asked), Outcome.FULL, Rule.WITHIN_COMMAND, "");
+      expect(ResyncPolicy.decide(request), Outcome.FULL, Rule.WITHIN_COMMAND, "");
     }
   }
 

@@ -31,11 +31,11 @@ final class BullMq {
             .directory(installed().toFile())
             .redirectError(ProcessBuilder.Redirect.INHERIT)
             .start();
-    clients.atEnd(node::destroy);
-    Writer orders = node.outputWriter(StandardCharsets.US_ASCII);
+    clients.onClose(node::destroy);
+    Writer requests = node.outputWriter(StandardCharsets.US_ASCII);
     BufferedReader completions = node.inputReader(StandardCharsets.US_ASCII);
     return () -> {
-      orders.append(JOBS + "\n").flush();
+      requests.append(JOBS + "\n").flush();
       if (completions.readLine() == null) {
         throw new IOException("BullMQ has failed; its message is above");
       }

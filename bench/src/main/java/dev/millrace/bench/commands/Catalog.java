@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 /** Reads the workloads and their dataset from the text resources in this package. */
 final class Catalog {
   private static final int BATCHES = 32;
-  private static final int LOADED_AT_ONCE = 500;
+  private static final int LOAD_BATCH = 500;
   private static final Pattern NAMED = Pattern.compile("(?<= )[@<]\\S+");
 
   private Catalog() {}
@@ -62,8 +62,8 @@ final class Catalog {
         String[] parts = line.split(" ", 2);
         int times = Integer.parseInt(parts[0]);
         Template template = new Template(parts[1]);
-        for (int first = 0; first < times; first += LOADED_AT_ONCE) {
-          wire.exchange(template.batch(first, Math.min(LOADED_AT_ONCE, times - first)));
+        for (int first = 0; first < times; first += LOAD_BATCH) {
+          wire.exchange(template.batch(first, Math.min(LOAD_BATCH, times - first)));
         }
       }
       wire.exchange(Batch.of(List.of(List.of("FUNCTION", "LOAD", "REPLACE", text("library.lua")))));
@@ -74,7 +74,7 @@ final class Catalog {
     Template template = new Template(line, resolveNames(line, clients.port()));
     List<Batch> batches =
         IntStream.range(0, BATCHES).mapToObj(i -> template.batch(i * depth, depth)).toList();
-    return clients.connect().inTurn(batches, depth);
+    return clients.connect().roundRobin(batches, depth);
   }
 
   /**
@@ -90,7 +90,7 @@ final class Catalog {
               ? PlainClient.command("SCRIPT", "LOAD", script(name))
               : PlainClient.command("DUMP", name);
       try (PlainClient client = new PlainClient(port)) {
-        named.put(word, client.answers(List.of(command)).getFirst());
+        named.put(word, client.pipeline(List.of(command)).getFirst());
       }
     }
     return named;

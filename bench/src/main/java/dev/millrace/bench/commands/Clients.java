@@ -24,7 +24,7 @@ record Clients(int port, Resources resources) {
     return wires;
   }
 
-  void atEnd(Closeable action) {
+  void onClose(Closeable action) {
     resources.add(action);
   }
 }

@@ -88,7 +88,7 @@ public final class CommandsRun implements Callable<Integer> {
       measure(
           lineup, selected.stream().filter(each -> each.kind() == Kind.CLUSTER).toList(), results);
     } catch (IOException e) {
-      progress.say("the run failed, so the report is incomplete: " + e.getMessage());
+      progress.println("the run failed, so the report is incomplete: " + e.getMessage());
       spec.commandLine().getOut().println("**Incomplete: the run failed.**");
       status = ExitCode.SOFTWARE;
     }
@@ -102,7 +102,7 @@ public final class CommandsRun implements Callable<Integer> {
   private Lineup checkedLineup() throws IOException {
     try {
       Reports.requireDirectoryOf("--chart", chart);
-      Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::say);
+      Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::println);
       require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
       return lineup;
     } catch (IllegalArgumentException e) {
@@ -128,7 +128,7 @@ public final class CommandsRun implements Callable<Integer> {
     try (Resources resources = new Resources()) {
       Map<String, RunningServer> servers = new LinkedHashMap<>();
       for (Contender each : lineup.all()) {
-        progress.say("starting " + each.title());
+        progress.println("starting " + each.title());
         Contender started =
             workloads.getFirst().kind() == Kind.CLUSTER ? ClusterNodes.of(each) : each;
         RunningServer server =
@@ -172,7 +172,7 @@ public final class CommandsRun implements Callable<Integer> {
       try {
         Comparison row = measurement.of(workload);
         results.add(kind, row);
-        progress.say(format("%5.2f  %s", results.ratio(row), workload.title()));
+        progress.println(format("%5.2f  %s", results.ratio(row), workload.title()));
       } catch (IOException e) {
         throw new IOException(workload.title() + ": " + e.getMessage(), e);
       }

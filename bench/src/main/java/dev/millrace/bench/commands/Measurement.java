@@ -47,38 +47,38 @@ record Measurement(
    * lack the command, and is skipped.
    */
   Comparison of(Workload workload) throws IOException {
-    Map<String, RunningServer> able = new LinkedHashMap<>(servers);
+    Map<String, RunningServer> supporting = new LinkedHashMap<>(servers);
     double peerMicros = Double.MAX_VALUE;
     for (String peer : peers) {
-      RunningServer server = Objects.requireNonNull(able.get(peer));
+      RunningServer server = Objects.requireNonNull(supporting.get(peer));
       try (Resources resources = new Resources()) {
         Step step = workload.opener().open(new Clients(server.plainPort(), resources), PROBE_DEPTH);
         step.run();
         peerMicros = Math.min(peerMicros, turn(server, step, turnNanos / 10).cpuMicros());
       } catch (Wire.ErrorReply e) {
-        able.remove(peer);
-        if (peers.stream().noneMatch(able::containsKey)) {
+        supporting.remove(peer);
+        if (peers.stream().noneMatch(supporting::containsKey)) {
           throw server.explain(e);
         }
       }
     }
-    return compare(workload, able, Math.clamp((long) (PIPELINE_MICROS / peerMicros), 2, DEPTH_MAX));
+    return compare(workload, supporting, Math.clamp((long) (PIPELINE_MICROS / peerMicros), 2, DEPTH_MAX));
   }
 
-  private Comparison compare(Workload workload, Map<String, RunningServer> able, int depth)
+  private Comparison compare(Workload workload, Map<String, RunningServer> supporting, int depth)
       throws IOException {
     Comparison comparison =
-        new Comparison(workload.title(), peers.stream().filter(able::containsKey).toList());
+        new Comparison(workload.title(), peers.stream().filter(supporting::containsKey).toList());
     try (Resources resources = new Resources()) {
       Map<RunningServer, Step> steps = new HashMap<>();
-      for (RunningServer server : able.values()) {
+      for (RunningServer server : supporting.values()) {
         Step step = workload.opener().open(new Clients(server.plainPort(), resources), depth);
         warmUp(server, step);
         steps.put(server, step);
       }
       for (int i = 0; i < rounds; i++) {
         Map<String, Sample> round = new HashMap<>();
-        for (Map.Entry<String, RunningServer> each : able.entrySet()) {
+        for (Map.Entry<String, RunningServer> each : supporting.entrySet()) {
           round.put(
               each.getKey(),
               turn(each.getValue(), Objects.requireNonNull(steps.get(each.getValue())), turnNanos));

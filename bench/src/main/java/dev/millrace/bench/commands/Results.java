@@ -40,8 +40,8 @@ final class Results {
     return row.ratioToBestPeer(contenders.getFirst(), Figure.CPU_TIME).median();
   }
 
-  private List<Comparison> slowestFirst(List<Comparison> some) {
-    return some.stream().sorted(Comparator.comparingDouble(this::ratio).reversed()).toList();
+  private List<Comparison> slowestFirst(List<Comparison> comparisons) {
+    return comparisons.stream().sorted(Comparator.comparingDouble(this::ratio).reversed()).toList();
   }
 
   private List<Comparison> all() {
@@ -52,10 +52,10 @@ final class Results {
     List<String> summary = new ArrayList<>();
     StringBuilder tables = new StringBuilder();
     String head = "request | " + String.join(" | ", contenders) + " | ratio";
-    rows.forEach((kind, some) -> {
-      summary.add(summary(kind.title(), some));
+    rows.forEach((kind, comparisons) -> {
+      summary.add(summary(kind.title(), comparisons));
       List<String> lines =
-          slowestFirst(some).stream().map(row -> line(row, Figure.CPU_TIME)).toList();
+          slowestFirst(comparisons).stream().map(row -> line(row, Figure.CPU_TIME)).toList();
       tables.append(Markdown.table(kind.title() + ": µs of CPU time", head, lines));
     });
     if (!rows.isEmpty()) {
@@ -73,14 +73,14 @@ final class Results {
         + Markdown.table("Applications: per second", head, rates);
   }
 
-  private String summary(String title, List<Comparison> some) {
+  private String summary(String title, List<Comparison> comparisons) {
     return format(
         "%s | %d | %.2f | %d | %.2f",
         title,
-        some.size(),
-        Math.exp(some.stream().mapToDouble(row -> Math.log(ratio(row))).average().orElseThrow()),
-        some.stream().filter(row -> ratio(row) > 1).count(),
-        ratio(slowestFirst(some).getFirst()));
+        comparisons.size(),
+        Math.exp(comparisons.stream().mapToDouble(row -> Math.log(ratio(row))).average().orElseThrow()),
+        comparisons.stream().filter(row -> ratio(row) > 1).count(),
+        ratio(slowestFirst(comparisons).getFirst()));
   }
 
   private String line(Comparison row, Figure figure) {

@@ -21,15 +21,15 @@ final class Shapes {
 
   static List<Workload> all() {
     return List.of(
-        shape("a connection for each GET", "get", (clients, _) -> connectionEach(clients)),
-        inTurn(
+        shape("a connection for each GET", "get", (clients, _) -> connectionPerRequest(clients)),
+        sequential(
             "a transaction at a time",
             "MULTI ;; SADD queues q ;; LPUSH t {v200} ;; LTRIM t 0 99 ;; EXEC"),
-        inTurn("SET and GET of 200 KB", "SET big {b200000} ;; GET big"),
-        inTurn(
+        sequential("SET and GET of 200 KB", "SET big {b200000} ;; GET big"),
+        sequential(
             "a client library's handshake",
             "HELLO 2 ;; CLIENT SETINFO LIB-NAME bench ;; CLIENT SETNAME app ;; SELECT 0"),
-        inTurn(
+        sequential(
             "subscribing and unsubscribing",
             "SUBSCRIBE c ;; UNSUBSCRIBE c ;; PSUBSCRIBE c* ;; PUNSUBSCRIBE c* ;; SSUBSCRIBE c ;; SUNSUBSCRIBE c"),
         messages("a message to 100 subscribers", "SUBSCRIBE c", "PUBLISH c {v200}"),
@@ -64,7 +64,7 @@ final class Shapes {
     return new Workload(Kind.CONNECTIONS, title, commands, opener);
   }
 
-  private static Step connectionEach(Clients clients) {
+  private static Step connectionPerRequest(Clients clients) {
     Batch get = Batch.of("GET a");
     return () -> {
       try (Wire wire = new Wire(clients.port())) {
@@ -74,7 +74,7 @@ final class Shapes {
     };
   }
 
-  private static Workload inTurn(String title, String line) {
+  private static Workload sequential(String title, String line) {
     return shape(
         title,
         List.of(line),
@@ -183,14 +183,14 @@ final class Shapes {
     for (Batch batch : batches) {
       writer.exchange(batch);
     }
-    return writer.inTurn(batches, WRITES);
+    return writer.roundRobin(batches, WRITES);
   }
 
   private static Wire configure(Clients clients, String directive, String value, String afterwards)
       throws IOException {
     Wire wire = clients.connect();
     wire.exchange(Batch.of("CONFIG SET " + directive + " " + value));
-    clients.atEnd(() -> wire.exchange(Batch.of("CONFIG SET " + directive + " " + afterwards)));
+    clients.onClose(() -> wire.exchange(Batch.of("CONFIG SET " + directive + " " + afterwards)));
     return wire;
   }
 

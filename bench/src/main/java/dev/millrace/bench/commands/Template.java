@@ -102,10 +102,10 @@ final class Template {
     };
   }
 
-  private String text(int length, int lowest, int kinds) {
+  private String text(int length, int lowest, int alphabetSize) {
     byte[] bytes = new byte[length];
     for (int i = 0; i < length; i++) {
-      bytes[i] = (byte) (lowest + random.nextInt(kinds));
+      bytes[i] = (byte) (lowest + random.nextInt(alphabetSize));
     }
     return new String(bytes, StandardCharsets.ISO_8859_1);
   }

@@ -75,7 +75,7 @@ final class Wire implements Closeable {
    * Returns a workload step that sends the next batch on each call, round-robin. Each batch counts
    * as {@code requests} requests.
    */
-  Workload.Step inTurn(List<Batch> batches, int requests) {
+  Workload.Step roundRobin(List<Batch> batches, int requests) {
     Iterator<Batch> cycle =
         Stream.iterate(0, i -> (i + 1) % batches.size()).map(batches::get).iterator();
     return () -> {

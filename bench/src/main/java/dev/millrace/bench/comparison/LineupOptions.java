@@ -61,9 +61,9 @@ public final class LineupOptions {
    * Returns the servers that the options select. Throws {@link IllegalArgumentException} if the
    * options are invalid.
    *
-   * @param usual the default servers if {@code --contenders} is not given
+   * @param defaults the default servers if {@code --contenders} is not given
    */
-  public Lineup lineup(Contender checkout, List<String> usual, Consumer<String> warnings)
+  public Lineup lineup(Contender checkout, List<String> defaults, Consumer<String> warnings)
       throws IOException {
     Contender millrace =
         launcher == null
@@ -74,15 +74,15 @@ public final class LineupOptions {
                 List.of());
     List<Contender> ours = new ArrayList<>();
     List<Contender> peers = new ArrayList<>();
-    List<Contender> others = new ArrayList<>(also.stream().map(Contender::given).toList());
-    for (String name : Objects.requireNonNullElse(contenders, usual)) {
+    List<Contender> others = new ArrayList<>(also.stream().map(Contender::parse).toList());
+    for (String name : Objects.requireNonNullElse(contenders, defaults)) {
       switch (name) {
         case "millrace" -> ours.add(millrace);
         case "epoll" ->
             ours.add(millrace.with("Millrace on epoll", List.of("--io-transport", "epoll")));
         case "redis7" -> peers.add(peer(redisServer));
-        case "redis8" -> laterPeer("REDIS8", "redis", "8.8.0", warnings).ifPresent(peers::add);
-        case "valkey9" -> laterPeer("VALKEY9", "valkey", "9.1.0", warnings).ifPresent(peers::add);
+        case "redis8" -> findPeer("REDIS8", "redis", "8.8.0", warnings).ifPresent(peers::add);
+        case "valkey9" -> findPeer("VALKEY9", "valkey", "9.1.0", warnings).ifPresent(peers::add);
         default ->
             throw new IllegalArgumentException("--contenders: '" + name + "' is not one of " + ALL);
       }
@@ -104,7 +104,7 @@ public final class LineupOptions {
    * the directory to search. Otherwise this searches the directory into which {@code
    * config/test-programs} installs the server.
    */
-  private Optional<Contender> laterPeer(
+  private Optional<Contender> findPeer(
       String variable, String product, String version, Consumer<String> warnings)
       throws IOException {
     String given = System.getenv(variable);

@@ -21,7 +21,7 @@ public final class Progress {
     return Duration.ofNanos(System.nanoTime() - startNanos);
   }
 
-  public void say(String text) {
+  public void println(String text) {
     Duration elapsed = elapsed();
     out.get().printf("[%d:%02d] %s%n", elapsed.toMinutes(), elapsed.toSecondsPart(), text).flush();
   }

@@ -36,7 +36,7 @@ public final class RunningServer implements Closeable {
 
   /** Assigns slots if the server is a cluster node, and reads its process ID. */
   public void prepare() throws IOException, InterruptedException {
-    ClusterNodes.begin(server);
+    ClusterNodes.assignSlots(server);
     try (PlainClient client = new PlainClient(server.port())) {
       // Get the PID from INFO, because the process that we started may be a wrapper script.
       pid = client.info("server", "process_id");
@@ -111,7 +111,7 @@ public final class RunningServer implements Closeable {
     for (Replica replica : replicas) {
       try (PlainClient master = new PlainClient(server.port())) {
         replica
-            .awaitLevel(master, CATCH_UP_NANOS_MAX)
+            .awaitCaughtUp(master, CATCH_UP_NANOS_MAX)
             .orElseThrow(() -> new IOException("a replica did not catch up with " + title()));
       }
     }

@@ -89,11 +89,11 @@ final class Curve extends LatencyCommand {
     try (Resources resources = new Resources()) {
       List<Entrant> entrants = new ArrayList<>();
       for (Contender contender : lineup.all()) {
-        entrants.add(enter(contender, List.of(), generator, TRAFFIC, keys, resources));
+        entrants.add(startEntrant(contender, List.of(), generator, TRAFFIC, keys, resources));
       }
       notePersistence(entrants);
       for (Entrant entrant : entrants) {
-        progress.say("warming up " + entrant.title());
+        progress.println("warming up " + entrant.title());
         entrant.warmUp(warmupNanos());
         entrant.warmUpAtRate(warmupNanos(), WARMUP_PER_SECOND);
       }
@@ -131,12 +131,12 @@ final class Curve extends LatencyCommand {
 
   private double peerMaximum(List<Entrant> entrants, Turns<Entrant> turns)
       throws IOException, InterruptedException {
-    progress.say("measuring the peers' maximum");
+    progress.println("measuring the peers' maximum");
     List<Entrant> peers =
         entrants.stream().filter(each -> lineup.peerTitles().contains(each.title())).toList();
     Comparison saturated = new Comparison("closed loop", lineup.peerTitles());
     while (saturated.rounds() < rounds) {
-      saturated.add(turns.play(peers, peer -> peer.saturate(nanos(seconds) / SATURATION_DIVISOR)));
+      saturated.add(turns.runRound(peers, peer -> peer.saturate(nanos(seconds) / SATURATION_DIVISOR)));
     }
     String best = saturated.bestPeer(Figure.THROUGHPUT);
     double maximum = saturated.median(best, Figure.THROUGHPUT::of);
@@ -155,7 +155,7 @@ final class Curve extends LatencyCommand {
       throws IOException, InterruptedException {
     double perSecond = level.perSecond(maximum);
     Comparison comparison = new Comparison(level.title(maximum), lineup.peerTitles());
-    progress.say("measuring " + comparison.title());
+    progress.println("measuring " + comparison.title());
     if (!level.isIdle()) {
       for (Entrant entrant : entrants) {
         entrant.warmUpAtRate(warmupNanos() / LATER_WARMUP_DIVISOR, perSecond);
@@ -164,10 +164,10 @@ final class Curve extends LatencyCommand {
     while (comparison.rounds() < rounds) {
       int arrivals = random.nextInt();
       comparison.add(
-          turns.play(entrants, each -> each.atRate(nanos(seconds), perSecond, arrivals)));
+          turns.runRound(entrants, each -> each.atRate(nanos(seconds), perSecond, arrivals)));
     }
     Point point = new Point(level, maximum, comparison);
-    new LatencyTables(lineup, List.of(point)).summary().forEach(progress::say);
+    new LatencyTables(lineup, List.of(point)).summary().forEach(progress::println);
     return point;
   }
 

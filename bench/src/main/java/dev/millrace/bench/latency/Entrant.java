@@ -16,13 +16,13 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: the benchmark's main thread.
  */
 final class Entrant implements Saver, Closeable {
-  private interface Order {
+  private interface LoadRun {
     Run run() throws IOException, InterruptedException;
   }
 
   private static final long WARMUP_RUN_NANOS = TimeUnit.MILLISECONDS.toNanos(300);
   private static final int WARM_RUNS = 2;
-  private static final Order NO_LEAD_IN = () -> new Run(0, 0, 0);
+  private static final LoadRun NO_LEAD_IN = () -> new Run(0, 0, 0);
 
   /**
    * Before each measurement, the load runs unmeasured for at most this long. That lets the server
@@ -89,10 +89,10 @@ final class Entrant implements Saver, Closeable {
     warmUp(nanosMax, () -> load.runAtRate(WARMUP_RUN_NANOS, perSecond, 0));
   }
 
-  private void warmUp(long nanosMax, Order order) throws IOException, InterruptedException {
+  private void warmUp(long nanosMax, LoadRun loadRun) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + nanosMax;
     for (int warmRuns = 0; warmRuns < WARM_RUNS && System.nanoTime() < deadline; ) {
-      Sample sample = measure(NO_LEAD_IN, order);
+      Sample sample = measure(NO_LEAD_IN, loadRun);
       if (!sample.hasCompiler()) {
         return;
       }
@@ -135,11 +135,11 @@ final class Entrant implements Saver, Closeable {
     return new Run(0, System.nanoTime() - start, 0);
   }
 
-  private Sample measure(Order leadIn, Order order) throws IOException, InterruptedException {
+  private Sample measure(LoadRun leadIn, LoadRun loadRun) throws IOException, InterruptedException {
     Saves saves = saves();
-    explained(leadIn);
+    runOrExplain(leadIn);
     CpuReading before = CpuReading.of(process);
-    Run run = explained(order);
+    Run run = runOrExplain(loadRun);
     Thread.sleep(SETTLE_MILLIS);
     // Read the CPU time first, because saves() sends an INFO that would distort it. One INFO costs
     // about as much CPU time as an idle server uses in a second.
@@ -147,15 +147,15 @@ final class Entrant implements Saver, Closeable {
     if (saves().anySince(saves)) {
       // Wait for the background save, because a child process's CPU time is counted only after it
       // exits.
-      awaitQuiet();
+      awaitNoSave();
       after = CpuReading.of(process);
     }
     return new Sample(run, after.since(before));
   }
 
-  private Run explained(Order order) throws IOException, InterruptedException {
+  private Run runOrExplain(LoadRun loadRun) throws IOException, InterruptedException {
     try {
-      return order.run();
+      return loadRun.run();
     } catch (IOException e) {
       throw server.explain(e);
     }

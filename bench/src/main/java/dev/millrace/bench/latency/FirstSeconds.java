@@ -67,9 +67,9 @@ final class FirstSeconds extends LatencyCommand {
 
   @Override
   void measure(LoadGenerator generator) throws IOException, InterruptedException {
-    Path drawn = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
+    Path keyFile = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
     for (Contender contender : lineup.all()) {
-      progress.say("filling " + contender.title());
+      progress.println("filling " + contender.title());
       try (MeasuredServer filled = start(contender)) {
         generator.fill(filled.port(), keys, TRAFFIC.valueBytes());
         call(filled, "BGREWRITEAOF");
@@ -77,14 +77,14 @@ final class FirstSeconds extends LatencyCommand {
         long killedAt = System.nanoTime();
         try (MeasuredServer restarted = filled.killAndStart()) {
           String event = format("a restart of %.2f s", (System.nanoTime() - killedAt) / 1e9);
-          measure(restarted, event, generator, drawn);
-          measurePromotion(restarted, generator, drawn);
+          measure(restarted, event, generator, keyFile);
+          measurePromotion(restarted, generator, keyFile);
         }
       }
     }
   }
 
-  private void measurePromotion(MeasuredServer master, LoadGenerator generator, Path drawn)
+  private void measurePromotion(MeasuredServer master, LoadGenerator generator, Path keyFile)
       throws IOException, InterruptedException {
     try (MeasuredServer replica = start(master.contender())) {
       call(replica, "REPLICAOF 127.0.0.1 " + master.port());
@@ -92,16 +92,16 @@ final class FirstSeconds extends LatencyCommand {
       TimeUnit.NANOSECONDS.sleep(nanos(replicaSeconds));
       master.kill();
       call(replica, "REPLICAOF NO ONE");
-      measure(replica, "a promotion", generator, drawn);
+      measure(replica, "a promotion", generator, keyFile);
     }
   }
 
-  private void measure(MeasuredServer server, String event, LoadGenerator generator, Path drawn)
+  private void measure(MeasuredServer server, String event, LoadGenerator generator, Path keyFile)
       throws IOException, InterruptedException {
-    try (NativeLoad load = generator.connect(server.port(), TRAFFIC, drawn)) {
-      loadsBy(load.title());
+    try (NativeLoad load = generator.connect(server.port(), TRAFFIC, keyFile)) {
+      setGeneratorIo(load.title());
       Run.Percentiles first = load.runAtRate(nanos(seconds), perSecond, 1).latency();
-      progress.say("measuring " + server.name() + " after " + event);
+      progress.println("measuring " + server.name() + " after " + event);
       load.runAtRate(nanos(laterSeconds), perSecond, 2);
       Run.Percentiles later = load.runAtRate(nanos(seconds), perSecond, 1).latency();
       rows.add(

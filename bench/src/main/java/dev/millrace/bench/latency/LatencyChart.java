@@ -129,16 +129,16 @@ final class LatencyChart {
   }
 
   private void series(int contender, List<Point> shown, Figure figure, Axis axis) {
-    StringBuilder corners = new StringBuilder();
+    StringBuilder vertices = new StringBuilder();
     for (int i = 0; i < shown.size(); i++) {
       double x = x(i, shown);
       double y = y(axis, shown.get(i).median(contenders.get(contender), figure));
-      corners.append(format("%.1f,%.1f ", x, y));
+      vertices.append(format("%.1f,%.1f ", x, y));
       svg.append(
           format(
               "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n", x, y, color(contender)));
     }
-    polyline(contender, corners.toString().strip());
+    polyline(contender, vertices.toString().strip());
   }
 
   private static double x(int index, List<Point> shown) {
@@ -164,11 +164,11 @@ final class LatencyChart {
     return COLORS.get(contender % COLORS.size());
   }
 
-  private void polyline(int contender, String corners) {
+  private void polyline(int contender, String vertices) {
     svg.append(
         format(
             "<polyline points=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"2.2\" stroke-dasharray=\"%s\"/>\n",
-            corners, color(contender), DASHES.get(contender % DASHES.size())));
+            vertices, color(contender), DASHES.get(contender % DASHES.size())));
   }
 
   private void heading(int x, int y, String color, String text) {

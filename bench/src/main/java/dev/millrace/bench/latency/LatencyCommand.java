@@ -128,7 +128,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
       require(quotaCores == null || quotaCores >= 0.01, "--cpu-quota must be at least 0.01");
       Reports.requireDirectoryOf("--out", out);
       readOptions();
-      lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::say);
+      lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::println);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage());
     }
@@ -137,7 +137,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
       machine.pinThisProcess();
       measure(generator);
     } catch (IOException e) {
-      progress.say("the run failed, so the report is incomplete: " + e.getMessage());
+      progress.println("the run failed, so the report is incomplete: " + e.getMessage());
       status = ExitCode.SOFTWARE;
     }
     String markdown =
@@ -170,7 +170,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
    *     {@code --all}
    * @param resources takes ownership of the server and the clients
    */
-  Entrant enter(
+  Entrant startEntrant(
       Contender contender,
       List<String> required,
       LoadGenerator generator,
@@ -178,7 +178,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
       int keys,
       Resources resources)
       throws IOException, InterruptedException {
-    progress.say("starting " + contender.title());
+    progress.println("starting " + contender.title());
     List<String> prefix = new ArrayList<>(machine.serverPrefix());
     if (quotaCores != null) {
       prefix.addAll(
@@ -191,10 +191,10 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
     try {
       server.prepare();
       server.fill(generator, keys, traffic.valueBytes());
-      Path drawn = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
+      Path keyFile = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
       Entrant entrant =
-          resources.add(new Entrant(server, generator.connect(server.plainPort(), traffic, drawn)));
-      loadsBy(entrant.generatorIo());
+          resources.add(new Entrant(server, generator.connect(server.plainPort(), traffic, keyFile)));
+      setGeneratorIo(entrant.generatorIo());
       return entrant;
     } catch (IOException e) {
       throw server.explain(e);
@@ -209,7 +209,7 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
   }
 
   /** Records the generator's I/O mode for the report. */
-  void loadsBy(String io) {
+  void setGeneratorIo(String io) {
     generatorIo = io;
   }
 

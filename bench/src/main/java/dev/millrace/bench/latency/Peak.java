@@ -43,7 +43,7 @@ final class Peak extends LatencyCommand {
   private record Work(
       long rewrites, long snapshots, long fullSyncs, long diskBytes, long cancelledBytes) {
     static Work of(Entrant entrant) throws IOException, InterruptedException {
-      Saves saves = entrant.awaitQuiet();
+      Saves saves = entrant.awaitNoSave();
       return new Work(
           saves.rewrites(),
           saves.snapshots(),
@@ -127,18 +127,18 @@ final class Peak extends LatencyCommand {
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
       Entrant entrant =
-          enter(contender, List.of("--appendonly", "yes"), generator, TRAFFIC, keys, resources);
+          startEntrant(contender, List.of("--appendonly", "yes"), generator, TRAFFIC, keys, resources);
       entrant.server().attachReplica(replicaProgram(contender), machine.serverPrefix());
       entrant.server().awaitReplicas();
       entrant.warmUpAtRate(warmupNanos(), perSecond);
       // Rewrite the AOF first, so that every server starts from the same state regardless of its
       // warm-up.
-      entrant.awaitQuiet();
+      entrant.awaitNoSave();
       entrant.admin().call("BGREWRITEAOF");
       entrant.server().awaitReplicas();
       Work before = Work.of(entrant);
       startBusyLoop(resources);
-      progress.say("measuring " + contender.title());
+      progress.println("measuring " + contender.title());
       Sample sample = entrant.atRateFromNow(nanos(seconds), perSecond, Long.hashCode(seed));
       Work work = Work.of(entrant).since(before);
       entrant.server().awaitReplicas();

@@ -14,7 +14,7 @@ interface Saver {
 
   /** Waits until no save is in progress. */
   @SuppressWarnings("BusyWait") // only polling shows when a save has ended
-  default Saves awaitQuiet() throws IOException, InterruptedException {
+  default Saves awaitNoSave() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(WAIT_MINUTES_MAX);
     Saves saves = saves();
     while (saves.inProgress()) {

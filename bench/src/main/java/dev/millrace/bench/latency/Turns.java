@@ -37,35 +37,35 @@ final class Turns<S extends Saver> {
   }
 
   /** Measures each of the given servers once, and returns the samples by server title. */
-  Map<String, Sample> play(List<S> players, Turn<S> turn) throws IOException, InterruptedException {
-    List<S> order = new ArrayList<>(players);
+  Map<String, Sample> runRound(List<S> measured, Turn<S> turn) throws IOException, InterruptedException {
+    List<S> order = new ArrayList<>(measured);
     Collections.shuffle(order, random);
     Map<String, Sample> samples = new HashMap<>();
-    for (S player : order) {
-      samples.put(player.title(), takeUndisturbed(player, turn));
+    for (S target : order) {
+      samples.put(target.title(), takeUndisturbed(target, turn));
     }
     return samples;
   }
 
-  private Sample takeUndisturbed(S player, Turn<S> turn) throws IOException, InterruptedException {
+  private Sample takeUndisturbed(S target, Turn<S> turn) throws IOException, InterruptedException {
     for (int attempt = 1; ; attempt++) {
       List<Saves> before = new ArrayList<>();
       for (S server : servers) {
-        before.add(server.awaitQuiet());
+        before.add(server.awaitNoSave());
       }
-      Sample sample = turn.take(player);
+      Sample sample = turn.take(target);
       List<String> saved = savedSince(before);
-      boolean hasSaved = saved.remove(player.title());
+      boolean hasSaved = saved.remove(target.title());
       if (saved.isEmpty()) {
         if (hasSaved) {
-          turnsWithOwnSave.merge(player.title(), 1, Integer::sum);
+          turnsWithOwnSave.merge(target.title(), 1, Integer::sum);
         }
         return sample;
       }
       if (attempt == ATTEMPTS_MAX) {
         throw new IOException(
             "%d turns of %s in a row were disturbed by background saves, the last by %s"
-                .formatted(ATTEMPTS_MAX, player.title(), String.join(", ", saved)));
+                .formatted(ATTEMPTS_MAX, target.title(), String.join(", ", saved)));
       }
       repeated++;
     }

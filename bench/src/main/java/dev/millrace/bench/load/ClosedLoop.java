@@ -15,7 +15,7 @@ import org.HdrHistogram.Histogram;
  */
 public final class ClosedLoop {
   private static final int READ_BYTES = 1 << 18;
-  private static final long SILENCE_MILLIS = 30_000;
+  private static final long REPLY_TIMEOUT_MILLIS = 30_000;
 
   private final int port;
   private final int connections;
@@ -40,7 +40,7 @@ public final class ClosedLoop {
   /** A connection and its count of outstanding replies. */
   private static final class Client {
     final Connection connection;
-    int awaited;
+    int outstanding;
     long sentAt;
 
     Client(Connection connection) {
@@ -66,7 +66,7 @@ public final class ClosedLoop {
   public Measured run(long requests, long nanosMax) throws IOException {
     long batchesLeft = (requests + pipeline - 1) / pipeline;
     Histogram latency = Measured.newHistogram();
-    ByteBuffer space = ByteBuffer.allocateDirect(READ_BYTES);
+    ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BYTES);
     List<Client> clients = new ArrayList<>();
     try (Selector selector = Selector.open()) {
       for (int i = 0; i < connections; i++) {
@@ -76,19 +76,19 @@ public final class ClosedLoop {
         connection.register(selector, client);
       }
       long start = System.nanoTime();
-      int awaited = 0;
+      int outstanding = 0;
       for (SelectionKey key : selector.keys()) {
         if (batchesLeft > 0) {
           batchesLeft--;
-          awaited++;
+          outstanding++;
           send(key, System.nanoTime());
         }
       }
       long done = 0;
       long now = start;
-      while (awaited > 0) {
-        if (selector.select(SILENCE_MILLIS) == 0) {
-          throw new IOException("no reply for " + SILENCE_MILLIS / 1000 + " s");
+      while (outstanding > 0) {
+        if (selector.select(REPLY_TIMEOUT_MILLIS) == 0) {
+          throw new IOException("no reply for " + REPLY_TIMEOUT_MILLIS / 1000 + " s");
         }
         for (SelectionKey key : selector.selectedKeys()) {
           Client client = (Client) key.attachment();
@@ -98,15 +98,15 @@ public final class ClosedLoop {
           if (!key.isReadable()) {
             continue;
           }
-          client.awaited -= client.connection.receive(space);
-          if (client.awaited == 0) {
+          client.outstanding -= client.connection.receive(buffer);
+          if (client.outstanding == 0) {
             now = System.nanoTime();
             latency.recordValueWithCount((now - client.sentAt) / 1000, pipeline);
             done += pipeline;
-            awaited--;
+            outstanding--;
             if (batchesLeft > 0 && now - start < nanosMax) {
               batchesLeft--;
-              awaited++;
+              outstanding++;
               send(key, now);
             }
           }
@@ -123,7 +123,7 @@ public final class ClosedLoop {
 
   private void send(SelectionKey key, long now) throws IOException {
     Client client = (Client) key.attachment();
-    client.awaited = pipeline;
+    client.outstanding = pipeline;
     client.sentAt = now;
     if (!client.connection.send()) {
       key.interestOps(SelectionKey.OP_READ | SelectionKey.OP_WRITE);

@@ -36,7 +36,7 @@ final class Connection implements AutoCloseable {
    * @return false after a partial write; call {@link #sendRest} until it returns true
    */
   boolean send() throws IOException {
-    channel.write(batch.drawn());
+    channel.write(batch.withNewKeys());
     return !batch.rest().hasRemaining();
   }
 
@@ -47,12 +47,12 @@ final class Connection implements AutoCloseable {
   }
 
   /** Reads from the socket once and returns the number of replies completed. */
-  int receive(ByteBuffer space) throws IOException {
-    space.clear();
-    if (channel.read(space) < 0) {
+  int receive(ByteBuffer buffer) throws IOException {
+    buffer.clear();
+    if (channel.read(buffer) < 0) {
       throw new EOFException("the server closed the connection");
     }
-    return counter.count(space.flip());
+    return counter.count(buffer.flip());
   }
 
   @Override

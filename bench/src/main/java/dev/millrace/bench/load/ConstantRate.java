@@ -32,7 +32,7 @@ public final class ConstantRate {
   private static final int OUTSTANDING_MAX = 1 << 13;
 
   private static final long POLL_MILLIS = 1000;
-  private static final long SILENCE_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final long REPLY_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long SETTLE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final int port;
@@ -84,7 +84,7 @@ public final class ConstantRate {
   }
 
   /**
-   * Sends up to {@code most} requests, or until stopped, and reports each latency as it is
+   * Sends up to {@code requestsMax} requests, or until stopped, and reports each latency as it is
    * measured.
    *
    * @param ended the stop condition, checked by the sender thread before each request
@@ -92,13 +92,13 @@ public final class ConstantRate {
    * @return the number of replies received
    * @throws IOException if the server closes a connection or does not reply for 30 s
    */
-  public long run(long most, double perSecond, BooleanSupplier ended, LongConsumer micros)
+  public long run(long requestsMax, double perSecond, BooleanSupplier ended, LongConsumer micros)
       throws IOException, InterruptedException {
-    return run(most, perSecond, ended, Measured.newHistogram(), micros).requests();
+    return run(requestsMax, perSecond, ended, Measured.newHistogram(), micros).requests();
   }
 
   private Measured run(
-      long most, double perSecond, BooleanSupplier ended, Histogram latency, LongConsumer micros)
+      long requestsMax, double perSecond, BooleanSupplier ended, Histogram latency, LongConsumer micros)
       throws IOException, InterruptedException {
     List<Client> clients = new ArrayList<>();
     try (Selector selector = Selector.open();
@@ -117,7 +117,7 @@ public final class ConstantRate {
         Future<?> sender =
             sending.submit(() -> {
               try {
-                send(clients, most, start, 1e9 / perSecond, ended);
+                send(clients, requestsMax, start, 1e9 / perSecond, ended);
                 return null;
               } finally {
                 selector.wakeup(); // wake the receiver, in case no more replies arrive
@@ -144,23 +144,23 @@ public final class ConstantRate {
   private static long receive(
       Selector selector, List<Client> clients, LongConsumer micros, Future<?> sender)
       throws IOException, ExecutionException, InterruptedException {
-    ByteBuffer space = ByteBuffer.allocateDirect(READ_BYTES);
+    ByteBuffer buffer = ByteBuffer.allocateDirect(READ_BYTES);
     long done = 0;
-    long heard = System.nanoTime();
+    long lastReplyNanos = System.nanoTime();
     while (!sender.isDone() || done < sent(clients)) {
       if (selector.select(POLL_MILLIS) == 0) {
         if (sender.isDone()) {
           sender.get();
         }
-        if (System.nanoTime() - heard > SILENCE_NANOS) {
-          throw new IOException("no reply for " + SILENCE_NANOS / 1_000_000_000 + " s");
+        if (System.nanoTime() - lastReplyNanos > REPLY_TIMEOUT_NANOS) {
+          throw new IOException("no reply for " + REPLY_TIMEOUT_NANOS / 1_000_000_000 + " s");
         }
         continue;
       }
-      heard = System.nanoTime();
+      lastReplyNanos = System.nanoTime();
       for (SelectionKey key : selector.selectedKeys()) {
         Client client = (Client) key.attachment();
-        int replies = client.connection.receive(space);
+        int replies = client.connection.receive(buffer);
         long now = System.nanoTime();
         long first = client.answered.get();
         for (long i = first; i < first + replies; i++) {
@@ -183,9 +183,9 @@ public final class ConstantRate {
   }
 
   private static void send(
-      List<Client> clients, long most, long start, double nanosBetween, BooleanSupplier ended)
+      List<Client> clients, long requestsMax, long start, double nanosBetween, BooleanSupplier ended)
       throws IOException {
-    for (long i = 0; i < most && !ended.getAsBoolean(); i++) {
+    for (long i = 0; i < requestsMax && !ended.getAsBoolean(); i++) {
       long due = start + (long) (i * nanosBetween);
       for (long wait = due - System.nanoTime(); wait > 0; wait = due - System.nanoTime()) {
         LockSupport.parkNanos(wait);
@@ -198,10 +198,10 @@ public final class ConstantRate {
       }
       client.due[(int) (sent % OUTSTANDING_MAX)] = due;
       client.sent.set(sent + 1);
-      boolean gone = client.connection.send();
-      while (!gone) {
+      boolean written = client.connection.send();
+      while (!written) {
         pause();
-        gone = client.connection.sendRest();
+        written = client.connection.sendRest();
       }
     }
   }

@@ -59,11 +59,11 @@ public enum Form {
    * value.
    */
   List<String> requests() {
-    return requests.stream().map(words -> String.join(" ", words)).toList();
+    return requests.stream().map(arguments -> String.join(" ", arguments)).toList();
   }
 
   /** The n-th request's command and arguments, with {@code #} and {@code $} in them. */
-  List<String> words(int n) {
+  List<String> arguments(int n) {
     return requests.get(n % requests.size());
   }
 }

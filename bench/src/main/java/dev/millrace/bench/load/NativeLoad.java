@@ -19,19 +19,19 @@ public final class NativeLoad implements Load {
 
   private final Process process;
   private final BufferedReader results;
-  private final Writer orders;
+  private final Writer commands;
   private final String io;
 
   NativeLoad(List<String> command) throws IOException {
     process = new ProcessBuilder(command).redirectErrorStream(true).start();
     results = process.inputReader(StandardCharsets.ISO_8859_1);
-    orders = process.outputWriter(StandardCharsets.ISO_8859_1);
+    commands = process.outputWriter(StandardCharsets.ISO_8859_1);
     io = nextLine(Pattern.compile(READY + ".*")).substring(READY.length());
   }
 
   @Override
   public Run run(long nanosMax, long requestsMax) throws IOException {
-    return order("closed " + nanosMax + " " + requestsMax);
+    return execute("closed " + nanosMax + " " + requestsMax);
   }
 
   /**
@@ -39,12 +39,12 @@ public final class NativeLoad implements Load {
    * The schedule is a Poisson process, determined by the seed. Returns after the last reply.
    */
   public Run runAtRate(long nanos, double perSecond, int seed) throws IOException {
-    return order("open " + nanos + " " + perSecond + " " + seed);
+    return execute("open " + nanos + " " + perSecond + " " + seed);
   }
 
-  private Run order(String line) throws IOException {
-    orders.write(line + "\n");
-    orders.flush();
+  private Run execute(String line) throws IOException {
+    commands.write(line + "\n");
+    commands.flush();
     long[] fields =
         Arrays.stream(nextLine(RESULT).split(" ", -1)).mapToLong(Long::parseLong).toArray();
     return new Run(fields[0], fields[1], fields[2], percentiles(fields, 3), percentiles(fields, 6));
@@ -73,7 +73,7 @@ public final class NativeLoad implements Load {
 
   @Override
   public void close() throws IOException {
-    orders.close();
+    commands.close();
     process.onExit().join();
   }
 }

@@ -18,7 +18,7 @@ public final class ReplyCounter {
    * The number of RESP values that remain to be read in the current reply, including array
    * elements.
    */
-  private long nested = 1;
+  private long valuesLeft = 1;
 
   private final StringBuilder line = new StringBuilder();
 
@@ -29,20 +29,20 @@ public final class ReplyCounter {
    * @throws IllegalStateException on an error reply, with its text
    */
   public int count(ByteBuffer in) {
-    int whole = 0;
+    int completed = 0;
     while (in.hasRemaining()) {
       if (skip > 0) {
         int step = (int) Math.min(skip, in.remaining());
         in.position(in.position() + step);
         skip -= step;
         if (skip == 0) {
-          whole += end();
+          completed += end();
         }
       } else {
-        whole += headLine(in);
+        completed += headLine(in);
       }
     }
-    return whole;
+    return completed;
   }
 
   private int headLine(ByteBuffer in) {
@@ -77,7 +77,7 @@ public final class ReplyCounter {
       long length = Long.parseLong(line, 1, line.length() - 1, 10);
       line.setLength(0);
       if (type == '*' && length > 0) {
-        nested += length - 1;
+        valuesLeft += length - 1;
         return 0;
       }
       if (type == '$' && length >= 0) {
@@ -94,11 +94,11 @@ public final class ReplyCounter {
   }
 
   private int end() {
-    nested--;
-    if (nested > 0) {
+    valuesLeft--;
+    if (valuesLeft > 0) {
       return 0;
     }
-    nested = 1;
+    valuesLeft = 1;
     return 1;
   }
 }

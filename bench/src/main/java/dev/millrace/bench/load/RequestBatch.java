@@ -43,8 +43,8 @@ final class RequestBatch {
     StringBuilder text = new StringBuilder();
     List<Integer> numbers = new ArrayList<>();
     for (int i = first; i < first + requests; i++) {
-      text.append('*').append(form.words(i).size()).append("\r\n");
-      for (String word : form.words(i)) {
+      text.append('*').append(form.arguments(i).size()).append("\r\n");
+      for (String word : form.arguments(i)) {
         String argument = word.equals("$") ? value : word.replace("#", "0".repeat(DIGITS));
         text.append('$').append(argument.length()).append("\r\n");
         if (word.endsWith("#")) {
@@ -61,7 +61,7 @@ final class RequestBatch {
   }
 
   /** Fills in new random keys and returns the rewound buffer for the caller to write. */
-  ByteBuffer drawn() {
+  ByteBuffer withNewKeys() {
     for (int at : numbersAt) {
       long key = keys.next();
       int low = (int) (key % ((long) GROUP * GROUP));

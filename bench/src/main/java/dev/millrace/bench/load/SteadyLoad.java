@@ -27,14 +27,14 @@ public final class SteadyLoad implements AutoCloseable {
   /**
    * Starts the load.
    *
-   * @param most the maximum number of requests, so that it cannot run forever
+   * @param requestsMax the maximum number of requests, so that it cannot run forever
    */
-  public SteadyLoad(ConstantRate load, double perSecond, long most) {
+  public SteadyLoad(ConstantRate load, double perSecond, long requestsMax) {
     // Clamp to the histogram's maximum.
     running =
         thread.submit(() ->
             load.run(
-                most,
+                requestsMax,
                 perSecond,
                 () -> ended,
                 micros -> recorder.recordValue(Math.min(micros, MICROS_MAX))));

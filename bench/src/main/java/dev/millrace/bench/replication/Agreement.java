@@ -56,15 +56,15 @@ final class Agreement implements Callable<Integer> {
    * One of the setups being compared: its servers, the requests to send, and the results. Clients
    * connect to the first server.
    */
-  private static final class Side {
+  private static final class Setup {
     final String title;
     final Form form;
     final List<MeasuredServer> servers = new ArrayList<>();
     final List<Double> rates = new ArrayList<>();
-    final List<Double> halves = new ArrayList<>();
-    final List<Double> slowest = new ArrayList<>();
+    final List<Double> p50s = new ArrayList<>();
+    final List<Double> p99s = new ArrayList<>();
 
-    Side(String title, Form form) {
+    Setup(String title, Form form) {
       this.title = title;
       this.form = form;
     }
@@ -80,26 +80,26 @@ final class Agreement implements Callable<Integer> {
     contest.requirePositive("--rounds", rounds);
     contest.requirePositive("--seconds", seconds);
     contest.requirePositive("--failovers", failovers);
-    List<Side> sides = new ArrayList<>();
+    List<Setup> setups = new ArrayList<>();
     try {
-      Side group = voters(sides);
-      alone(sides);
+      Setup group = voters(setups);
+      standalone(setups);
       if (contest.contenders(contest.redis()).size() > 1) {
-        redis(sides);
+        redis(setups);
       }
       for (int round = -1; round < rounds; round++) {
-        contest.say(round < 0 ? "warming up" : "round %d of %d", round + 1, rounds);
-        for (Side side : sides) {
-          measure(side, round >= 0);
+        contest.log(round < 0 ? "warming up" : "round %d of %d", round + 1, rounds);
+        for (Setup setup : setups) {
+          measure(setup, round >= 0);
         }
       }
       Table table = new Table();
-      for (Side side : sides) {
-        table.contender(side.title);
-        table.count("writes per second", Math.round(Contest.median(side.rates)));
-        table.decimal("p50, ms", Contest.median(side.halves));
-        table.decimal("p99, ms", Contest.median(side.slowest));
-        if (side == group) {
+      for (Setup setup : setups) {
+        table.contender(setup.title);
+        table.count("writes per second", Math.round(Contest.median(setup.rates)));
+        table.decimal("p50, ms", Contest.median(setup.p50s));
+        table.decimal("p99, ms", Contest.median(setup.p99s));
+        if (setup == group) {
           List<Double> times = killLeaders(group);
           table.decimal("from kill -9 to the next write, s", Contest.median(times));
           table.decimal("longest failover, s", times.getLast());
@@ -117,11 +117,11 @@ final class Agreement implements Callable<Integer> {
                   failovers)));
       return 0;
     } finally {
-      sides.forEach(side -> side.servers.forEach(MeasuredServer::close));
+      setups.forEach(setup -> setup.servers.forEach(MeasuredServer::close));
     }
   }
 
-  private static List<String> always(String... more) {
+  private static List<String> fsyncAlways(String... more) {
     List<String> directives =
         new ArrayList<>(List.of("--appendonly", "yes", "--appendfsync", "always", "--save", ""));
     directives.addAll(List.of(more));
@@ -130,7 +130,7 @@ final class Agreement implements Callable<Integer> {
 
   private MeasuredServer started(Contender contender, List<String> directives)
       throws IOException, InterruptedException {
-    contest.say("%s: starting", contender.title());
+    contest.log("%s: starting", contender.title());
     return new MeasuredServer(contender, List.of(), directives);
   }
 
@@ -138,20 +138,20 @@ final class Agreement implements Callable<Integer> {
    * Starts two data nodes and a voter. The result lists the leader first, then the follower, then
    * the voter.
    */
-  private Side voters(List<Side> sides) throws IOException, InterruptedException {
-    Side side = new Side("Millrace, two nodes and a voter", Form.SET);
-    sides.add(side);
+  private Setup voters(List<Setup> setups) throws IOException, InterruptedException {
+    Setup setup = new Setup("Millrace, two nodes and a voter", Form.SET);
+    setups.add(setup);
     Contender millrace = contest.millrace();
     MeasuredServer voter = voter(millrace);
-    side.servers.add(voter);
+    setup.servers.add(voter);
     for (int i = 0; i < 2; i++) {
-      side.servers.addFirst(
+      setup.servers.addFirst(
           started(
               millrace.with("a node", List.of("--consensus-voters", "127.0.0.1:" + voter.port())),
-              always()));
+              fsyncAlways()));
     }
-    awaitBoth(side);
-    return side;
+    awaitInSync(setup);
+    return setup;
   }
 
   /**
@@ -166,40 +166,40 @@ final class Agreement implements Callable<Integer> {
         port);
   }
 
-  private void alone(List<Side> sides) throws IOException, InterruptedException {
-    Side side = new Side("Millrace alone", Form.SET);
-    sides.add(side);
-    side.servers.add(started(contest.millrace(), always()));
+  private void standalone(List<Setup> setups) throws IOException, InterruptedException {
+    Setup setup = new Setup("Millrace alone", Form.SET);
+    setups.add(setup);
+    setup.servers.add(started(contest.millrace(), fsyncAlways()));
   }
 
-  private void redis(List<Side> sides) throws IOException, InterruptedException {
-    Side alone = new Side("Redis alone", Form.SET);
-    sides.add(alone);
-    alone.servers.add(started(contest.redis(), always()));
-    Side side = new Side("Redis and a replica, with WAIT 1", Form.SET_WAIT);
-    sides.add(side);
-    side.servers.add(started(contest.redis(), always("--repl-diskless-sync-delay", "0")));
-    String port = Integer.toString(side.servers.getFirst().port());
-    side.servers.add(started(contest.redis(), always("--replicaof", "127.0.0.1", port)));
-    try (PlainClient client = new PlainClient(side.servers.getFirst().port())) {
-      await(side, () -> client.info("replication").toString().contains("state=online"));
+  private void redis(List<Setup> setups) throws IOException, InterruptedException {
+    Setup standalone = new Setup("Redis alone", Form.SET);
+    setups.add(standalone);
+    standalone.servers.add(started(contest.redis(), fsyncAlways()));
+    Setup setup = new Setup("Redis and a replica, with WAIT 1", Form.SET_WAIT);
+    setups.add(setup);
+    setup.servers.add(started(contest.redis(), fsyncAlways("--repl-diskless-sync-delay", "0")));
+    String port = Integer.toString(setup.servers.getFirst().port());
+    setup.servers.add(started(contest.redis(), fsyncAlways("--replicaof", "127.0.0.1", port)));
+    try (PlainClient client = new PlainClient(setup.servers.getFirst().port())) {
+      await(setup, () -> client.info("replication").toString().contains("state=online"));
     }
   }
 
-  private void measure(Side side, boolean counts) throws IOException {
+  private void measure(Setup setup, boolean recorded) throws IOException {
     ClosedLoop load =
         new ClosedLoop(
-            side.servers.getFirst().port(),
+            setup.servers.getFirst().port(),
             contest.connections(),
-            side.commands(),
-            side.form,
+            setup.commands(),
+            setup.form,
             VALUE_BYTES,
             Contest.randomKeys(KEYS));
     Measured measured = load.run(Long.MAX_VALUE / 2, Contest.nanos(seconds));
-    if (counts) {
-      side.rates.add(measured.requestsPerSecond() / side.commands());
-      side.halves.add(measured.latency().getValueAtPercentile(50) / 1e3);
-      side.slowest.add(measured.latency().getValueAtPercentile(99) / 1e3);
+    if (recorded) {
+      setup.rates.add(measured.requestsPerSecond() / setup.commands());
+      setup.p50s.add(measured.latency().getValueAtPercentile(50) / 1e3);
+      setup.p99s.add(measured.latency().getValueAtPercentile(99) / 1e3);
     }
   }
 
@@ -207,39 +207,39 @@ final class Agreement implements Callable<Integer> {
    * Kills the leader repeatedly and returns the sorted failover times. A failover ends when the
    * other node accepts a write.
    */
-  private List<Double> killLeaders(Side group) throws IOException, InterruptedException {
+  private List<Double> killLeaders(Setup group) throws IOException, InterruptedException {
     List<Double> times = new ArrayList<>();
     for (int i = 0; i < failovers; i++) {
       MeasuredServer leader = group.servers.get(0);
       MeasuredServer next = group.servers.get(1);
       long start = System.nanoTime();
       leader.process().destroyForcibly();
-      await(group, () -> isWritten(next));
+      await(group, () -> acceptsWrite(next));
       times.add((System.nanoTime() - start) / 1e9);
-      contest.say("failover %d of %d: %.2f s", i + 1, failovers, times.getLast());
+      contest.log("failover %d of %d: %.2f s", i + 1, failovers, times.getLast());
       group.servers.set(0, next);
       group.servers.set(1, leader.killAndStart());
-      awaitBoth(group);
+      awaitInSync(group);
     }
     return times.stream().sorted().toList();
   }
 
-  private static boolean isWritten(MeasuredServer server) throws IOException {
+  private static boolean acceptsWrite(MeasuredServer server) throws IOException {
     try (PlainClient client = new PlainClient(server.port())) {
-      return client.answers(List.of(PlainClient.command("SET", "k", "v"))).contains("OK");
+      return client.pipeline(List.of(PlainClient.command("SET", "k", "v"))).contains("OK");
     }
   }
 
   /** Waits for a leader with an in-sync follower, and moves the leader to the front of the list. */
-  private void awaitBoth(Side group) throws IOException, InterruptedException {
+  private void awaitInSync(Setup group) throws IOException, InterruptedException {
     await(
         group,
         () -> {
           for (int i = 0; i < 2; i++) {
             MeasuredServer node = group.servers.get(i);
             try (PlainClient client = new PlainClient(node.port())) {
-              String told = client.info("consensus").toString();
-              if (told.contains("state=leading") && told.contains("members=2")) {
+              String info = client.info("consensus").toString();
+              if (info.contains("state=leading") && info.contains("members=2")) {
                 group.servers.remove(i);
                 group.servers.addFirst(node);
                 return true;
@@ -255,11 +255,11 @@ final class Agreement implements Callable<Integer> {
     boolean holds() throws IOException;
   }
 
-  private void await(Side side, Condition condition) throws IOException, InterruptedException {
+  private void await(Setup setup, Condition condition) throws IOException, InterruptedException {
     long deadline = System.nanoTime() + READY_NANOS_MAX;
     while (!condition.holds()) {
       if (System.nanoTime() > deadline) {
-        throw new IOException(side.title + " did not become ready");
+        throw new IOException(setup.title + " did not become ready");
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }

@@ -61,8 +61,8 @@ final class Apply implements Callable<Integer> {
       return new Follower(server, new Replica(server), new ArrayList<>(), new ArrayList<>());
     }
 
-    void awaitLevel(PlainClient master) throws IOException, InterruptedException {
-      if (replica.awaitLevel(master, TimeUnit.SECONDS.toNanos(SECONDS_MAX)).isEmpty()) {
+    void awaitCaughtUp(PlainClient master) throws IOException, InterruptedException {
+      if (replica.awaitCaughtUp(master, TimeUnit.SECONDS.toNanos(SECONDS_MAX)).isEmpty()) {
         throw new IOException(server.name() + " did not catch up with its master");
       }
     }
@@ -74,25 +74,25 @@ final class Apply implements Callable<Integer> {
     contest.requirePositive("--keys", keys);
     contest.requirePositive("--value-bytes", valueBytes);
     contest.requirePositive("--rounds", rounds);
-    List<String> patient =
+    List<String> masterDirectives =
         new ArrayList<>(Contest.directive("client-output-buffer-limit", "replica 0 0 0"));
-    patient.addAll(Contest.directive("repl-diskless-sync-delay", "0"));
+    masterDirectives.addAll(Contest.directive("repl-diskless-sync-delay", "0"));
     List<Follower> followers = new ArrayList<>();
-    try (MeasuredServer master = contest.start(contest.redis().with("the master", patient));
+    try (MeasuredServer master = contest.start(contest.redis().with("the master", masterDirectives));
         PlainClient client = new PlainClient(master.port())) {
       contest.fill(master, client, keys, valueBytes);
       try {
         String address = "127.0.0.1 " + master.port();
         for (Contender each : contest.contenders(contest.redis())) {
-          List<String> follows = Contest.directive("replicaof", address);
-          followers.add(Follower.of(contest.start(each.with(each.title(), follows))));
+          List<String> replicaOf = Contest.directive("replicaof", address);
+          followers.add(Follower.of(contest.start(each.with(each.title(), replicaOf))));
         }
         for (Follower each : followers) {
-          each.awaitLevel(client);
+          each.awaitCaughtUp(client);
         }
         // Round 0 is JVM warm-up.
         for (int round = 0; round <= rounds; round++) {
-          play(round, master, client, followers);
+          runRound(round, master, client, followers);
         }
       } finally {
         for (Follower each : followers) {
@@ -104,7 +104,7 @@ final class Apply implements Callable<Integer> {
     return 0;
   }
 
-  private void play(int round, MeasuredServer master, PlainClient client, List<Follower> followers)
+  private void runRound(int round, MeasuredServer master, PlainClient client, List<Follower> followers)
       throws IOException, InterruptedException {
     for (Follower each : followers) {
       each.replica.pause();
@@ -122,10 +122,10 @@ final class Apply implements Callable<Integer> {
       long cpuBefore = each.server.facts().cpuMicros();
       long start = System.nanoTime();
       each.replica.resume();
-      each.awaitLevel(client);
+      each.awaitCaughtUp(client);
       double seconds = (System.nanoTime() - start) / 1e9;
       double micros = (double) (each.server.facts().cpuMicros() - cpuBefore) / writes;
-      contest.say(
+      contest.log(
           "round %d of %d: %s %,.0f writes/s, %.2f µs",
           round, rounds, each.server.name(), writes / seconds, micros);
       if (round > 0) {

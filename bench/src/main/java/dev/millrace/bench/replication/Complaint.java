@@ -68,7 +68,7 @@ final class Complaint implements Callable<Integer> {
       names = "--level-seconds",
       description = "How long to wait for the replica after the writes end.",
       defaultValue = "900")
-  private double levelSeconds;
+  private double catchUpSeconds;
 
   @Mixin private final Contest contest;
 
@@ -115,14 +115,14 @@ final class Complaint implements Callable<Integer> {
             new ThrottledLink(master.port(), (long) (linkMegabytes * Contest.MEGABYTE))) {
       contest.fill(master, client, keys, valueBytes);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      MemoryWatch.Figures before = memory.restart();
+      MemoryWatch.Usage before = memory.restart();
       try (Replica replica = Replica.stock(contest.redisServer(), List.of(), link.port())) {
-        contest.say("%s: writing for %.0f s", contender.title(), seconds);
+        contest.log("%s: writing for %.0f s", contender.title(), seconds);
         Measured load = writeAtFullSpeed(master);
         OptionalLong lag = replica.lagBytes(client);
-        contest.say("%s: waiting for the replica to catch up", contender.title());
-        OptionalLong level = replica.awaitLevel(client, Contest.nanos(levelSeconds));
-        MemoryWatch.Figures highest = memory.highest();
+        contest.log("%s: waiting for the replica to catch up", contender.title());
+        OptionalLong catchUpNanos = replica.awaitCaughtUp(client, Contest.nanos(catchUpSeconds));
+        MemoryWatch.Usage highest = memory.highest();
 
         table.contender(contender.title());
         table.count("writes done", load.requests());
@@ -136,7 +136,7 @@ final class Complaint implements Callable<Integer> {
           table.put("replica lag when the writes end, MB", "has no dataset yet");
         }
         table.megabytes("total received by the replica, MB", replica.receivedBytes());
-        table.seconds("time to catch up after that, s", level);
+        table.seconds("time to catch up after that, s", catchUpNanos);
         table.megabytes(
             "master's peak used_memory above the dataset, MB",
             highest.usedBytes() - before.usedBytes());

@@ -107,7 +107,7 @@ final class CompressedLinks implements Callable<Integer> {
       measure(zstd);
       measure(contest.millrace().with("Millrace, plain", List.of()));
       for (Contender peer : peers.all(contest)) {
-        measure(peer.with(peer.title(), keepingEverything()));
+        measure(peer.with(peer.title(), largeBufferDirectives()));
       }
       contest.print(
           table.markdown(
@@ -129,7 +129,7 @@ final class CompressedLinks implements Callable<Integer> {
     return 0;
   }
 
-  private List<String> keepingEverything() {
+  private List<String> largeBufferDirectives() {
     List<String> all =
         new ArrayList<>(Contest.directive("client-output-buffer-limit", "replica 0 0 0"));
     all.addAll(Contest.directive("repl-backlog-size", Long.toString(streamBytes() * 5 / 4)));
@@ -157,7 +157,7 @@ final class CompressedLinks implements Callable<Integer> {
         catchUp(client, replica, shop);
       }
       if (parts.contains(Part.PEAK)) {
-        contest.say("%s: the peak", contender.title());
+        contest.log("%s: the peak", contender.title());
         long cpuMicros = master.facts().cpuMicros();
         Load peak = write(client, replica, shop::next, load, seconds);
         table.decimal(
@@ -192,8 +192,8 @@ final class CompressedLinks implements Callable<Integer> {
   private void catchUp(PlainClient client, Replica replica, ShopWrites shop)
       throws IOException, InterruptedException {
     long received = replica.receivedBytes();
-    replica.takeAway(client);
-    contest.say("writing %,d bytes while the replica is away", streamBytes());
+    replica.pauseAndDisconnect(client);
+    contest.log("writing %,d bytes while the replica is away", streamBytes());
     shop.write(client, streamBytes());
     replica.resume();
     table.seconds(
@@ -249,7 +249,7 @@ final class CompressedLinks implements Callable<Integer> {
   private long awaitCaughtUp(Replica replica, PlainClient client)
       throws IOException, InterruptedException {
     return replica
-        .awaitLevel(client, Contest.nanos(60 + 3 * streamBytes() / linkBytesPerSecond()))
+        .awaitCaughtUp(client, Contest.nanos(60 + 3 * streamBytes() / linkBytesPerSecond()))
         .orElseThrow(() -> new IOException("the replica did not catch up"));
   }
 

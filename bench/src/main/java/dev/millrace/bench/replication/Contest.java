@@ -110,9 +110,9 @@ final class Contest {
    * they cannot disturb the measurement, and shutdown does not wait for replicas.
    */
   MeasuredServer start(Contender contender) throws IOException, InterruptedException {
-    List<String> told = new ArrayList<>(Durability.EVERYSEC.directives());
-    told.addAll(List.of("--shutdown-timeout", "0"));
-    return startWithDefaults(contender, List.of(), told);
+    List<String> settings = new ArrayList<>(Durability.EVERYSEC.directives());
+    settings.addAll(List.of("--shutdown-timeout", "0"));
+    return startWithDefaults(contender, List.of(), settings);
   }
 
   /**
@@ -124,7 +124,7 @@ final class Contest {
       throws IOException, InterruptedException {
     List<String> all = new ArrayList<>(changed);
     all.addAll(directives(allDirectives));
-    say("%s: starting", contender.title());
+    log("%s: starting", contender.title());
     return new MeasuredServer(contender, prefix, all);
   }
 
@@ -144,7 +144,7 @@ final class Contest {
   /** Sets the given number of keys and verifies the count. */
   void fill(MeasuredServer server, PlainClient client, long keys, int valueBytes)
       throws IOException {
-    say("%s: writing %,d keys", server.contender().title(), keys);
+    log("%s: writing %,d keys", server.contender().title(), keys);
     client.fill(keys, value(valueBytes));
     if (Long.parseLong(client.call("DBSIZE")) != keys) {
       throw new IOException("the key count differs from the number of keys written");
@@ -174,8 +174,8 @@ final class Contest {
   }
 
   /** Returns the median. For an even count, that is the upper of the two middle values. */
-  static double median(List<Double> figures) {
-    return figures.stream().sorted().toList().get(figures.size() / 2);
+  static double median(List<Double> samples) {
+    return samples.stream().sorted().toList().get(samples.size() / 2);
   }
 
   static long nanos(double seconds) {
@@ -184,16 +184,16 @@ final class Contest {
 
   void requirePositive(String option, double value) {
     if (!(value > 0)) {
-      throw refused(option + " must be greater than 0");
+      throw usageError(option + " must be greater than 0");
     }
   }
 
   /** Creates the exception for invalid options, which picocli prints with the usage. */
-  ParameterException refused(String why) {
+  ParameterException usageError(String why) {
     return new ParameterException(command.commandLine(), why);
   }
 
-  void say(String format, Object... values) {
+  void log(String format, Object... values) {
     progress.printf(format + "%n", values);
   }
 
@@ -207,7 +207,7 @@ final class Contest {
     for (String each : given) {
       int equals = each.indexOf('=');
       if (equals < 1) {
-        throw refused("'" + each + "' is not DIRECTIVE=VALUE");
+        throw usageError("'" + each + "' is not DIRECTIVE=VALUE");
       }
       all.addAll(directive(each.substring(0, equals), each.substring(equals + 1)));
     }
@@ -216,8 +216,8 @@ final class Contest {
 
   /** Converts a directive to command-line arguments, splitting the value at spaces. */
   static List<String> directive(String name, String value) {
-    List<String> words = new ArrayList<>(List.of("--" + name));
-    words.addAll(List.of(value.split(" ", -1)));
-    return words;
+    List<String> arguments = new ArrayList<>(List.of("--" + name));
+    arguments.addAll(List.of(value.split(" ", -1)));
+    return arguments;
   }
 }

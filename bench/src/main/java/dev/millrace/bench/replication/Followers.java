@@ -126,7 +126,7 @@ final class Followers implements Callable<Integer> {
   }
 
   private void compareReads(String title, int clients) throws IOException {
-    contest.say("%s", title);
+    contest.log("%s", title);
     MeasuredServer follower = servers.get(2);
     Turn _ = turn(leader(), Form.GET, clients, settleSeconds / 2);
     Turn _ = turn(follower, Form.GET, clients, settleSeconds);
@@ -141,7 +141,7 @@ final class Followers implements Callable<Integer> {
   }
 
   private void measureWrites(String title) throws IOException {
-    contest.say("%s", title);
+    contest.log("%s", title);
     Turn _ = turn(leader(), Form.SET, contest.connections(), settleSeconds);
     List<Turn> turns = new ArrayList<>();
     for (int round = 0; round < rounds; round++) {

@@ -41,14 +41,14 @@ enum LargeValue {
   }
 
   /** Whether the server supports this value type. */
-  boolean isKnownTo(PlainClient client) throws IOException {
+  boolean isSupportedBy(PlainClient client) throws IOException {
     String probe =
         switch (this) {
           case BLOOM -> "BF.ADD";
           case EXPIRING_HASH -> "HSETEX";
           default -> "SET";
         };
-    return !client.answers(List.of(command(probe))).getFirst().startsWith("-ERR unknown command");
+    return !client.pipeline(List.of(command(probe))).getFirst().startsWith("-ERR unknown command");
   }
 
   /** Creates the value. For a stream, every entry is also pending in a consumer group. */

@@ -22,18 +22,18 @@ final class MemoryWatch implements AutoCloseable {
    * @param usedBytes the {@code used_memory} that the server reports
    * @param residentBytes the resident memory of the server process, without its children
    * @param copiedBytes the copy-on-write bytes caused by a forked snapshot, according to INFO
-   * @param togetherBytes the memory of the process and its children, counting shared pages once; 0
+   * @param combinedBytes the memory of the process and its children, counting shared pages once; 0
    *     if not sampled
    */
-  record Figures(long usedBytes, long residentBytes, long copiedBytes, long togetherBytes) {
-    static final Figures NONE = new Figures(0, 0, 0, 0);
+  record Usage(long usedBytes, long residentBytes, long copiedBytes, long combinedBytes) {
+    static final Usage NONE = new Usage(0, 0, 0, 0);
 
-    Figures highest(Figures other) {
-      return new Figures(
+    Usage highest(Usage other) {
+      return new Usage(
           Math.max(usedBytes, other.usedBytes),
           Math.max(residentBytes, other.residentBytes),
           Math.max(copiedBytes, other.copiedBytes),
-          Math.max(togetherBytes, other.togetherBytes));
+          Math.max(combinedBytes, other.combinedBytes));
     }
   }
 
@@ -41,7 +41,7 @@ final class MemoryWatch implements AutoCloseable {
   private final boolean withChildren;
   private final PlainClient client;
   private final Thread thread;
-  private Figures highest = Figures.NONE;
+  private Usage highest = Usage.NONE;
   private int samples;
   private @Nullable IOException failure;
   private volatile boolean ended;
@@ -77,10 +77,10 @@ final class MemoryWatch implements AutoCloseable {
     failure = e;
   }
 
-  private synchronized Figures sample(boolean everything) throws IOException {
+  private synchronized Usage sample(boolean everything) throws IOException {
     boolean pages = withChildren && (everything || samples++ % SAMPLES_PER_PAGE_WALK == 0);
-    Figures now =
-        new Figures(
+    Usage now =
+        new Usage(
             client.info("memory", "used_memory"),
             server.facts().residentBytes(),
             withChildren ? client.info("persistence", "current_cow_peak") : 0,
@@ -90,13 +90,13 @@ final class MemoryWatch implements AutoCloseable {
   }
 
   /** Resets the peaks to a fresh sample and returns it. */
-  synchronized Figures restart() throws IOException {
-    highest = Figures.NONE;
+  synchronized Usage restart() throws IOException {
+    highest = Usage.NONE;
     return sample(true);
   }
 
   /** The peaks since {@link #restart}, including a fresh sample. */
-  synchronized Figures highest() throws IOException {
+  synchronized Usage highest() throws IOException {
     if (failure != null) {
       throw new IOException("cannot read the memory usage", failure);
     }

@@ -73,7 +73,7 @@ final class NumberedWrites {
                   key -> PlainClient.command("GETRANGE", keyPrefix + key, "0", "" + (DIGITS - 1)))
               .toList();
       int key = first;
-      for (String number : client.answers(requests)) {
+      for (String number : client.pipeline(requests)) {
         stored[key++] = number.isEmpty() ? -1 : Long.parseLong(number);
       }
     }

@@ -60,7 +60,7 @@ final class Outage implements Callable<Integer> {
       description =
           "How long to wait for the replica to catch up, initially and after it reconnects.",
       defaultValue = "900")
-  private double levelSeconds;
+  private double catchUpSeconds;
 
   @Option(
       names = "--replica-idle",
@@ -88,29 +88,29 @@ final class Outage implements Callable<Integer> {
    * The state at the end of the outage: how many bytes the replica has missed, and how much memory
    * and disk space the master uses.
    */
-  private record Held(
+  private record OutageState(
       long missedBytes,
       long backlogLimitBytes,
       long backlogBytes,
       long diskBytes,
-      MemoryWatch.Figures memory) {}
+      MemoryWatch.Usage memory) {}
 
   /** The results for one contender. */
   private record Outcome(
-      OptionalLong levelNanos,
+      OptionalLong catchUpNanos,
       long fullSyncs,
       long partialSyncs,
       long transferredBytes,
       Histogram undisturbed,
-      Histogram returning,
-      Held before,
-      MemoryWatch.Figures highest) {}
+      Histogram duringResync,
+      OutageState before,
+      MemoryWatch.Usage highest) {}
 
   @Override
   public Integer call() throws IOException, InterruptedException {
     dataset.check(contest);
     if (dataset.undisturbedSeconds() > seconds) {
-      throw contest.refused("--undisturbed-seconds must not exceed --seconds");
+      throw contest.usageError("--undisturbed-seconds must not exceed --seconds");
     }
     List<Contender> others = peers.all(contest);
     long backlogMegabytes = sufficientBacklogMegabytes();
@@ -194,12 +194,12 @@ final class Outage implements Callable<Integer> {
         PlainClient client = new PlainClient(master.port());
         MemoryWatch memory = new MemoryWatch(master, false)) {
       dataset.fill(contest, master, client);
-      contest.say("%s: initial full sync of the replica", contender.title());
+      contest.log("%s: initial full sync of the replica", contender.title());
       try (Replica replica = Replica.stock(replicaProgram, prefix(), master.port())) {
-        if (replica.awaitLevel(client, Contest.nanos(levelSeconds)).isEmpty()) {
+        if (replica.awaitCaughtUp(client, Contest.nanos(catchUpSeconds)).isEmpty()) {
           throw new IOException("the replica did not finish its initial sync");
         }
-        report(contender.title(), takeAway(master, client, memory, replica), table);
+        report(contender.title(), runOutage(master, client, memory, replica), table);
       }
       master.kill();
     }
@@ -216,46 +216,46 @@ final class Outage implements Callable<Integer> {
     return prefix;
   }
 
-  private Outcome takeAway(
+  private Outcome runOutage(
       MeasuredServer master, PlainClient client, MemoryWatch memory, Replica replica)
       throws IOException, InterruptedException {
     String title = master.contender().title();
     long receivedBefore = replica.receivedBytes();
     long fullBefore = client.info("stats", "sync_full");
     long partialBefore = client.info("stats", "sync_partial_ok");
-    replica.takeAway(client);
+    replica.pauseAndDisconnect(client);
     long offsetBefore = client.info("replication", "master_repl_offset");
-    contest.say("%s: the replica is disconnected for %.0f s of writes", title, seconds);
+    contest.log("%s: the replica is disconnected for %.0f s of writes", title, seconds);
     if (fastForward) {
       dataset.writeAtFullSpeed(contest, master, skippedWrites());
       awaitSnapshots(client);
     }
-    double secondsMax = seconds + levelSeconds + 60;
+    double secondsMax = seconds + catchUpSeconds + 60;
     try (SteadyLoad load = dataset.write(contest, master, secondsMax)) {
       Thread.sleep(fastForward ? Contest.SETTLE_MILLIS : (long) (secondsBeforeBaseline() * 1000));
       load.latencies();
       Thread.sleep((long) (dataset.undisturbedSeconds() * 1000));
       Histogram undisturbed = load.latencies();
-      Held before =
-          new Held(
+      OutageState before =
+          new OutageState(
               client.info("replication", "master_repl_offset") - offsetBefore,
               client.info("replication", "repl_backlog_size"),
               client.info("memory", "mem_replication_backlog"),
               master.diskBytes(),
               memory.restart());
-      contest.say("%s: the replica reconnects", title);
+      contest.log("%s: the replica reconnects", title);
       Thread.sleep(Contest.SETTLE_MILLIS);
       load.latencies(); // discard latencies that memory sampling may have inflated
       replica.resume();
-      OptionalLong level = replica.awaitLevel(client, Contest.nanos(levelSeconds));
-      Histogram returning = load.latencies();
+      OptionalLong catchUpNanos = replica.awaitCaughtUp(client, Contest.nanos(catchUpSeconds));
+      Histogram duringResync = load.latencies();
       return new Outcome(
-          level,
+          catchUpNanos,
           client.info("stats", "sync_full") - fullBefore,
           client.info("stats", "sync_partial_ok") - partialBefore,
           replica.receivedBytes() - receivedBefore,
           undisturbed,
-          returning,
+          duringResync,
           before,
           memory.highest());
     }
@@ -268,7 +268,7 @@ final class Outage implements Callable<Integer> {
   @SuppressWarnings("BusyWait") // INFO can only be polled
   private void awaitSnapshots(PlainClient master) throws IOException, InterruptedException {
     long start = System.nanoTime();
-    while (System.nanoTime() - start < Contest.nanos(levelSeconds)) {
+    while (System.nanoTime() - start < Contest.nanos(catchUpSeconds)) {
       Thread.sleep(Contest.SETTLE_MILLIS);
       Map<String, String> persistence = master.info("persistence");
       if (PlainClient.number(persistence, "rdb_bgsave_in_progress") == 0
@@ -281,32 +281,32 @@ final class Outage implements Callable<Integer> {
 
   private static void report(String title, Outcome outcome, Table table) {
     table.contender(title);
-    Held held = outcome.before();
-    table.megabytes("missed by the replica, MB", held.missedBytes());
-    table.megabytes("repl-backlog-size, MB", held.backlogLimitBytes());
-    table.megabytes("memory of the backlog before the resync, MB", held.backlogBytes());
+    OutageState state = outcome.before();
+    table.megabytes("missed by the replica, MB", state.missedBytes());
+    table.megabytes("repl-backlog-size, MB", state.backlogLimitBytes());
+    table.megabytes("memory of the backlog before the resync, MB", state.backlogBytes());
     table.megabytes(
-        "master's resident memory before the resync, MB", held.memory().residentBytes());
-    table.megabytes("master's files before the resync, MB", held.diskBytes());
-    table.seconds("from reconnect until caught up, s", outcome.levelNanos());
+        "master's resident memory before the resync, MB", state.memory().residentBytes());
+    table.megabytes("master's files before the resync, MB", state.diskBytes());
+    table.seconds("from reconnect until caught up, s", outcome.catchUpNanos());
     table.count("full syncs", outcome.fullSyncs());
     table.count("partial resyncs", outcome.partialSyncs());
     table.megabytes("transferred to the replica, MB", outcome.transferredBytes());
     for (double percentile : List.of(99.0, 99.9)) {
       double quiet = outcome.undisturbed().getValueAtPercentile(percentile) / 1000.0;
-      double returning = outcome.returning().getValueAtPercentile(percentile) / 1000.0;
+      double duringResync = outcome.duringResync().getValueAtPercentile(percentile) / 1000.0;
       String name = percentile == 99.0 ? "p99" : "p99.9";
       table.decimal("master's " + name + " undisturbed, ms", quiet);
-      table.decimal("master's " + name + " during the resync, ms", returning);
-      table.decimal("ratio of " + name, returning / Math.max(quiet, 0.001));
+      table.decimal("master's " + name + " during the resync, ms", duringResync);
+      table.decimal("ratio of " + name, duringResync / Math.max(quiet, 0.001));
     }
     table.decimal(
-        "master's max latency during the resync, ms", outcome.returning().getMaxValue() / 1000.0);
+        "master's max latency during the resync, ms", outcome.duringResync().getMaxValue() / 1000.0);
     table.megabytes(
         "growth of the master's used_memory during the resync, MB",
-        outcome.highest().usedBytes() - held.memory().usedBytes());
+        outcome.highest().usedBytes() - state.memory().usedBytes());
     table.megabytes(
         "growth of its resident memory during the resync, MB",
-        outcome.highest().residentBytes() - held.memory().residentBytes());
+        outcome.highest().residentBytes() - state.memory().residentBytes());
   }
 }

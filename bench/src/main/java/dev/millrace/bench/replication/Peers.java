@@ -25,9 +25,9 @@ final class Peers {
     List<Contender> all = new ArrayList<>(List.of(contest.redis()));
     for (String each : also) {
       try {
-        all.add(Contender.given(each));
+        all.add(Contender.parse(each));
       } catch (IllegalArgumentException e) {
-        throw contest.refused("--also " + e.getMessage());
+        throw contest.usageError("--also " + e.getMessage());
       }
     }
     return contest.millraceOnly() ? List.of() : all;

@@ -23,7 +23,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: the main thread.
  */
 final class SendingCost {
-  private static final int SILENCE_MILLIS = 200;
+  private static final int IDLE_MILLIS = 200;
   private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(20);
 
   private final Contest contest;
@@ -41,13 +41,13 @@ final class SendingCost {
    */
   String measure(Contender millrace, ShopWrites shop, long bytes)
       throws IOException, InterruptedException {
-    List<String> keeping =
+    List<String> directives =
         new ArrayList<>(
             Contest.directive("aof-retention-size", Long.toString(3 * bytes + (1L << 30))));
-    keeping.addAll(Contest.directive("aof-compression", "no"));
-    try (MeasuredServer master = contest.start(millrace.with(millrace.title(), keeping));
+    directives.addAll(Contest.directive("aof-compression", "no"));
+    try (MeasuredServer master = contest.start(millrace.with(millrace.title(), directives));
         PlainClient client = new PlainClient(master.port())) {
-      contest.say("writing %,d bytes", bytes);
+      contest.log("writing %,d bytes", bytes);
       shop.write(client, bytes);
       // Take a new base snapshot, which also seals the open segment. Only segments before the
       // newest snapshot are compressed.
@@ -73,7 +73,7 @@ final class SendingCost {
   private void measure(String title, MeasuredServer master, PlainClient client) throws IOException {
     table.contender(title);
     for (String link : List.of("plain", "zstd")) {
-      contest.say("sending %s on a %s link", title, link);
+      contest.log("sending %s on a %s link", title, link);
       // The first transfer is not measured: it verifies the checksums and warms up the JIT
       // compiler.
       long received = receive(master, client, link);
@@ -113,7 +113,7 @@ final class SendingCost {
       if (!reply.equals("+CONTINUE")) {
         throw new IOException("unexpected reply to PSYNC: " + reply);
       }
-      socket.setSoTimeout(SILENCE_MILLIS);
+      socket.setSoTimeout(IDLE_MILLIS);
       while (true) {
         try {
           int count = socket.getInputStream().read(buffer);

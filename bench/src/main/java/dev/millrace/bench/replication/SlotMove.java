@@ -92,7 +92,7 @@ final class SlotMove implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     contest.requirePositive("--slots", slots);
     if (slots > ClusterNodes.SLOTS) {
-      throw contest.refused("a cluster has only " + ClusterNodes.SLOTS + " slots");
+      throw contest.usageError("a cluster has only " + ClusterNodes.SLOTS + " slots");
     }
     contest.requirePositive("--gigabytes", gigabytes);
     contest.requirePositive("--value-bytes", valueBytes);
@@ -134,7 +134,7 @@ final class SlotMove implements Callable<Integer> {
 
   /** A method of migrating slots to the second node. */
   @FunctionalInterface
-  private interface Way {
+  private interface Migration {
     /**
      * Migrates the slots.
      *
@@ -143,15 +143,15 @@ final class SlotMove implements Callable<Integer> {
     String move(List<MeasuredServer> nodes) throws IOException, InterruptedException;
   }
 
-  private void measure(Contender contender, Way way, Table table)
+  private void measure(Contender contender, Migration migration, Table table)
       throws IOException, InterruptedException {
-    Contender allowed =
+    Contender withDebug =
         contender.with(contender.title(), Contest.directive("enable-debug-command", "local"));
     List<MeasuredServer> nodes = new ArrayList<>();
     try {
-      nodes.add(contest.start(ClusterNodes.of(allowed)));
-      nodes.add(contest.start(ClusterNodes.of(allowed)));
-      ClusterNodes.begin(nodes.getFirst());
+      nodes.add(contest.start(ClusterNodes.of(withDebug)));
+      nodes.add(contest.start(ClusterNodes.of(withDebug)));
+      ClusterNodes.assignSlots(nodes.getFirst());
       ClusterNodes.join(nodes.getFirst(), nodes.getLast());
       fill(nodes.getFirst());
       BigInteger before = digest(nodes);
@@ -161,16 +161,16 @@ final class SlotMove implements Callable<Integer> {
         writers.latencies(); // discard the JIT warm-up period
         sleep(undisturbedSeconds);
         Histogram undisturbed = writers.latencies();
-        contest.say("%s: migrating the slots", contender.title());
+        contest.log("%s: migrating the slots", contender.title());
         long start = System.nanoTime();
-        String held = way.move(nodes);
+        String pauseMillis = migration.move(nodes);
         table.decimal("duration, s", (System.nanoTime() - start) / 1e9);
         report(undisturbed, writers.latencies(), table);
-        table.put("writes to these slots paused, ms", held);
+        table.put("writes to these slots paused, ms", pauseMillis);
         table.count(
-            "keys written meanwhile, each with its last acknowledged value", writers.take());
+            "keys written meanwhile, each with its last acknowledged value", writers.drain());
       }
-      contest.say("%s: comparing the datasets", contender.title());
+      contest.log("%s: comparing the datasets", contender.title());
       awaitDigest(nodes, before);
       table.put("the dataset, before and after", "equal");
     } finally {
@@ -194,7 +194,7 @@ final class SlotMove implements Callable<Integer> {
 
   /** Writes the keys and the large hash, all in slots that will be migrated. */
   private void fill(MeasuredServer source) throws IOException {
-    contest.say("%s: writing %,d keys", source.name(), keys());
+    contest.log("%s: writing %,d keys", source.name(), keys());
     String value = Contest.value(valueBytes);
     PrimitiveIterator.OfLong numbers =
         LongStream.iterate(0, i -> i + 1).filter(i -> moves("key:" + i)).iterator();
@@ -221,7 +221,7 @@ final class SlotMove implements Callable<Integer> {
     cli(target, "cluster", "migration", "import", "0", Integer.toString(slots - 1));
     if (killAfterSeconds > 0) {
       sleep(killAfterSeconds);
-      contest.say("killing the source while it is %s", status(target, "state"));
+      contest.log("killing the source while it is %s", status(target, "state"));
       nodes.set(0, nodes.getFirst().killAndStart());
     }
     String state = status(target, "state");
@@ -272,12 +272,12 @@ final class SlotMove implements Callable<Integer> {
     List<String> command = new ArrayList<>(List.of(redisCli));
     command.addAll(List.of(arguments));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (process.waitFor() != 0) {
       throw new IOException(
-          command + " failed: " + said.substring(Math.max(0, said.length() - 1000)));
+          command + " failed: " + output.substring(Math.max(0, output.length() - 1000)));
     }
-    return said.strip();
+    return output.strip();
   }
 
   /**

@@ -90,12 +90,12 @@ final class SlotWriters implements AutoCloseable {
    * @return the number of keys written
    * @throws IOException if a key does not have its last acknowledged value
    */
-  long take() throws IOException, InterruptedException {
+  long drain() throws IOException, InterruptedException {
     ended = true;
     long keys = 0;
     for (int i = 0; i < CLIENTS; i++) {
       awaitEnd(running.get(i));
-      keys += clients.get(i).take();
+      keys += clients.get(i).drain();
     }
     return keys;
   }
@@ -115,7 +115,7 @@ final class SlotWriters implements AutoCloseable {
     private final SplittableRandom random;
     private final Map<Integer, PlainClient> links = new HashMap<>();
     private final int[] portOfSlot = new int[ClusterNodes.SLOTS];
-    private final long[] confirmed = new long[KEYS_PER_CLIENT];
+    private final long[] acknowledged = new long[KEYS_PER_CLIENT];
     private long writes;
 
     Client(int number) {
@@ -172,22 +172,22 @@ final class SlotWriters implements AutoCloseable {
      * @param left the pending keys; acknowledged keys are removed
      */
     private void attempt(int port, List<Integer> keys, Set<Integer> left) throws IOException {
-      List<Integer> elsewhere = new ArrayList<>();
-      List<String> answers = answers(port, keys.stream().map(this::set).toList());
-      for (int i = 0; i < answers.size(); i++) {
+      List<Integer> redirected = new ArrayList<>();
+      List<String> replies = exchange(port, keys.stream().map(this::set).toList());
+      for (int i = 0; i < replies.size(); i++) {
         int key = keys.get(i);
-        if (answers.get(i).startsWith("-ASK ")) {
-          elsewhere.add(key);
+        if (replies.get(i).startsWith("-ASK ")) {
+          redirected.add(key);
         } else {
-          handleReply(key, answers.get(i), left);
+          handleReply(key, replies.get(i), left);
         }
       }
-      if (!elsewhere.isEmpty()) {
+      if (!redirected.isEmpty()) {
         int other = ports.get(1 - ports.indexOf(port));
-        answers =
-            answers(other, elsewhere.stream().flatMap(key -> Stream.of(ASKING, set(key))).toList());
-        for (int i = 1; i < answers.size(); i += 2) {
-          handleReply(elsewhere.get(i / 2), answers.get(i), left);
+        replies =
+            exchange(other, redirected.stream().flatMap(key -> Stream.of(ASKING, set(key))).toList());
+        for (int i = 1; i < replies.size(); i += 2) {
+          handleReply(redirected.get(i / 2), replies.get(i), left);
         }
       }
     }
@@ -196,15 +196,15 @@ final class SlotWriters implements AutoCloseable {
       return PlainClient.command("SET", name(key), value(writes));
     }
 
-    private void handleReply(int key, String answer, Set<Integer> left) throws IOException {
-      if (answer.equals("OK")) {
-        confirmed[key] = writes;
+    private void handleReply(int key, String reply, Set<Integer> left) throws IOException {
+      if (reply.equals("OK")) {
+        acknowledged[key] = writes;
         left.remove(key);
-      } else if (answer.startsWith("-MOVED ")) {
-        String[] words = answer.split("[ :]", -1);
+      } else if (reply.startsWith("-MOVED ")) {
+        String[] words = reply.split("[ :]", -1);
         portOfSlot[Integer.parseInt(words[1])] = Integer.parseInt(words[words.length - 1]);
-      } else if (!answer.matches("-(TRYAGAIN|CLUSTERDOWN|LOADING) .*")) {
-        throw new IOException("unexpected reply to a write: " + answer);
+      } else if (!reply.matches("-(TRYAGAIN|CLUSTERDOWN|LOADING) .*")) {
+        throw new IOException("unexpected reply to a write: " + reply);
       }
     }
 
@@ -212,7 +212,7 @@ final class SlotWriters implements AutoCloseable {
      * Sends the commands and returns the replies, or an empty list if the node is unreachable. The
      * next call reconnects.
      */
-    private List<String> answers(int port, List<String> commands) throws IOException {
+    private List<String> exchange(int port, List<String> commands) throws IOException {
       if (commands.isEmpty()) {
         return commands;
       }
@@ -222,8 +222,8 @@ final class SlotWriters implements AutoCloseable {
           link = new PlainClient(port);
           links.put(port, link);
         }
-        return link.answers(commands);
-      } catch (IOException away) {
+        return link.pipeline(commands);
+      } catch (IOException unreachable) {
         PlainClient broken = links.remove(port);
         if (broken != null) {
           broken.close();
@@ -237,14 +237,14 @@ final class SlotWriters implements AutoCloseable {
     }
 
     /** Verifies and deletes this client's keys, and returns their count. */
-    long take() throws IOException {
+    long drain() throws IOException {
       long keys = 0;
       for (int key = 0; key < KEYS_PER_CLIENT; key++) {
-        if (confirmed[key] != 0) {
-          String found = take(key);
-          if (!found.equals(value(confirmed[key]))) {
+        if (acknowledged[key] != 0) {
+          String found = drain(key);
+          if (!found.equals(value(acknowledged[key]))) {
             throw new IOException(
-                name(key) + " is '" + found + "', not '" + value(confirmed[key]) + "'");
+                name(key) + " is '" + found + "', not '" + value(acknowledged[key]) + "'");
           }
           keys++;
         }
@@ -252,14 +252,14 @@ final class SlotWriters implements AutoCloseable {
       return keys;
     }
 
-    private String take(int key) throws IOException {
+    private String drain(int key) throws IOException {
       List<String> command = List.of(PlainClient.command("GETDEL", name(key)));
-      String answer = String.join("", answers(portOf(key), command));
-      if (answer.startsWith("-MOVED ")) {
-        handleReply(key, answer, Set.of());
-        answer = String.join("", answers(portOf(key), command));
+      String reply = String.join("", exchange(portOf(key), command));
+      if (reply.startsWith("-MOVED ")) {
+        handleReply(key, reply, Set.of());
+        reply = String.join("", exchange(portOf(key), command));
       }
-      return answer;
+      return reply;
     }
 
     @Override

@@ -107,10 +107,10 @@ final class SlowVolume implements Callable<Integer> {
     contest.requirePositive("--keys", keys);
     contest.requirePositive("--connections", contest.connections());
     if (!(volumeMegabytes >= 0)) {
-      throw contest.refused("--volume-megabytes must not be negative");
+      throw contest.usageError("--volume-megabytes must not be negative");
     }
     if (valueBytes < NumberedWrites.DIGITS) {
-      throw contest.refused("--value-bytes must be at least " + NumberedWrites.DIGITS);
+      throw contest.usageError("--value-bytes must be at least " + NumberedWrites.DIGITS);
     }
   }
 
@@ -147,7 +147,7 @@ final class SlowVolume implements Callable<Integer> {
             contest.startWithDefaults(contender, volume.prepare(), APPEND_ONLY);
         WritePeak peak = new WritePeak(server.port(), load)) {
       Thread.sleep(Duration.ofNanos(Contest.nanos(warmSeconds)));
-      contest.say("%s: writing to the slow volume for %.1f s", contender.title(), peakSeconds);
+      contest.log("%s: writing to the slow volume for %.1f s", contender.title(), peakSeconds);
       volume.throttle(
           Contest.nanos(fsyncSeconds), (long) Math.ceil(volumeMegabytes * Contest.MEGABYTE));
       peak.beginMeasuring();

@@ -91,18 +91,18 @@ final class Snapshot implements Callable<Integer> {
       dataset.fill(contest, server, client);
       double secondsMax = warmSeconds + dataset.undisturbedSeconds() + saveSeconds + 60;
       try (SteadyLoad load = dataset.write(contest, server, secondsMax)) {
-        contest.say("%s: writing undisturbed", contender.title());
+        contest.log("%s: writing undisturbed", contender.title());
         Thread.sleep((long) (warmSeconds * 1000));
         load.latencies();
         Thread.sleep((long) (dataset.undisturbedSeconds() * 1000));
         Histogram undisturbed = load.latencies();
-        MemoryWatch.Figures before = memory.restart();
-        contest.say("%s: taking the snapshot", contender.title());
+        MemoryWatch.Usage before = memory.restart();
+        contest.log("%s: taking the snapshot", contender.title());
         Thread.sleep(Contest.SETTLE_MILLIS);
         load.latencies(); // discard latencies that memory sampling may have inflated
         long nanos = save(client);
         Histogram during = load.latencies();
-        MemoryWatch.Figures highest = memory.highest();
+        MemoryWatch.Usage highest = memory.highest();
 
         table.contender(contender.title());
         table.decimal("duration, s", nanos / 1e9);
@@ -111,7 +111,7 @@ final class Snapshot implements Callable<Integer> {
             "growth of its resident memory, MB", highest.residentBytes() - before.residentBytes());
         table.megabytes(
             "combined memory growth of the server and its child, MB",
-            highest.togetherBytes() - before.togetherBytes());
+            highest.combinedBytes() - before.combinedBytes());
         table.megabytes("growth of used_memory, MB", highest.usedBytes() - before.usedBytes());
         table.megabytes("current_cow_peak, MB", highest.copiedBytes());
         table.megabytes("rdb_last_cow_size, MB", client.info("persistence", "rdb_last_cow_size"));
@@ -127,8 +127,8 @@ final class Snapshot implements Callable<Integer> {
       for (LargeValue value : types) {
         try (MeasuredServer server = contest.start(contender);
             PlainClient client = new PlainClient(server.port())) {
-          if (value.isKnownTo(client)) {
-            contest.say("%s: one %s", contender.title(), value.title());
+          if (value.isSupportedBy(client)) {
+            contest.log("%s: one %s", contender.title(), value.title());
             measureLargeValue(value, server, client, table);
           }
         }

@@ -71,7 +71,7 @@ final class StreamTransfer implements Callable<Integer> {
     try (MeasuredServer server = contest.start(contender);
         PlainClient client = new PlainClient(server.port())) {
       long commands = Math.max(1, (long) (gigabytes * 1e9 / valueBytes));
-      contest.say("writing %,d values", commands);
+      contest.log("writing %,d values", commands);
       String value = Contest.value(valueBytes);
       client.fill(
           commands,
@@ -81,19 +81,19 @@ final class StreamTransfer implements Callable<Integer> {
       client.fill(1, i -> PlainClient.command("SET", "last", value));
       Map<String, String> replication = client.info("replication");
       long bytes = PlainClient.number(replication, "master_repl_offset");
-      String history = replication.getOrDefault("master_replid", "");
+      String replicationId = replication.getOrDefault("master_replid", "");
       List<Path> segments = segments(server.directory());
 
-      bare(segments, bytes); // JVM warm-up
-      long first = psync(server, client, history, bytes);
+      bareSendfile(segments, bytes); // JVM warm-up
+      long first = psync(server, client, replicationId, bytes);
       double[] ratios = new double[rounds];
       long[] bareNanos = new long[rounds];
       long[] psyncNanos = new long[rounds];
       for (int i = 0; i < rounds; i++) {
-        bareNanos[i] = bare(segments, bytes);
-        psyncNanos[i] = psync(server, client, history, bytes);
+        bareNanos[i] = bareSendfile(segments, bytes);
+        psyncNanos[i] = psync(server, client, replicationId, bytes);
         ratios[i] = (double) bareNanos[i] / psyncNanos[i];
-        contest.say(
+        contest.log(
             "round %d of %d: bare sendfile %,.0f MB/s, PSYNC %,.0f MB/s",
             i + 1,
             rounds,
@@ -133,16 +133,16 @@ final class StreamTransfer implements Callable<Integer> {
   }
 
   /** Times a PSYNC of the whole stream, from the request to the last byte. */
-  private static long psync(MeasuredServer server, PlainClient client, String history, long bytes)
+  private static long psync(MeasuredServer server, PlainClient client, String replicationId, long bytes)
       throws IOException {
     long fullBefore = client.info("stats", "sync_full");
     long start = System.nanoTime();
     try (SocketChannel socket = connect(server.port())) {
-      String request = PlainClient.command("PSYNC", history, "1");
+      String request = PlainClient.command("PSYNC", replicationId, "1");
       socket.write(ByteBuffer.wrap(request.getBytes(StandardCharsets.US_ASCII)));
-      String answer = line(socket);
-      if (!answer.startsWith("+CONTINUE")) {
-        throw new IOException("unexpected reply to PSYNC: " + answer);
+      String reply = line(socket);
+      if (!reply.startsWith("+CONTINUE")) {
+        throw new IOException("unexpected reply to PSYNC: " + reply);
       }
       read(socket, bytes);
     }
@@ -157,7 +157,7 @@ final class StreamTransfer implements Callable<Integer> {
    * The baseline: sends the segment files with plain sendfile, without a server. Returns the time
    * from connecting until the last byte arrives.
    */
-  private static long bare(List<Path> segments, long bytes)
+  private static long bareSendfile(List<Path> segments, long bytes)
       throws IOException, InterruptedException {
     try (ServerSocketChannel listener = ServerSocketChannel.open()) {
       listener.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));

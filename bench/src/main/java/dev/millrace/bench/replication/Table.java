@@ -24,32 +24,32 @@ final class Table {
   }
 
   /** Sets a metric in the current contender's column. */
-  void put(String figure, String value) {
-    List<String> row = rows.computeIfAbsent(figure, name -> new ArrayList<>());
+  void put(String metric, String value) {
+    List<String> row = rows.computeIfAbsent(metric, name -> new ArrayList<>());
     while (row.size() < contenders.size() - 1) {
       row.add("");
     }
     row.add(value);
   }
 
-  void count(String figure, long value) {
-    put(figure, String.format(Locale.ROOT, "%,d", value));
+  void count(String metric, long value) {
+    put(metric, String.format(Locale.ROOT, "%,d", value));
   }
 
-  void megabytes(String figure, long bytes) {
-    put(figure, String.format(Locale.ROOT, "%,.1f", bytes / MEGABYTE));
+  void megabytes(String metric, long bytes) {
+    put(metric, String.format(Locale.ROOT, "%,.1f", bytes / MEGABYTE));
   }
 
-  void decimal(String figure, double value) {
-    put(figure, String.format(Locale.ROOT, "%,.2f", value));
+  void decimal(String metric, double value) {
+    put(metric, String.format(Locale.ROOT, "%,.2f", value));
   }
 
   /** Sets a duration, or "never" if the wait timed out. */
-  void seconds(String figure, OptionalLong nanos) {
+  void seconds(String metric, OptionalLong nanos) {
     if (nanos.isPresent()) {
-      put(figure, String.format(Locale.ROOT, "%,.2f", nanos.getAsLong() / 1e9));
+      put(metric, String.format(Locale.ROOT, "%,.2f", nanos.getAsLong() / 1e9));
     } else {
-      put(figure, "never");
+      put(metric, "never");
     }
   }
 
@@ -58,8 +58,8 @@ final class Table {
     StringBuilder text = new StringBuilder(head).append("\n\n| |");
     contenders.forEach(title -> text.append(' ').append(title).append(" |"));
     text.append("\n|---|").append("---:|".repeat(contenders.size())).append('\n');
-    rows.forEach((figure, values) -> {
-      text.append("| ").append(figure).append(" |");
+    rows.forEach((metric, values) -> {
+      text.append("| ").append(metric).append(" |");
       values.forEach(value -> text.append(' ').append(value).append(" |"));
       text.append(" |".repeat(contenders.size() - values.size())).append('\n');
     });

@@ -70,8 +70,8 @@ final class ThrottledLink implements AutoCloseable {
         server.setTcpNoDelay(true);
         client.setTcpNoDelay(true);
         server.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), targetPort));
-        Thread.ofPlatform().daemon().name("link-down").start(() -> carryDown(server, client));
-        Thread.ofPlatform().daemon().name("link-up").start(() -> carryUp(client, server));
+        Thread.ofPlatform().daemon().name("link-down").start(() -> forwardToClient(server, client));
+        Thread.ofPlatform().daemon().name("link-up").start(() -> forwardToServer(client, server));
       } catch (IOException e) {
         // The proxy was closed or the server is down. If the server is down, the benchmark's next
         // request fails.
@@ -80,7 +80,7 @@ final class ThrottledLink implements AutoCloseable {
     }
   }
 
-  private void carryUp(Socket client, Socket server) {
+  private void forwardToServer(Socket client, Socket server) {
     try (client;
         server) {
       client.getInputStream().transferTo(server.getOutputStream());
@@ -91,7 +91,7 @@ final class ThrottledLink implements AutoCloseable {
     }
   }
 
-  private void carryDown(Socket server, Socket client) {
+  private void forwardToClient(Socket server, Socket client) {
     try (client;
         server) {
       InputStream in = server.getInputStream();

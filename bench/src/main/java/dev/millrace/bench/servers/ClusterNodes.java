@@ -25,8 +25,8 @@ public final class ClusterNodes {
   }
 
   /** If the server is a cluster node, assigns all slots to it and waits until it serves them. */
-  public static void begin(MeasuredServer server) throws IOException, InterruptedException {
-    if (!server.contender().own().contains(ENABLED)) {
+  public static void assignSlots(MeasuredServer server) throws IOException, InterruptedException {
+    if (!server.contender().ownDirectives().contains(ENABLED)) {
       return;
     }
     try (PlainClient client = new PlainClient(server.port())) {
@@ -36,13 +36,13 @@ public final class ClusterNodes {
   }
 
   /** Adds a second node with CLUSTER MEET and waits until the cluster is up on both. */
-  public static void join(MeasuredServer server, MeasuredServer more)
+  public static void join(MeasuredServer server, MeasuredServer newNode)
       throws IOException, InterruptedException {
     try (PlainClient client = new PlainClient(server.port())) {
-      String busPort = more.contender().own().getLast();
-      client.call("CLUSTER MEET 127.0.0.1 " + more.port() + " " + busPort);
+      String busPort = newNode.contender().ownDirectives().getLast();
+      client.call("CLUSTER MEET 127.0.0.1 " + newNode.port() + " " + busPort);
     }
-    for (MeasuredServer node : List.of(server, more)) {
+    for (MeasuredServer node : List.of(server, newNode)) {
       await(node, "cluster_known_nodes:2");
       await(node, "cluster_state:ok");
     }

@@ -12,9 +12,9 @@ import java.util.List;
  *
  * @param title the name shown in tables
  * @param program the executable, and the arguments that precede the directives
- * @param own directives for this contender only, appended after the common ones
+ * @param ownDirectives directives for this contender only, appended after the common ones
  */
-public record Contender(String title, List<String> program, List<String> own) {
+public record Contender(String title, List<String> program, List<String> ownDirectives) {
   /** Returns the Millrace server of this checkout, started through its launcher script. */
   public static Contender millrace() throws IOException {
     String home = System.getProperty("millrace.home");
@@ -35,7 +35,7 @@ public record Contender(String title, List<String> program, List<String> own) {
    * the first {@code --option} on is taken as this server's own directives, which override the
    * common ones.
    */
-  public static Contender given(String text) {
+  public static Contender parse(String text) {
     int equals = text.indexOf('=');
     if (equals < 1 || equals == text.length() - 1) {
       throw new IllegalArgumentException("'" + text + "' is not TITLE=PATH");
@@ -59,7 +59,7 @@ public record Contender(String title, List<String> program, List<String> own) {
 
   /** Returns a copy with a different title and additional directives. */
   public Contender with(String otherTitle, List<String> directives) {
-    List<String> all = new ArrayList<>(own);
+    List<String> all = new ArrayList<>(ownDirectives);
     all.addAll(directives);
     return new Contender(otherTitle, program, all);
   }
@@ -71,7 +71,7 @@ public record Contender(String title, List<String> program, List<String> own) {
     command.addAll(List.of("--port", Integer.toString(port), "--dir", directory.toString()));
     command.addAll(List.of("--bind", "127.0.0.1"));
     command.addAll(directives);
-    command.addAll(own);
+    command.addAll(ownDirectives);
     return command;
   }
 }

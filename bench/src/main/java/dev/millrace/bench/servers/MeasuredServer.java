@@ -51,7 +51,7 @@ public final class MeasuredServer extends ServerProcess {
     this.directory = directory;
     this.facts = new ProcessFacts(process().pid());
     try {
-      awaitAnswer();
+      awaitReady();
     } catch (IOException | InterruptedException | RuntimeException e) {
       close();
       throw e;
@@ -106,7 +106,7 @@ public final class MeasuredServer extends ServerProcess {
   @Override
   public void close() {
     process().destroy();
-    awaitEnd();
+    awaitExit();
     // After killAndStart, the restarted instance shares this directory and may have deleted it
     // already.
     if (Files.exists(directory)) {

@@ -123,17 +123,17 @@ public final class PlainClient implements AutoCloseable {
    * Pipelines requests encoded by {@link #command} and returns their replies. An error reply is
    * returned with its leading '-'.
    */
-  public List<String> answers(List<String> commands) throws IOException {
+  public List<String> pipeline(List<String> commands) throws IOException {
     for (String command : commands) {
       send(command);
     }
     client.requests().flush();
-    List<String> answers = new ArrayList<>(commands.size());
+    List<String> replies = new ArrayList<>(commands.size());
     for (int i = 0; i < commands.size(); i++) {
       Reply reply = client.replies().read();
-      answers.add(reply instanceof Reply.Failure failure ? "-" + failure.text() : textOf(reply));
+      replies.add(reply instanceof Reply.Failure failure ? "-" + failure.text() : textOf(reply));
     }
-    return answers;
+    return replies;
   }
 
   /** Encodes a command as RESP, with one byte per char. */

@@ -72,7 +72,7 @@ public final class Replica implements AutoCloseable {
    * @return the time taken in nanoseconds, or empty if the wait timed out
    */
   @SuppressWarnings("BusyWait") // INFO can only be polled
-  public OptionalLong awaitLevel(PlainClient master, long nanosMax)
+  public OptionalLong awaitCaughtUp(PlainClient master, long nanosMax)
       throws IOException, InterruptedException {
     long start = System.nanoTime();
     while (System.nanoTime() - start < nanosMax) {
@@ -92,7 +92,7 @@ public final class Replica implements AutoCloseable {
   }
 
   /** Simulates a hung host: suspends the replica and closes its link on the master. */
-  public void takeAway(PlainClient master) throws IOException, InterruptedException {
+  public void pauseAndDisconnect(PlainClient master) throws IOException, InterruptedException {
     pause();
     if (Integer.parseInt(master.call("CLIENT KILL TYPE replica")) != 1) {
       throw new IOException("the master did not have exactly one replica");

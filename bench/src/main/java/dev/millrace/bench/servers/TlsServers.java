@@ -37,7 +37,7 @@ public final class TlsServers {
 
   /** Returns the TLS port that {@link #of} assigned to a server. */
   public static int port(Contender server) {
-    return Integer.parseInt(server.own().get(server.own().indexOf(PORT) + 1));
+    return Integer.parseInt(server.ownDirectives().get(server.ownDirectives().indexOf(PORT) + 1));
   }
 
   private static void makeCertificate(Path directory) throws IOException, InterruptedException {
@@ -49,9 +49,9 @@ public final class TlsServers {
             .directory(directory.toFile())
             .redirectErrorStream(true)
             .start();
-    String said = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(openssl.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     if (openssl.waitFor() != 0) {
-      throw new IOException("openssl did not create a certificate: " + said);
+      throw new IOException("openssl did not create a certificate: " + output);
     }
   }
 }

@@ -105,20 +105,20 @@ public final class Allocation implements Callable<Integer> {
   private static Map<String, Long> allocatedBytes(MeasuredServer server)
       throws IOException, InterruptedException {
     Path jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd");
-    Process asked =
+    Process process =
         new ProcessBuilder(
                 jcmd.toString(), Long.toString(server.facts().pid()), "Thread.print", "-e")
             .redirectErrorStream(true)
             .start();
-    String answer;
-    try (var output = asked.getInputStream()) {
-      answer = new String(output.readAllBytes(), StandardCharsets.UTF_8);
+    String dump;
+    try (var output = process.getInputStream()) {
+      dump = new String(output.readAllBytes(), StandardCharsets.UTF_8);
     }
-    if (asked.waitFor() != 0) {
-      throw new IOException(jcmd + " failed: " + answer);
+    if (process.waitFor() != 0) {
+      throw new IOException(jcmd + " failed: " + dump);
     }
     Map<String, Long> found = new TreeMap<>();
-    Matcher thread = THREAD.matcher(answer);
+    Matcher thread = THREAD.matcher(dump);
     while (thread.find()) {
       long unit = thread.group(3).isEmpty() ? 1 : 1L << 10 * (1 + "KMG".indexOf(thread.group(3)));
       double units = Double.parseDouble(thread.group(2));
@@ -139,11 +139,11 @@ public final class Allocation implements Callable<Integer> {
     }
     shares.removeIf(share -> share.bytes < REPORTED_BYTES_MIN);
     shares.sort(Comparator.comparingDouble(Share::bytes).reversed());
-    StringBuilder told = new StringBuilder();
+    StringBuilder byThread = new StringBuilder();
     for (Share share : shares) {
-      told.append(told.isEmpty() ? "" : ", ")
+      byThread.append(byThread.isEmpty() ? "" : ", ")
           .append(String.format(Locale.ROOT, "%s %.2f", share.thread, share.bytes));
     }
-    return String.format(Locale.ROOT, "| %s | %.2f | %s |%n", title, sum, told);
+    return String.format(Locale.ROOT, "| %s | %.2f | %s |%n", title, sum, byThread);
   }
 }

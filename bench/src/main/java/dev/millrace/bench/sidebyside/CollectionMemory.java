@@ -32,14 +32,14 @@ public final class CollectionMemory implements Callable<Integer> {
     HASHES("hash of 5 fields", false) {
       @Override
       String command(long i) {
-        String[] words = new String[12];
-        words[0] = "HSET";
-        words[1] = key(i);
+        String[] arguments = new String[12];
+        arguments[0] = "HSET";
+        arguments[1] = key(i);
         for (int field = 0; field < 5; field++) {
-          words[2 + 2 * field] = "field" + field;
-          words[3 + 2 * field] = "value:" + (i + field);
+          arguments[2 + 2 * field] = "field" + field;
+          arguments[3 + 2 * field] = "value:" + (i + field);
         }
-        return PlainClient.command(words);
+        return PlainClient.command(arguments);
       }
     },
     SETS("set of 10 integers", false) {
@@ -51,14 +51,14 @@ public final class CollectionMemory implements Callable<Integer> {
     SORTED_SETS("sorted set of 10 members", false) {
       @Override
       String command(long i) {
-        String[] words = new String[22];
-        words[0] = "ZADD";
-        words[1] = key(i);
+        String[] arguments = new String[22];
+        arguments[0] = "ZADD";
+        arguments[1] = key(i);
         for (int member = 0; member < 10; member++) {
-          words[2 + 2 * member] = Long.toString(i + member);
-          words[3 + 2 * member] = "member:" + member;
+          arguments[2 + 2 * member] = Long.toString(i + member);
+          arguments[3 + 2 * member] = "member:" + member;
         }
-        return PlainClient.command(words);
+        return PlainClient.command(arguments);
       }
     },
     LISTS("list of 10 items", false) {
@@ -97,13 +97,13 @@ public final class CollectionMemory implements Callable<Integer> {
     }
 
     private static String ten(String name, long i, LongFunction<String> member) {
-      String[] words = new String[12];
-      words[0] = name;
-      words[1] = key(i);
+      String[] arguments = new String[12];
+      arguments[0] = name;
+      arguments[1] = key(i);
       for (int each = 0; each < 10; each++) {
-        words[2 + each] = member.apply(each);
+        arguments[2 + each] = member.apply(each);
       }
-      return PlainClient.command(words);
+      return PlainClient.command(arguments);
     }
   }
 

@@ -85,8 +85,8 @@ final class JsonSizes {
     try (MeasuredServer master = new MeasuredServer(Contender.millrace(), List.of(), noSnapshots);
         MeasuredServer replica = new MeasuredServer(Contender.millrace(), List.of(), noSnapshots);
         PlainClient client = new PlainClient(master.port());
-        PlainClient ofReplica = new PlainClient(replica.port())) {
-      ofReplica.call("REPLICAOF 127.0.0.1 " + master.port());
+        PlainClient replicaClient = new PlainClient(replica.port())) {
+      replicaClient.call("REPLICAOF 127.0.0.1 " + master.port());
       for (int bytes : BYTES) {
         replicated(client, encode("SET original" + bytes + " $ DOCUMENT", bytes));
       }

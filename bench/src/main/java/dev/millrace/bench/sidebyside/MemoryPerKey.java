@@ -27,7 +27,7 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
 
   /** Populates a server. */
   @FunctionalInterface
-  interface Filling {
+  interface Filler {
     void fill(PlainClient client) throws IOException;
   }
 
@@ -38,7 +38,7 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
    * @param parts the number of keys or elements to divide by
    */
   static MemoryPerKey measure(
-      Contender contender, List<String> prefix, long keys, long parts, Filling filling)
+      Contender contender, List<String> prefix, long keys, long parts, Filler filler)
       throws IOException, InterruptedException {
     try (MeasuredServer server =
             new MeasuredServer(contender, prefix, Durability.EVERYSEC.directives());
@@ -46,12 +46,12 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
       long used = client.info("memory", "used_memory");
       long allocated = client.info("memory", "allocator_allocated");
       long resident = server.facts().residentBytes();
-      filling.fill(client);
+      filler.fill(client);
       // Let incremental rehashing finish and buffers be released.
       Thread.sleep(SETTLE_MILLIS);
-      long held = Long.parseLong(client.call("DBSIZE"));
-      if (held != keys) {
-        throw new IOException(contender.title() + " holds " + held + " keys instead of " + keys);
+      long actualKeys = Long.parseLong(client.call("DBSIZE"));
+      if (actualKeys != keys) {
+        throw new IOException(contender.title() + " holds " + actualKeys + " keys instead of " + keys);
       }
       return new MemoryPerKey(
           parts,

@@ -55,8 +55,8 @@ final class RedisBenchmarkLoad implements Load {
 
   @Override
   public Run run(long nanosMax, long requestsMax) throws IOException, InterruptedException {
-    long inTime = (long) (requestsPerSecond * (nanosMax / 1e9));
-    long requests = Math.min(requestsMax, Math.max(inTime, BATCHES_MIN * traffic.pipeline()));
+    long estimated = (long) (requestsPerSecond * (nanosMax / 1e9));
+    long requests = Math.min(requestsMax, Math.max(estimated, BATCHES_MIN * traffic.pipeline()));
     long cpuBefore = own.endedChildrenMicros();
     List<String> fields = benchmark(requests);
     requestsPerSecond = Double.parseDouble(fields.get(RPS));
@@ -72,15 +72,15 @@ final class RedisBenchmarkLoad implements Load {
   }
 
   private List<String> benchmark(long requests) throws IOException, InterruptedException {
-    List<String> words = new ArrayList<>(command);
-    words.addAll(List.of("-n", Long.toString(requests)));
-    Process process = new ProcessBuilder(words).redirectErrorStream(true).start();
+    List<String> commandLine = new ArrayList<>(command);
+    commandLine.addAll(List.of("-n", Long.toString(requests)));
+    Process process = new ProcessBuilder(commandLine).redirectErrorStream(true).start();
     process.getOutputStream().close();
     // It is safe to wait for the process before reading its output. The few lines fit in the pipe
     // buffer, so the process cannot block on them.
     if (!process.waitFor(RUN_SECONDS_MAX, TimeUnit.SECONDS)) {
       process.destroyForcibly();
-      throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + words);
+      throw new IOException("took more than " + RUN_SECONDS_MAX + " s: " + commandLine);
     }
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     for (String line : output.split("\n", -1)) {

@@ -57,7 +57,7 @@ final class Rounds implements AutoCloseable {
   /**
    * Adds a server and its clients, and warms the server up. {@link #close} disconnects the clients.
    */
-  void enter(RunningServer server, Load load) throws IOException, InterruptedException {
+  void add(RunningServer server, Load load) throws IOException, InterruptedException {
     Entrant entrant = new Entrant(server, load);
     entrants.add(entrant);
     long deadline = System.nanoTime() + (long) (options.warmupSeconds * 1e9);
@@ -70,12 +70,12 @@ final class Rounds implements AutoCloseable {
     server.awaitReplicas();
   }
 
-  Round play(RandomGenerator random) throws IOException, InterruptedException {
+  Round runRound(RandomGenerator random) throws IOException, InterruptedException {
     Round round = new Round(new HashMap<>(), new HashMap<>());
     Collections.shuffle(entrants, random);
     for (Entrant entrant : entrants) {
       try {
-        play(entrant, round);
+        runRound(entrant, round);
       } catch (IOException e) {
         throw entrant.server.explain(e);
       }
@@ -83,7 +83,7 @@ final class Rounds implements AutoCloseable {
     return round;
   }
 
-  private void play(Entrant entrant, Round round) throws IOException, InterruptedException {
+  private void runRound(Entrant entrant, Round round) throws IOException, InterruptedException {
     RunningServer server = entrant.server;
     long nanos = options.nanosMax(workload);
     long requests = options.requestsMax(workload);

@@ -117,7 +117,7 @@ public final class SideBySide implements Callable<Integer> {
     try {
       measure();
     } catch (IOException e) {
-      progress.say("the run failed, so the report is incomplete: " + e.getMessage());
+      progress.println("the run failed, so the report is incomplete: " + e.getMessage());
       status = ExitCode.SOFTWARE;
     }
     String markdown =
@@ -139,7 +139,7 @@ public final class SideBySide implements Callable<Integer> {
     try {
       roundOptions.validate();
       workloads = workloadOptions.workloads();
-      lineup = lineupOptions.lineup(checkout, LineupOptions.ALL, progress::say);
+      lineup = lineupOptions.lineup(checkout, LineupOptions.ALL, progress::println);
     } catch (IllegalArgumentException e) {
       throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage());
     }
@@ -152,13 +152,13 @@ public final class SideBySide implements Callable<Integer> {
     boolean withTls = workloads.stream().anyMatch(Workload::usesTls);
     List<Contender> contenders = withTls ? TlsServers.of(lineup.all()) : lineup.all();
     try (LoadGenerator generator = machine.generator(withTls)) {
-      for (int start = 1; start <= roundOptions.starts && (start == 1 || !isLate()); start++) {
+      for (int start = 1; start <= roundOptions.starts && (start == 1 || !isOverTime()); start++) {
         startAndCompare(start, contenders, generator);
       }
     }
     if (memoryKeys > 0) {
       for (Contender contender : lineup.all()) {
-        progress.say("memory per key: " + contender.title());
+        progress.println("memory per key: " + contender.title());
         report.addMemory(
             contender.title(),
             MemoryPerKey.measure(
@@ -172,7 +172,7 @@ public final class SideBySide implements Callable<Integer> {
     List<RunningServer> servers = new ArrayList<>();
     try {
       for (Contender contender : contenders) {
-        progress.say("starting " + contender.title());
+        progress.println("starting " + contender.title());
         servers.add(
             new RunningServer(
                 new MeasuredServer(contender, machine.serverPrefix(), durability.directives())));
@@ -183,10 +183,10 @@ public final class SideBySide implements Callable<Integer> {
       }
       for (int i = 0; i < workloads.size(); i++) {
         Workload workload = workloads.get(i);
-        progress.say("%d of %d: %s".formatted(i + 1, workloads.size(), workload.title()));
+        progress.println("%d of %d: %s".formatted(i + 1, workloads.size(), workload.title()));
         compare(workload, roundOptions.roundsUntil(start, workload), servers, generator);
-        if (roundOptions.constantRate > 0 && (start == roundOptions.starts || isLate())) {
-          holdRate(workload, servers);
+        if (roundOptions.constantRate > 0 && (start == roundOptions.starts || isOverTime())) {
+          measureAtRate(workload, servers);
         }
       }
     } finally {
@@ -212,7 +212,7 @@ public final class SideBySide implements Callable<Integer> {
                   : new RedisBenchmarkLoad(
                       redisBenchmark, server.port(workload.usesTls()), workload, keys);
           generators.add(load.title());
-          rounds.enter(server, load);
+          rounds.add(server, load);
         } catch (IOException e) {
           throw server.explain(e);
         }
@@ -224,9 +224,9 @@ public final class SideBySide implements Callable<Integer> {
           generator.fill(server.plainPort(), keys, workload.traffic().valueBytes());
         }
       }
-      progress.say("warmed up; measuring");
-      while (comparison.rounds() < (isLate() ? 1 : roundsWanted)) {
-        Rounds.Round round = rounds.play(order);
+      progress.println("warmed up; measuring");
+      while (comparison.rounds() < (isOverTime() ? 1 : roundsWanted)) {
+        Rounds.Round round = rounds.runRound(order);
         comparison.add(round.samples());
         if (replicas > 0) {
           report.comparison(workload.title() + ", until replicated").add(round.replicated());
@@ -239,7 +239,7 @@ public final class SideBySide implements Callable<Integer> {
     spec.commandLine().getErr().append(report.progress(comparison)).flush();
   }
 
-  private void holdRate(Workload workload, List<RunningServer> servers)
+  private void measureAtRate(Workload workload, List<RunningServer> servers)
       throws IOException, InterruptedException {
     Traffic traffic = workload.traffic();
     if (traffic.pipeline() > 1 || workload.usesTls()) {
@@ -250,7 +250,7 @@ public final class SideBySide implements Callable<Integer> {
         roundOptions.constantRate
             * peak.median(lineup.peerTitles().getFirst(), Sample::requestsPerSecond);
     for (int round = 0; round <= roundOptions.constantRateRounds(); round++) {
-      progress.say(round == 0 ? "constant rate: warm-up" : "constant rate: round " + round);
+      progress.println(round == 0 ? "constant rate: warm-up" : "constant rate: round " + round);
       double seconds =
           Math.min(
               roundOptions.constantSeconds,
@@ -272,7 +272,7 @@ public final class SideBySide implements Callable<Integer> {
     }
   }
 
-  private boolean isLate() {
+  private boolean isOverTime() {
     return progress.elapsed().toMinutes() >= roundOptions.minutes;
   }
 

@@ -60,7 +60,7 @@ class CommandsRunTest {
         .filteredOn(name -> !measured.contains(name))
         .filteredOn(name -> offered.stream().noneMatch(other -> other.startsWith(name + "|")))
         .filteredOn(name ->
-            Catalog.unmeasured().stream().noneMatch(excused -> excused.matcher(name).matches()))
+            Catalog.unmeasured().stream().noneMatch(excluded -> excluded.matcher(name).matches()))
         .as("commands that are in neither workloads.txt, Shapes nor unmeasured.txt")
         .isEmpty();
   }
@@ -108,8 +108,8 @@ class CommandsRunTest {
     "--chart /missing/chart.svg, does not exist",
     "--contenders millrace, at least two servers"
   })
-  void shouldRejectInvalidOptions(String arguments, String why) {
+  void shouldRejectInvalidOptions(String arguments, String message) {
     assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(why);
+    assertThat(progress.toString()).contains(message);
   }
 }

@@ -149,11 +149,11 @@ class LatencyCommandTest {
     "--all min-replicas-to-write=1, NOREPLICAS",
     "--busy-core 9999, cannot run a busy loop on core 9999"
   })
-  void shouldReportTheCauseOfAFailedRun(String options, String why) {
+  void shouldReportTheCauseOfAFailedRun(String options, String message) {
     int status = run("--contenders redis7 --keys 10 --warmup-seconds 0 " + options);
 
     assertThat(status).isEqualTo(ExitCode.SOFTWARE);
-    assertThat(progress.toString()).contains(why);
+    assertThat(progress.toString()).contains(message);
     assertThat(tables.toString()).contains("Incomplete");
   }
 
@@ -167,8 +167,8 @@ class LatencyCommandTest {
     "peak --rate 0, --rate must be at least 1",
     "--seconds 1 peak, 'peak'"
   })
-  void shouldRejectInvalidOptions(String arguments, String why) {
+  void shouldRejectInvalidOptions(String arguments, String message) {
     assertThat(run(arguments)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(why);
+    assertThat(progress.toString()).contains(message);
   }
 }

@@ -55,7 +55,7 @@ class TurnsTest {
     List<String> firsts = new ArrayList<>();
     for (int round = 0; round < 20; round++) {
       List<String> order = new ArrayList<>();
-      seeded.play(
+      seeded.runRound(
           both,
           server -> {
             order.add(server.title());
@@ -78,7 +78,7 @@ class TurnsTest {
   @Test
   void shouldRepeatAMeasurementIfAnotherServerTakesASnapshot() throws Exception {
     Map<String, Sample> round =
-        turns.play(
+        turns.runRound(
             List.of(ours),
             _ -> {
               assertThat(peer.pollsUntilSaved).as("a save at the start of a turn").isZero();
@@ -96,7 +96,7 @@ class TurnsTest {
 
   @Test
   void shouldKeepAMeasurementIfTheMeasuredServerTakesASnapshot() throws Exception {
-    turns.play(
+    turns.runRound(
         List.of(ours),
         server -> {
           server.snapshots++;
@@ -111,7 +111,7 @@ class TurnsTest {
   void shouldFailIfSnapshotsOnAnotherServerDisturbEveryMeasurement() {
     assertThatIOException()
         .isThrownBy(() ->
-            turns.play(
+            turns.runRound(
                 List.of(ours),
                 _ -> {
                   peer.snapshots++;

@@ -21,12 +21,12 @@ class LoadTest {
   void shouldUseFreshKeysInEachBatch() {
     long[] next = {7};
     RequestBatch batch = new RequestBatch(Form.SET, 0, 2, "xxx", () -> next[0]++);
-    assertThat(text(batch.drawn()))
+    assertThat(text(batch.withNewKeys()))
         .isEqualTo(
             "*3\r\n$3\r\nSET\r\n$16\r\nkey:000000000007\r\n$3\r\nxxx\r\n"
                 + "*3\r\n$3\r\nSET\r\n$16\r\nkey:000000000008\r\n$3\r\nxxx\r\n");
     next[0] = 987_654_321_012L;
-    assertThat(text(batch.drawn())).contains("key:987654321012", "key:987654321013");
+    assertThat(text(batch.withNewKeys())).contains("key:987654321012", "key:987654321013");
   }
 
   @ParameterizedTest
@@ -34,8 +34,8 @@ class LoadTest {
   void shouldEncodeEveryWorkloadAsValidResp(Form form) {
     for (int first = 0; first < 5; first++) {
       RequestBatch batch = new RequestBatch(form, first, 1, "xxxxx", () -> 42);
-      List<String> words = form.words(first);
-      String[] lines = text(batch.drawn()).split("\r\n", -1);
+      List<String> words = form.arguments(first);
+      String[] lines = text(batch.withNewKeys()).split("\r\n", -1);
       assertThat(lines[0]).isEqualTo("*" + words.size());
       for (int i = 0; i < words.size(); i++) {
         assertThat(lines[1 + 2 * i]).isEqualTo("$" + lines[2 + 2 * i].length());
@@ -49,7 +49,7 @@ class LoadTest {
     List<String> sent = new ArrayList<>();
     for (int connection = 0; connection < 5; connection++) {
       RequestBatch batch = new RequestBatch(Form.CACHE, connection, 1, "x", () -> 42);
-      sent.add(text(batch.drawn()).split("\r\n", -1)[2]);
+      sent.add(text(batch.withNewKeys()).split("\r\n", -1)[2]);
     }
     assertThat(sent).containsExactlyInAnyOrder("GET", "GET", "GET", "GET", "SET");
   }
@@ -63,11 +63,11 @@ class LoadTest {
     for (int first = 0; first <= replies.length; first++) {
       for (int second = first; second <= replies.length; second++) {
         ReplyCounter counter = new ReplyCounter();
-        int whole =
+        int complete =
             counter.count(ByteBuffer.wrap(replies, 0, first))
                 + counter.count(ByteBuffer.wrap(replies, first, second - first))
                 + counter.count(ByteBuffer.wrap(replies, second, replies.length - second));
-        assertThat(whole).as("cut at %d and %d", first, second).isEqualTo(10);
+        assertThat(complete).as("cut at %d and %d", first, second).isEqualTo(10);
       }
     }
   }

@@ -263,7 +263,7 @@ class ReplicationRunsTest {
 
   @Test
   void shouldRejectInvalidOptions() {
-    for (String words :
+    for (String commandLine :
         List.of(
             "outage --seconds 1 --undisturbed-seconds 2",
             "outage --rate 0",
@@ -275,10 +275,10 @@ class ReplicationRunsTest {
             "move --value-bytes 0",
             "snapshot --gigabytes -1")) {
       CommandLine line = ReplicationRuns.commandLine(millrace(), System.out);
-      StringWriter said = new StringWriter();
-      line.setErr(new PrintWriter(said));
-      assertThat(line.execute(words.split(" ", -1))).isEqualTo(CommandLine.ExitCode.USAGE);
-      assertThat(said.toString()).contains("Usage: bench/replication");
+      StringWriter output = new StringWriter();
+      line.setErr(new PrintWriter(output));
+      assertThat(line.execute(commandLine.split(" ", -1))).isEqualTo(CommandLine.ExitCode.USAGE);
+      assertThat(output.toString()).contains("Usage: bench/replication");
     }
   }
 
@@ -312,29 +312,29 @@ class ReplicationRunsTest {
    * Runs a benchmark and returns its results, keyed first by column (usually the server) and then
    * by metric.
    */
-  private static Map<String, Map<String, String>> run(String words, String... more) {
-    return columns(report(words, more));
+  private static Map<String, Map<String, String>> run(String commandLine, String... more) {
+    return columns(report(commandLine, more));
   }
 
   /** Runs a benchmark that must fail, and returns its error message. */
-  private static String failure(Contender first, String words) {
+  private static String failure(Contender first, String commandLine) {
     CommandLine line = ReplicationRuns.commandLine(first, System.out);
     StringWriter errors = new StringWriter();
     line.setErr(new PrintWriter(errors, true));
-    assertThat(line.execute(words.split(" ", -1))).isEqualTo(CommandLine.ExitCode.SOFTWARE);
+    assertThat(line.execute(commandLine.split(" ", -1))).isEqualTo(CommandLine.ExitCode.SOFTWARE);
     return errors.toString();
   }
 
-  private static String report(String words, String... more) {
-    List<String> arguments = new ArrayList<>(List.of(words.split(" ", -1)));
+  private static String report(String commandLine, String... more) {
+    List<String> arguments = new ArrayList<>(List.of(commandLine.split(" ", -1)));
     arguments.addAll(Arrays.asList(more));
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     int status =
         ReplicationRuns.commandLine(millrace(), new PrintStream(out, true, StandardCharsets.UTF_8))
             .execute(arguments.toArray(String[]::new));
-    String said = out.toString(StandardCharsets.UTF_8);
-    assertThat(status).as(said).isZero();
-    return said;
+    String output = out.toString(StandardCharsets.UTF_8);
+    assertThat(status).as(output).isZero();
+    return output;
   }
 
   private static Map<String, Map<String, String>> columns(String report) {

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ContenderTest {
   @Test
   void perServerDirectivesShouldOverrideCommonOnes() {
-    Contender given = Contender.given("No AOF=old/millrace server --appendonly no");
+    Contender given = Contender.parse("No AOF=old/millrace server --appendonly no");
 
     assertThat(given.title()).isEqualTo("No AOF");
     assertThat(given.command(List.of(), 1, Path.of("data"), List.of("--appendonly", "yes")))
@@ -24,6 +24,6 @@ class ContenderTest {
   void shouldAcceptAProgramPathWithSpaces(@TempDir Path directory) throws IOException {
     Path program = Files.createFile(directory.resolve("my server"));
 
-    assertThat(Contender.given("Mine=" + program).program()).containsExactly(program.toString());
+    assertThat(Contender.parse("Mine=" + program).program()).containsExactly(program.toString());
   }
 }

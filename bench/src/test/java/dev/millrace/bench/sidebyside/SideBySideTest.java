@@ -115,8 +115,8 @@ class SideBySideTest {
     "--also Millrace=redis-server, the same title",
     "--also valkey, is not TITLE=PATH"
   })
-  void shouldRejectInvalidOptions(String options, String why) {
+  void shouldRejectInvalidOptions(String options, String message) {
     assertThat(run(options)).isEqualTo(ExitCode.USAGE);
-    assertThat(progress.toString()).contains(why);
+    assertThat(progress.toString()).contains(message);
   }
 }

@@ -12,7 +12,7 @@ final class RequiredFlags {
    * wrong one: this class may be on the module path, but the server always runs in an unnamed
    * module.
    */
-  private static final Module HERE = ClassLoader.getSystemClassLoader().getUnnamedModule();
+  private static final Module UNNAMED = ClassLoader.getSystemClassLoader().getUnnamedModule();
 
   private RequiredFlags() {}
 
@@ -22,14 +22,14 @@ final class RequiredFlags {
     boolean missing = false;
     for (String name : List.of("sun.nio.ch", "jdk.internal.ref")) {
       all.add("--add-exports=java.base/" + name + "=ALL-UNNAMED");
-      missing |= !BASE.isExported(name, HERE);
+      missing |= !BASE.isExported(name, UNNAMED);
     }
     for (String name : List.of("java.nio", "java.lang.reflect")) {
       all.add("--add-opens=java.base/" + name + "=ALL-UNNAMED");
-      missing |= !BASE.isOpen(name, HERE);
+      missing |= !BASE.isOpen(name, UNNAMED);
     }
     all.add("--enable-native-access=ALL-UNNAMED");
-    missing |= !HERE.isNativeAccessEnabled();
+    missing |= !UNNAMED.isNativeAccessEnabled();
     all.add("--sun-misc-unsafe-memory-access=allow");
     if (missing) {
       throw new IllegalStateException(

@@ -202,12 +202,12 @@ class MillraceTest {
 
   @Test
   void shouldReportAllMissingJvmFlags() throws Exception {
-    String complaint = run(List.of(), USAGE);
-    assertThat(complaint).contains("Millrace needs these JVM flags");
+    String error = run(List.of(), USAGE);
+    assertThat(error).contains("Millrace needs these JVM flags");
     List<String> flags =
         List.of(
-            complaint
-                .substring(complaint.indexOf("--"))
+            error
+                .substring(error.indexOf("--"))
                 .lines()
                 .findFirst()
                 .orElseThrow()
@@ -227,8 +227,8 @@ class MillraceTest {
     String classPath = location(Millrace.class) + File.pathSeparator + location(Program.class);
     command.addAll(List.of("-cp", classPath, Program.class.getName()));
     Process process = new ProcessBuilder(command).redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
-    assertThat(process.waitFor()).as(said).isEqualTo(status);
-    return said;
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    assertThat(process.waitFor()).as(output).isEqualTo(status);
+    return output;
   }
 }

@@ -77,7 +77,7 @@ public class ServerProcess implements AutoCloseable {
   private final Process process;
 
   /**
-   * Starts the process; {@link #awaitAnswer} waits until it is ready.
+   * Starts the process; {@link #awaitReady} waits until it is ready.
    *
    * @param name the name used in messages
    * @param port the port set on its command line
@@ -166,9 +166,9 @@ public class ServerProcess implements AutoCloseable {
    *
    * @throws IOException with the tail of its output, if it exits or takes over two minutes
    */
-  public final void awaitAnswer() throws IOException, InterruptedException {
+  public final void awaitReady() throws IOException, InterruptedException {
     long deadline = System.nanoTime() + START_NANOS_MAX;
-    while (!answers() || !process.isAlive()) {
+    while (!isReady() || !process.isAlive()) {
       if (process.waitFor(POLL_MILLIS, TimeUnit.MILLISECONDS)) {
         throw new IOException(
             name
@@ -183,7 +183,7 @@ public class ServerProcess implements AutoCloseable {
     }
   }
 
-  private boolean answers() {
+  private boolean isReady() {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), port)) {
       socket.setSoTimeout(REPLY_MILLIS_MAX);
       socket.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
@@ -244,7 +244,7 @@ public class ServerProcess implements AutoCloseable {
    *
    * @return whether it exited by itself
    */
-  public final boolean awaitEnd() {
+  public final boolean awaitExit() {
     try {
       return process.waitFor(STOP_SECONDS_MAX, TimeUnit.SECONDS);
     } catch (InterruptedException e) {

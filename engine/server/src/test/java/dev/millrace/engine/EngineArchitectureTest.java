@@ -150,7 +150,7 @@ class EngineArchitectureTest {
 
   @ArchTest
   static void subsystemsExposeOnlyTheListedClasses(JavaClasses classes) {
-    Map<String, List<String>> shown =
+    Map<String, List<String>> exposed =
         Map.of(
             "following",
                 List.of(
@@ -179,7 +179,7 @@ class EngineArchitectureTest {
                     "KeyPrefixes",
                     "WritesByPrefix"),
             "server", List.of("Server", "MillraceServer", "OrderlyEnd", "Exit"));
-    shown.forEach((name, expected) ->
+    exposed.forEach((name, expected) ->
         assertThat(
                 topLevelOf(classes, name)
                     .filter(one -> one.getModifiers().contains(JavaModifier.PUBLIC))

@@ -59,13 +59,13 @@ class PackagesTest {
   @TempDir private Path directory;
   private final int port = ServerProcess.freePort();
 
-  private static String made(String ending) throws IOException {
+  private static String packageFile(String suffix) throws IOException {
     try (Stream<Path> files = Files.list(PACKAGE_DIRECTORY)) {
       return files
           .map(Path::toString)
-          .filter(file -> file.endsWith(ending))
+          .filter(file -> file.endsWith(suffix))
           .findFirst()
-          .orElseThrow(() -> new IOException("no package that ends in " + ending));
+          .orElseThrow(() -> new IOException("no package that ends in " + suffix));
     }
   }
 
@@ -90,7 +90,7 @@ class PackagesTest {
   }
 
   /** Starts the server twice, and checks that data survives the restart. */
-  private void use(List<String> command) throws IOException, InterruptedException {
+  private void startTwice(List<String> command) throws IOException, InterruptedException {
     for (int start = 1; start <= 2; start++) {
       try (ServerProcess server = started(command);
           RespClient client = RespClient.connect(port)) {
@@ -98,27 +98,27 @@ class PackagesTest {
         assertThat(client.text("EVAL", "return redis.call('get', 'starts')", 0))
             .isEqualTo(Integer.toString(start));
         client.send("SHUTDOWN");
-        assertThat(server.awaitEnd()).isTrue();
+        assertThat(server.awaitExit()).isTrue();
       }
     }
   }
 
   @Test
   void archiveShouldRunWithoutAnInstalledJava() throws Exception {
-    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
+    run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
     Path data = Files.createDirectory(directory.resolve("data"));
     String program = directory.resolve("bin/millrace").toString();
-    use(List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
+    startTwice(List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
     assertThat(run(program, "aof", "verify", data.toString())).contains("Intact");
 
     // Check that the packaged AOT cache matches the packaged jars. With AOTMode=on, the JVM refuses
     // to start if it does not.
     String java = directory.resolve("lib/runtime/bin/java").toString();
-    List<String> kept = new ArrayList<>(List.of(java));
+    List<String> aotCommand = new ArrayList<>(List.of(java));
     for (String flags : List.of("jvm", "program", "server")) {
-      kept.add("@" + directory.resolve("lib/" + flags + ".flags"));
+      aotCommand.add("@" + directory.resolve("lib/" + flags + ".flags"));
     }
-    kept.addAll(
+    aotCommand.addAll(
         List.of(
             "-XX:AOTMode=on",
             "-XX:AOTCache=" + directory.resolve("lib/server.aot"),
@@ -126,7 +126,7 @@ class PackagesTest {
             directory.resolve("lib") + "/*",
             "dev.millrace.engine.server.MillraceServer",
             "--version"));
-    assertThat(run(kept.toArray(String[]::new))).startsWith("Millrace ");
+    assertThat(run(aotCommand.toArray(String[]::new))).startsWith("Millrace ");
   }
 
   /**
@@ -135,7 +135,7 @@ class PackagesTest {
    */
   @Test
   void theBackupToolInTheTarArchiveShouldReachS3() throws Exception {
-    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
+    run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
     HttpServer store =
         HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
     store.createContext(
@@ -166,7 +166,7 @@ class PackagesTest {
 
   @Test
   void sampleConfigShouldDocumentEveryDirectiveAndBeValid() throws Exception {
-    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
+    run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
     String text = Files.readString(directory.resolve("conf/millrace.conf"));
     Pattern directive = Pattern.compile("(?m)^# .+[.]\n#([a-z0-9_-]+) (.+)$");
     List<String> named =
@@ -180,10 +180,10 @@ class PackagesTest {
 
     try (ServerProcess server = started(command);
         RespClient client = RespClient.connect(port)) {
-      List<?> answer = (List<?>) Objects.requireNonNull(client.call("CONFIG", "GET", "*"));
+      List<?> reply = (List<?>) Objects.requireNonNull(client.call("CONFIG", "GET", "*"));
       List<String> all =
-          IntStream.range(0, answer.size() / 2)
-              .mapToObj(i -> RespClient.render(answer.get(2 * i)))
+          IntStream.range(0, reply.size() / 2)
+              .mapToObj(i -> RespClient.render(reply.get(2 * i)))
               .filter(name -> !FORMER_NAMES.matcher(name).find())
               .toList();
       assertThat(named).containsExactlyInAnyOrderElementsOf(all);
@@ -200,7 +200,7 @@ class PackagesTest {
         exec su -s /bin/sh millrace -c "exec $run --port $2"
         """;
     String port = Integer.toString(this.port);
-    List<String> command = apart(Path.of("/"), "sh", "-ec", install, "sh", made(".deb"), port);
+    List<String> command = sandboxed(Path.of("/"), "sh", "-ec", install, "sh", packageFile(".deb"), port);
     try (ServerProcess server = started(command);
         RespClient client = RespClient.connect(this.port)) {
       assertThat(client.text("CONFIG", "GET", "dir")).isEqualTo("[dir, /var/lib/millrace]");
@@ -216,7 +216,7 @@ class PackagesTest {
    */
   @Test
   void archiveShouldRunTheDemoWithoutOtherPrograms() throws Exception {
-    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
+    run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
     String script =
         """
         mkdir path && ln -s "$(command -v readlink)" path
@@ -246,8 +246,8 @@ class PackagesTest {
 
   @Test
   void everyPackageShouldIncludeLicenceNoticesAndAnSbom() throws Exception {
-    run("tar", "-xzf", made(".tar.gz"), "--strip-components=1");
-    run("dpkg-deb", "-x", made(".deb"), "deb");
+    run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
+    run("dpkg-deb", "-x", packageFile(".deb"), "deb");
     Path image = imageRoot().resolve("usr/share/doc/millrace");
     for (Path documents :
         List.of(directory, directory.resolve("deb/usr/share/doc/millrace"), image)) {
@@ -276,7 +276,7 @@ class PackagesTest {
 
   @Test
   void debShouldPassLintian() throws Exception {
-    assertThat(run("lintian", "--allow-root", "--fail-on", "error", made(".deb")))
+    assertThat(run("lintian", "--allow-root", "--fail-on", "error", packageFile(".deb")))
         .doesNotContain("E: ");
   }
 
@@ -354,9 +354,9 @@ class PackagesTest {
 
   @Test
   void imageShouldBeTaggedForDockerAndContainerd() throws Exception {
-    assertThat(run("tar", "-xOf", made(".image.tar"), "./manifest.json"))
+    assertThat(run("tar", "-xOf", packageFile(".image.tar"), "./manifest.json"))
         .contains("\"RepoTags\":[\"millrace:");
-    assertThat(run("tar", "-xOf", made(".image.tar"), "./index.json"))
+    assertThat(run("tar", "-xOf", packageFile(".image.tar"), "./index.json"))
         .contains("\"io.containerd.image.name\":\"docker.io/library/millrace:");
   }
 
@@ -419,14 +419,14 @@ class PackagesTest {
         enabled() { test -L /etc/systemd/system/multi-user.target.wants/$1.service; }
         """;
     return run(
-        apart(Path.of("/"), "sh", "-ec", AWAIT + functions + script, "sh", made(".deb"))
+        sandboxed(Path.of("/"), "sh", "-ec", AWAIT + functions + script, "sh", packageFile(".deb"))
             .toArray(String[]::new));
   }
 
   private String inImage(String capabilities, String script)
       throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of("env", "CAPABILITIES=" + capabilities));
-    command.addAll(apart(imageRoot(), "sh", "-ec", AWAIT + "cd /data\n" + script));
+    command.addAll(sandboxed(imageRoot(), "sh", "-ec", AWAIT + "cd /data\n" + script));
     return run(command.toArray(String[]::new));
   }
 
@@ -434,7 +434,7 @@ class PackagesTest {
   private Path imageRoot() throws IOException, InterruptedException {
     Path image = Files.createDirectory(directory.resolve("image"));
     Path root = Files.createDirectory(directory.resolve("root"));
-    run("tar", "-xf", made(".image.tar"), "-C", image.toString());
+    run("tar", "-xf", packageFile(".image.tar"), "-C", image.toString());
     JsonObject manifest = Json.objects(Json.read(image.resolve("manifest.json"))).getFirst();
     for (JsonElement layer : manifest.getAsJsonArray("Layers")) {
       run("tar", "-xpzf", image.resolve(layer.getAsString()).toString(), "-C", root.toString());
@@ -442,7 +442,7 @@ class PackagesTest {
     return root;
   }
 
-  private List<String> apart(Path root, String... program) throws IOException {
+  private List<String> sandboxed(Path root, String... program) throws IOException {
     List<String> command = new ArrayList<>();
     command.add(Path.of("src/test/resources/apart").toAbsolutePath().toString());
     command.add(root.toString());
@@ -454,7 +454,7 @@ class PackagesTest {
   private ServerProcess started(List<String> command) throws IOException, InterruptedException {
     ServerProcess server =
         new ServerProcess("millrace", port, program(command), directory.resolve("server.log"));
-    server.awaitAnswer();
+    server.awaitReady();
     return server;
   }
 }

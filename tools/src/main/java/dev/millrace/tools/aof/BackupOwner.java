@@ -98,7 +98,7 @@ public record BackupOwner(
   }
 
   /** Returns a copy with the given {@link #formerIds}. */
-  public BackupOwner after(List<String> ids) {
+  public BackupOwner withFormerIds(List<String> ids) {
     return new BackupOwner(sinceMillis, name, addresses, ids);
   }
 }

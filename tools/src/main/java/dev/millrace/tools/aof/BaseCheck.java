@@ -28,36 +28,36 @@ final class BaseCheck {
 
   /** The problem found in the base; empty if it is intact. */
   static Optional<Finding> of(BaseInfo base, List<LedgerRecord> records) throws IOException {
-    LedgerRecord.@Nullable BaseAdopted noted = null;
+    LedgerRecord.@Nullable BaseAdopted recorded = null;
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.BaseAdopted adopted && adopted.offset() == base.offset()) {
-        noted = adopted;
+        recorded = adopted;
       } else if (record instanceof LedgerRecord.Restarted) {
-        noted = null;
+        recorded = null;
       }
     }
     try (FileChannel file = FileChannel.open(base.path(), StandardOpenOption.READ)) {
-      if (noted == null) {
-        return asRdb(base, file);
+      if (recorded == null) {
+        return checkAsRdb(base, file);
       }
-      if (noted.bytes() != file.size()) {
+      if (recorded.bytes() != file.size()) {
         return Optional.of(
-            damaged(base, "size is " + file.size() + " bytes, expected " + noted.bytes()));
+            corrupt(base, "size is " + file.size() + " bytes, expected " + recorded.bytes()));
       }
-      if (crc32c(file) != noted.crc32c()) {
-        return Optional.of(damaged(base, "checksum mismatch"));
+      if (crc32c(file) != recorded.crc32c()) {
+        return Optional.of(corrupt(base, "checksum mismatch"));
       }
       return Optional.empty();
     }
   }
 
-  private static Optional<Finding> asRdb(BaseInfo base, FileChannel file) throws IOException {
+  private static Optional<Finding> checkAsRdb(BaseInfo base, FileChannel file) throws IOException {
     try (RdbReader reader = new RdbReader(file, DATABASES_MAX, true);
         TrialLoad values = new TrialLoad()) {
       reader.read(values);
       return Optional.empty();
     } catch (RdbFormatException | UndecodableException | ValueFormatException e) {
-      return Optional.of(damaged(base, String.valueOf(e.getMessage())));
+      return Optional.of(corrupt(base, String.valueOf(e.getMessage())));
     }
   }
 
@@ -71,7 +71,7 @@ final class BaseCheck {
     return (int) crc.getValue();
   }
 
-  private static Finding damaged(BaseInfo base, String problem) {
+  private static Finding corrupt(BaseInfo base, String problem) {
     return new Finding(String.valueOf(base.path().getFileName()), base.offset(), problem, false);
   }
 }

@@ -46,7 +46,7 @@ final class BaseMarks implements RdbVisitor {
       return List.of();
     }
     try (FileChannel file = FileChannel.open(base)) {
-      if (!mayBeIn(file)) {
+      if (!containsPrefix(file)) {
         return List.of();
       }
       try (RdbReader reader = new RdbReader(file, DATABASES, false);
@@ -62,11 +62,11 @@ final class BaseMarks implements RdbVisitor {
    * Searches the file for the marker key prefix. Maps overlapping chunks one at a time, to limit
    * memory use.
    */
-  private static boolean mayBeIn(FileChannel file) throws IOException {
+  private static boolean containsPrefix(FileChannel file) throws IOException {
     for (long at = 0; at < file.size(); at += WINDOW_BYTES) {
       long length = Math.min(WINDOW_BYTES + PREFIX.length, file.size() - at);
       try (Arena arena = Arena.ofConfined()) {
-        if (mayBeIn(file.map(FileChannel.MapMode.READ_ONLY, at, length, arena))) {
+        if (containsPrefix(file.map(FileChannel.MapMode.READ_ONLY, at, length, arena))) {
           return true;
         }
       }
@@ -78,7 +78,7 @@ final class BaseMarks implements RdbVisitor {
    * Whether the marker key prefix occurs in these bytes. This works on LZF-compressed keys too,
    * because the prefix has no repetition to compress.
    */
-  static boolean mayBeIn(MemorySegment bytes) {
+  static boolean containsPrefix(MemorySegment bytes) {
     int matched = 0;
     for (long at = 0; at < bytes.byteSize() && matched < PREFIX.length; at++) {
       byte next = bytes.get(ValueLayout.JAVA_BYTE, at);
@@ -90,7 +90,7 @@ final class BaseMarks implements RdbVisitor {
 
   @Override
   public boolean wants(RdbEntry entry) {
-    return CopyMarks.isMark(entry.keyAddress(), entry.keyLength());
+    return CopyMarks.isMarker(entry.keyAddress(), entry.keyLength());
   }
 
   @Override

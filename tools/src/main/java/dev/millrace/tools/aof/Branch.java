@@ -80,7 +80,7 @@ public abstract class Branch {
   /**
    * The offset at which this history diverged from the previous one. Earlier bytes are duplicates.
    */
-  public abstract long ownFrom();
+  public abstract long divergenceOffset();
 
   /** The segments, oldest first. */
   public abstract List<Segment> segments();
@@ -131,7 +131,7 @@ public abstract class Branch {
   }
 
   /** Non-fatal warnings for the user. */
-  public List<String> notes() {
+  public List<String> warnings() {
     return List.of();
   }
 
@@ -139,7 +139,7 @@ public abstract class Branch {
    * The offsets of commands that a power failure may have corrupted, as found by verification so
    * far.
    */
-  List<Long> doubts() {
+  List<Long> suspectOffsets() {
     return List.of();
   }
 

@@ -99,7 +99,7 @@ public final class BranchTimes {
    * the master would seem to have been running, without writes, ever since that old time.
    */
   @Nullable TimeMark firstAfter(long earlierEndMillis) throws IOException {
-    long inherited = Math.max(branch.start(), branch.ownFrom());
+    long inherited = Math.max(branch.start(), branch.divergenceOffset());
     Predicate<TimeMark> isOwn =
         mark -> mark.millis() > earlierEndMillis || mark.offset() > inherited;
     TimeMark first = first();
@@ -167,7 +167,7 @@ public final class BranchTimes {
       }
       requireKnown(millis, before, next);
       return before.offset() == next.offset()
-              || next.millis() - before.millis() > TimeSpan.KNOWN_MILLIS
+              || next.millis() - before.millis() > TimeSpan.GAP_MILLIS_MAX
           ? new TimeMark(before.offset(), millis, before.origin())
           : before;
     }

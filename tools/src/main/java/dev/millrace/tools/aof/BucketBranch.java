@@ -51,7 +51,7 @@ public final class BucketBranch extends Branch {
 
   /** Returns every {@link Branch} in the bucket, oldest first. */
   public static List<Branch> allOf(Contents contents, Downloads downloads) {
-    List<StoredBranch> all = contents.whole().branches();
+    List<StoredBranch> all = contents.catalogWithTails().branches();
     List<Branch> branches = new ArrayList<>();
     for (StoredBranch each : all) {
       branches.add(new BucketBranch(contents, each, downloads, branches.size() + 1 == all.size()));
@@ -95,7 +95,7 @@ public final class BucketBranch extends Branch {
   }
 
   @Override
-  public long ownFrom() {
+  public long divergenceOffset() {
     return stored.ownFrom();
   }
 
@@ -135,7 +135,7 @@ public final class BucketBranch extends Branch {
     return Stream.concat(
             stored
                 .files()
-                .flatMap(file -> Stream.of(contents.problemOf(file), contents.obstacleTo(file))),
+                .flatMap(file -> Stream.of(contents.problemOf(file), contents.warningFor(file))),
             Stream.of(missingEnd()))
         .filter(problem -> !problem.isEmpty())
         .distinct()
@@ -143,7 +143,7 @@ public final class BucketBranch extends Branch {
   }
 
   @Override
-  public List<String> notes() {
+  public List<String> warnings() {
     String failure = contents.catalog().deleteFailure();
     return isNewest && !failure.isEmpty()
         ? List.of("old objects could not be deleted: " + failure)

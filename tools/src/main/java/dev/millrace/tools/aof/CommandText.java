@@ -6,7 +6,7 @@ package dev.millrace.tools.aof;
  */
 final class CommandText {
   /** Longer arguments are truncated to {@link #SHOWN_BYTES}, unless full output is requested. */
-  private static final int WHOLE_BYTES_MAX = 64;
+  private static final int UNTRUNCATED_BYTES_MAX = 64;
 
   private static final int SHOWN_BYTES = 40;
   private static final String HEX = "0123456789abcdef";
@@ -29,18 +29,18 @@ final class CommandText {
     return text.toString();
   }
 
-  private void append(StringBuilder text, StreamCursor command, int word) {
-    int length = command.length(word);
-    int shown = full || length <= WHOLE_BYTES_MAX ? length : SHOWN_BYTES;
+  private void append(StringBuilder text, StreamCursor command, int argument) {
+    int length = command.length(argument);
+    int shown = full || length <= UNTRUNCATED_BYTES_MAX ? length : SHOWN_BYTES;
     boolean plain = shown > 0;
     for (int i = 0; i < shown && plain; i++) {
-      plain = isPlain(command.at(word, i));
+      plain = isPlain(command.at(argument, i));
     }
     if (!plain) {
       text.append('"');
     }
     for (int i = 0; i < shown; i++) {
-      appendByte(text, command.at(word, i));
+      appendByte(text, command.at(argument, i));
     }
     if (!plain) {
       text.append('"');

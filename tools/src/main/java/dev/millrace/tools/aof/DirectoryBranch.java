@@ -45,11 +45,11 @@ public final class DirectoryBranch extends Branch {
   private final List<Base> bases = new ArrayList<>();
   private final NavigableMap<Long, ReplicationId> ids = new TreeMap<>();
   private final List<BranchTimes.Page> indexedTimes = new ArrayList<>();
-  private final List<String> notes = new ArrayList<>();
-  private final SortedSet<Long> doubts = new TreeSet<>();
+  private final List<String> warnings = new ArrayList<>();
+  private final SortedSet<Long> suspectOffsets = new TreeSet<>();
   private Map<Long, List<Checksum>> ledgerChecksums = Map.of();
   private long identity;
-  private long ownFrom;
+  private long divergenceOffset;
   private String missingEnd = "";
 
   DirectoryBranch(LogDirectory log) throws IOException {
@@ -61,19 +61,19 @@ public final class DirectoryBranch extends Branch {
         names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
             && !Files.exists(log.path().resolve("ledger"));
     kind = indexed ? Kind.BACKUP : Kind.AOF;
-    LogDirectory.Notes ledger = indexed ? new LogDirectory.Notes(List.of(), "") : log.notes();
+    LogDirectory.LedgerContents ledger = indexed ? new LogDirectory.LedgerContents(List.of(), "") : log.readLedger();
     inspector = log.inspector(ledger);
     if (indexed) {
       readIndexes(names);
     } else {
       readLedger(ledger);
-      doubts.addAll(Doubts.in(log.store()));
+      suspectOffsets.addAll(Doubts.in(log.store()));
     }
   }
 
-  private void readLedger(LogDirectory.Notes ledger) throws IOException {
-    if (!ledger.complaint().isEmpty()) {
-      notes.add(ledger.complaint() + ", so the segments have no checksums to verify");
+  private void readLedger(LogDirectory.LedgerContents ledger) throws IOException {
+    if (!ledger.error().isEmpty()) {
+      warnings.add(ledger.error() + ", so the segments have no checksums to verify");
     }
     ledgerChecksums = inspector.checksums();
     inspector.bases().forEach(this::addBase);
@@ -90,7 +90,7 @@ public final class DirectoryBranch extends Branch {
     }
     ReplicationHistory history = inspector.history();
     if (history != null) {
-      ids.put(start(), history.nameOfStream(end()));
+      ids.put(start(), history.psyncId(end()));
     }
   }
 
@@ -134,7 +134,7 @@ public final class DirectoryBranch extends Branch {
         indexedTimes.clear();
         identity = index.branch();
       }
-      ownFrom = index.ownFrom();
+      divergenceOffset = index.ownFrom();
       ids.putAll(index.ids());
       TimeSpan span = TimeSpan.of(index.marks());
       if (span != null) {
@@ -183,8 +183,8 @@ public final class DirectoryBranch extends Branch {
   }
 
   @Override
-  public long ownFrom() {
-    return ownFrom;
+  public long divergenceOffset() {
+    return divergenceOffset;
   }
 
   @Override
@@ -242,12 +242,12 @@ public final class DirectoryBranch extends Branch {
   }
 
   @Override
-  public List<String> notes() {
-    List<String> all = new ArrayList<>(notes);
-    if (!doubts.isEmpty()) {
+  public List<String> warnings() {
+    List<String> all = new ArrayList<>(warnings);
+    if (!suspectOffsets.isEmpty()) {
       all.add(
           "a power cut may have corrupted long commands that have a run of zero bytes and no checksum: %d, the first at offset %d"
-              .formatted(doubts.size(), doubts.getFirst()));
+              .formatted(suspectOffsets.size(), suspectOffsets.getFirst()));
     }
     if (missingEnd.isEmpty() && !segments.isEmpty() && !segments.getLast().problem().isEmpty()) {
       all.add(
@@ -381,14 +381,14 @@ public final class DirectoryBranch extends Branch {
                     path().resolve(file.name()), tail.torn().getAsLong(), tail.torn().getAsLong()));
       }
       if (segment.start() == segments.getLast().start()) {
-        doubts.addAll(tail.doubtful());
+        suspectOffsets.addAll(tail.doubtful());
       }
     }
   }
 
   @Override
-  List<Long> doubts() {
-    return List.copyOf(doubts);
+  List<Long> suspectOffsets() {
+    return List.copyOf(suspectOffsets);
   }
 
   @Override

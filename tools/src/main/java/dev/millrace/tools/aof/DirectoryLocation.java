@@ -43,14 +43,14 @@ public record DirectoryLocation(Path path) implements Location {
 
   /** Replaces a small file atomically and durably. */
   public void write(String name, byte[] content) throws IOException {
-    Path draft = Files.createDirectories(path).resolve(UNFINISHED + name);
+    Path temporary = Files.createDirectories(path).resolve(UNFINISHED + name);
     Files.write(
-        draft,
+        temporary,
         content,
         StandardOpenOption.CREATE,
         StandardOpenOption.TRUNCATE_EXISTING,
         StandardOpenOption.SYNC);
-    Files.move(draft, path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
+    Files.move(temporary, path.resolve(name), StandardCopyOption.ATOMIC_MOVE);
     FileSegmentStore.syncDirectory(path);
   }
 
@@ -66,7 +66,7 @@ public record DirectoryLocation(Path path) implements Location {
 
   @Override
   public boolean holdsDataset() throws IOException {
-    return exists() && !below().isEmpty();
+    return exists() && !branches().isEmpty();
   }
 
   @Override
@@ -76,7 +76,7 @@ public record DirectoryLocation(Path path) implements Location {
 
   @Override
   public Timeline timeline() throws IOException {
-    List<DirectoryBranch> found = Files.isDirectory(path) && !isBranch() ? below() : List.of();
+    List<DirectoryBranch> found = Files.isDirectory(path) && !isBranch() ? branches() : List.of();
     return new Timeline(
         name(),
         found.isEmpty()
@@ -93,12 +93,12 @@ public record DirectoryLocation(Path path) implements Location {
    * Returns the {@link Branch} in each subdirectory, oldest first; empty if there are several
    * unrelated AOFs.
    */
-  public List<DirectoryBranch> below() throws IOException {
+  public List<DirectoryBranch> branches() throws IOException {
     record Dated(DirectoryBranch branch, long millis) {}
     List<Dated> ended = new ArrayList<>();
     List<DirectoryBranch> current = new ArrayList<>();
-    try (DirectoryStream<Path> below = Files.newDirectoryStream(path, Files::isDirectory)) {
-      for (Path directory : below) {
+    try (DirectoryStream<Path> subdirectories = Files.newDirectoryStream(path, Files::isDirectory)) {
+      for (Path directory : subdirectories) {
         String name = String.valueOf(directory.getFileName());
         if (isIgnored(name) || !LogDirectory.holdsLog(directory)) {
           continue;

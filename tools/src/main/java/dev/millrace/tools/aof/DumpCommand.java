@@ -30,7 +30,7 @@ import picocli.CommandLine.Parameters;
     description = "Print the commands in the AOF, each with its replication offset.",
     mixinStandardHelpOptions = true)
 final class DumpCommand implements Callable<Integer> {
-  private static final int DAMAGED = 1;
+  private static final int CORRUPT = 1;
   private static final int OUTPUT_CHECK_INTERVAL = 1000;
 
   private final PrintWriter out;
@@ -62,7 +62,7 @@ final class DumpCommand implements Callable<Integer> {
 
   private long lastSegment;
   private long previousEnd = -1;
-  private boolean damaged;
+  private boolean corrupt;
   private long printed;
 
   DumpCommand(PrintWriter out) {
@@ -82,7 +82,7 @@ final class DumpCommand implements Callable<Integer> {
       }
     }
     out.flush();
-    return damaged ? DAMAGED : CommandLine.ExitCode.OK;
+    return corrupt ? CORRUPT : CommandLine.ExitCode.OK;
   }
 
   private void dumpCut(Path path, CommandText text) throws IOException {
@@ -101,7 +101,7 @@ final class DumpCommand implements Callable<Integer> {
   private void dumpBranch(Branch branch, CommandText text) throws IOException {
     lastSegment = -1;
     for (Branch.Segment segment : branch.segments()) {
-      if (segment.start() >= to || damaged) {
+      if (segment.start() >= to || corrupt) {
         return;
       }
       if (segment.end() > from) {
@@ -121,19 +121,19 @@ final class DumpCommand implements Callable<Integer> {
 
   private void dumpLog(Path directory, CommandText text) throws IOException {
     LogDirectory log = LogDirectory.find(directory);
-    LogInspector inspector = log.inspector(log.notes());
+    LogInspector inspector = log.inspector(log.readLedger());
     List<LogInspector.SegmentReport> segments = inspector.segments();
     lastSegment = segments.isEmpty() ? 0 : segments.getLast().segment().range().start();
     inspector.dump((start, bytes) -> dump(new SegmentName(start).fileName(), start, bytes, text));
   }
 
   private void dump(String file, long segmentStart, MemorySegment bytes, CommandText text) {
-    if (segmentStart >= to || segmentStart + bytes.byteSize() <= from || damaged) {
+    if (segmentStart >= to || segmentStart + bytes.byteSize() <= from || corrupt) {
       return;
     }
     if (previousEnd >= 0 && previousEnd != segmentStart) {
       out.println("# " + previousEnd + ": the stream has a gap up to " + segmentStart);
-      damaged = true;
+      corrupt = true;
     }
     previousEnd = segmentStart + bytes.byteSize();
     out.println("# " + file);
@@ -155,13 +155,13 @@ final class DumpCommand implements Callable<Integer> {
     if (command.end() == bytes.byteSize()) {
       return;
     }
-    String place = "# " + (segmentStart + command.end());
+    String prefix = "# " + (segmentStart + command.end());
     if (segmentStart == lastSegment) {
       // The tail of the AOF is either being written or was torn by a crash.
-      out.println(place + ": the last command is incomplete");
+      out.println(prefix + ": the last command is incomplete");
     } else {
-      out.println(place + ": no complete command here; run millrace aof verify");
-      damaged = true;
+      out.println(prefix + ": no complete command here; run millrace aof verify");
+      corrupt = true;
     }
   }
 }

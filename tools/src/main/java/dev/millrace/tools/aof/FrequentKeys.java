@@ -84,7 +84,7 @@ final class FrequentKeys {
    * standard deviations. It is also hot if it has over 20 % of the total weight and is over twice
    * as heavy as the average other key.
    */
-  boolean standsOut() {
+  boolean hasHotKey() {
     // Once the sketch has overflowed, the number of distinct keys is unknown, so use the sketch's
     // capacity instead. The real number is larger, so the mean is overestimated and the test errs
     // towards "not hot".

@@ -76,7 +76,7 @@ public final class HistoryCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException {
-    names = hex ? List.of(HexFormat.of().parseHex(key)) : KeyText.meanings(key);
+    names = hex ? List.of(HexFormat.of().parseHex(key)) : KeyText.candidates(key);
     try (Location location = locations.open(where);
         StreamKeys keys = new StreamKeys()) {
       List<Timeline> timelines = location.timelines();
@@ -89,7 +89,7 @@ public final class HistoryCommand implements Callable<Integer> {
           branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
           // Start each later branch at its divergence point, because the commands before that point
           // were listed with the previous branch.
-          list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.ownFrom(), keys);
+          list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.divergenceOffset(), keys);
         }
       }
     }
@@ -101,21 +101,21 @@ public final class HistoryCommand implements Callable<Integer> {
 
   private boolean isWanted(StreamCursor command, MemorySegment bytes, StreamKeys keys)
       throws IOException {
-    String first = command.length(0) > 8 ? "" : word(command, 0).toLowerCase(Locale.ROOT);
+    String first = command.length(0) > 8 ? "" : argument(command, 0).toLowerCase(Locale.ROOT);
     if (first.equals("exec") || first.equals("ping")) {
       if (first.equals("exec")) {
         migration = "";
       } else if (migration.isEmpty() && command.count() == 2) {
-        migration = remark(word(command, 1));
+        migration = migrationNote(argument(command, 1));
       }
       return false;
     }
     if (first.equals("select")) {
-      database = word(command, 1);
+      database = argument(command, 1);
       return false;
     }
     for (byte[] name : names) {
-      if (mentions(command, name) && keys.isOn(of(command, bytes), name)) {
+      if (mentions(command, name) && keys.hasKey(bytesOf(command, bytes), name)) {
         return true;
       }
     }
@@ -127,7 +127,7 @@ public final class HistoryCommand implements Callable<Integer> {
    * commands by adding a special PING to the replication stream. Returns an empty string if the
    * given PING argument is not such a label.
    */
-  private static String remark(String argument) {
+  private static String migrationNote(String argument) {
     for (MigrationLabel label : MigrationLabel.values()) {
       if (argument.startsWith(label.argument(false))) {
         return "  # slot migration: " + label.word();
@@ -138,32 +138,32 @@ public final class HistoryCommand implements Callable<Integer> {
 
   /** Whether any argument equals the key name. This cheap check rules out most commands. */
   private static boolean mentions(StreamCursor command, byte[] name) {
-    for (int word = 1; word < command.count(); word++) {
-      if (command.length(word) == name.length && isName(command, word, name)) {
+    for (int index = 1; index < command.count(); index++) {
+      if (command.length(index) == name.length && isName(command, index, name)) {
         return true;
       }
     }
     return false;
   }
 
-  private static boolean isName(StreamCursor command, int word, byte[] name) {
+  private static boolean isName(StreamCursor command, int index, byte[] name) {
     for (int i = 0; i < name.length; i++) {
-      if (command.at(word, i) != name[i]) {
+      if (command.at(index, i) != name[i]) {
         return false;
       }
     }
     return true;
   }
 
-  private static String word(StreamCursor command, int word) {
+  private static String argument(StreamCursor command, int index) {
     StringBuilder text = new StringBuilder();
-    for (int i = 0; i < command.length(word); i++) {
-      text.append((char) command.at(word, i));
+    for (int i = 0; i < command.length(index); i++) {
+      text.append((char) command.at(index, i));
     }
     return text.toString();
   }
 
-  private static byte[] of(StreamCursor command, MemorySegment bytes) {
+  private static byte[] bytesOf(StreamCursor command, MemorySegment bytes) {
     return bytes
         .asSlice(command.start(), command.end() - command.start())
         .toArray(ValueLayout.JAVA_BYTE);
@@ -209,7 +209,7 @@ public final class HistoryCommand implements Callable<Integer> {
     if (after == null || after.offset() < end) {
       return "-";
     }
-    boolean known = before != null && after.millis() - before.millis() <= TimeSpan.KNOWN_MILLIS;
+    boolean known = before != null && after.millis() - before.millis() <= TimeSpan.GAP_MILLIS_MAX;
     return (known ? "" : "by ") + Moment.of(after.millis());
   }
 }

@@ -82,17 +82,17 @@ final class InspectCommand implements Callable<Integer> {
   }
 
   private void printLog(LogDirectory log) throws IOException {
-    LogDirectory.Notes notes = log.notes();
-    LogInspector inspector = log.inspector(notes);
+    LogDirectory.LedgerContents ledger = log.readLedger();
+    LogInspector inspector = log.inspector(ledger);
     List<LogInspector.SegmentReport> segments = inspector.segments();
     out.println("AOF       " + log.path());
     printStream(segments);
     out.println("Manifest  " + manifest(log, inspector));
-    printNotes(notes);
+    printLedger(ledger);
     printBases(inspector.bases());
     printSegments(segments);
     printCuts(inspector.cuts());
-    printResyncs(notes.records());
+    printResyncs(ledger.records());
   }
 
   private void printStream(List<LogInspector.SegmentReport> segments) {
@@ -131,17 +131,17 @@ final class InspectCommand implements Callable<Integer> {
     return name + ": " + base + ", segments listed: " + manifest.segments().size();
   }
 
-  private void printNotes(LogDirectory.Notes notes) {
-    if (!notes.complaint().isEmpty()) {
+  private void printLedger(LogDirectory.LedgerContents ledger) {
+    if (!ledger.error().isEmpty()) {
       out.println(
-          "Ledger    " + notes.complaint() + ": timestamps, checksums and history are unavailable");
+          "Ledger    " + ledger.error() + ": timestamps, checksums and history are unavailable");
       return;
     }
     ReplicationHistory history = null;
     long durable = 0;
     // The shutdown was clean if a StoppedCleanly record is followed only by resync records.
     LedgerRecord.@Nullable StoppedCleanly stopped = null;
-    for (LedgerRecord record : notes.records()) {
+    for (LedgerRecord record : ledger.records()) {
       if (!(record instanceof LedgerRecord.Resync)
           && !(record instanceof LedgerRecord.ResyncEnded)) {
         stopped = null;
@@ -159,10 +159,10 @@ final class InspectCommand implements Callable<Integer> {
         default -> {}
       }
     }
-    LedgerRecord last = notes.records().getLast();
+    LedgerRecord last = ledger.records().getLast();
     String span =
-        Moment.of(notes.records().getFirst().millis()) + " to " + Moment.of(last.millis());
-    out.println("Ledger    records: " + notes.records().size() + ", " + span);
+        Moment.of(ledger.records().getFirst().millis()) + " to " + Moment.of(last.millis());
+    out.println("Ledger    records: " + ledger.records().size() + ", " + span);
     if (history != null) {
       out.println("History   " + history.id());
       for (ReplicationHistory.Earlier before : history.earlier()) {
@@ -243,12 +243,12 @@ final class InspectCommand implements Callable<Integer> {
     out.println("Resync requests (the last " + shown.size() + " of " + all.size() + ")");
     for (ResyncEntry resync : shown) {
       ResyncEnd end = resync.end();
-      String became =
+      String outcome =
           end == null
               ? ""
               : "; %s after %d bytes and %d ms"
                   .formatted(end.complete() ? "done" : "aborted", end.bytes(), end.micros() / 1000);
-      out.println("  " + Moment.of(resync.millis()) + "  " + resync.decision() + became);
+      out.println("  " + Moment.of(resync.millis()) + "  " + resync.decision() + outcome);
     }
   }
 }

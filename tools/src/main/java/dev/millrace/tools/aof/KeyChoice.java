@@ -58,7 +58,7 @@ final class KeyChoice {
 
   /** Whether any selection or renaming option was given. */
   boolean isGiven() {
-    return !selection().isEverything() || database != null || newName != null || !prefix.isEmpty();
+    return !selection().isAll() || database != null || newName != null || !prefix.isEmpty();
   }
 
   /**
@@ -82,11 +82,11 @@ final class KeyChoice {
     List<byte[]> exact = new ArrayList<>();
     exactNames().forEach(exact::addAll);
     if (pattern == null) {
-      return exact.isEmpty() ? KeySelection.everything() : new KeySelection(null, exact);
+      return exact.isEmpty() ? KeySelection.all() : new KeySelection(null, exact);
     }
     // Also try the pattern as an exact name, because a name such as cart[7] does not match itself
     // as a glob.
-    exact.addAll(KeyText.meanings(pattern));
+    exact.addAll(KeyText.candidates(pattern));
     return new KeySelection(KeyText.parsePattern(pattern), exact);
   }
 
@@ -96,7 +96,7 @@ final class KeyChoice {
    */
   private List<List<byte[]>> exactNames() {
     List<List<byte[]>> exact = new ArrayList<>();
-    names.forEach(name -> exact.add(KeyText.meanings(name)));
+    names.forEach(name -> exact.add(KeyText.candidates(name)));
     hexNames.forEach(hex -> exact.add(List.of(HexFormat.of().parseHex(hex))));
     return exact;
   }
@@ -106,9 +106,9 @@ final class KeyChoice {
   }
 
   byte[] targetName(byte[] name) {
-    byte[] front = KeyText.parse(prefix);
+    byte[] prefixBytes = KeyText.parse(prefix);
     byte[] rest = newName == null ? name : KeyText.parse(newName);
-    return ByteBuffer.allocate(front.length + rest.length).put(front).put(rest).array();
+    return ByteBuffer.allocate(prefixBytes.length + rest.length).put(prefixBytes).put(rest).array();
   }
 
   /** Counts the matched keys, and rejects an empty or ambiguous selection. */
@@ -120,7 +120,7 @@ final class KeyChoice {
             .map(ByteBuffer::wrap)
             .collect(Collectors.toCollection(HashSet::new));
     private final List<byte[]> patternAsName =
-        pattern == null || pattern.equals("*") ? List.of() : KeyText.meanings(pattern);
+        pattern == null || pattern.equals("*") ? List.of() : KeyText.candidates(pattern);
     private long count;
     private long namedAsPattern;
 
@@ -141,7 +141,7 @@ final class KeyChoice {
       for (List<byte[]> meanings : exactNames()) {
         requireOne(meanings);
       }
-      if (database == null && databases.size() > 1 && !selection().isEverything()) {
+      if (database == null && databases.size() > 1 && !selection().isAll()) {
         throw new IOException(
             "the keys exist in databases " + databases + "; add --db N, or --db all");
       }

@@ -47,7 +47,7 @@ final class KeySender implements AutoCloseable {
       flush();
       database = key.database();
       for (RespConnection open : connections.values()) {
-        open.ask("SELECT", Integer.toString(database));
+        open.call("SELECT", Integer.toString(database));
       }
     }
     batch.add(new Item(key, name, expireAtMillis));
@@ -119,7 +119,7 @@ final class KeySender implements AutoCloseable {
       open = login.connect(address, REPLY_SECONDS_MAX);
       connections.put(address, open);
       if (database != 0) {
-        open.ask("SELECT", Integer.toString(database));
+        open.call("SELECT", Integer.toString(database));
       }
     }
     return open;

@@ -26,10 +26,10 @@ final class KeySizes implements RdbSizes.Target {
   private static final List<RdbSizes.Type> TYPES = List.of(RdbSizes.Type.values());
 
   /** The number of counters per type: keys, bytes, and keys without a TTL. */
-  private static final int FIGURES = 3;
+  private static final int COUNTERS_PER_TYPE = 3;
 
   private final int count;
-  private final long[] totals = new long[FIGURES * TYPES.size()];
+  private final long[] totals = new long[COUNTERS_PER_TYPE * TYPES.size()];
   private final KeyPrefixes prefixes = new KeyPrefixes(totals.length);
   private final PriorityQueue<Key> biggest =
       new PriorityQueue<>(Comparator.comparingLong(Key::bytes));
@@ -102,7 +102,7 @@ final class KeySizes implements RdbSizes.Target {
   }
 
   private static void add(long[] sums, RdbEntry entry, RdbSizes.Type type, long bytes) {
-    int at = FIGURES * TYPES.indexOf(type);
+    int at = COUNTERS_PER_TYPE * TYPES.indexOf(type);
     sums[at]++;
     sums[at + 1] += bytes;
     sums[at + 2] += entry.expireAtMillis() == RdbEntry.NONE ? 1 : 0;
@@ -147,11 +147,11 @@ final class KeySizes implements RdbSizes.Target {
   private static List<Group> groups(Map<String, long[]> byPrefix, int limit) {
     List<Group> groups = new ArrayList<>();
     byPrefix.forEach((prefix, sums) -> {
-      for (int at = 0; at < sums.length; at += FIGURES) {
+      for (int at = 0; at < sums.length; at += COUNTERS_PER_TYPE) {
         if (sums[at] > 0) {
           groups.add(
               new Group(
-                  prefix, nameOf(TYPES.get(at / FIGURES)), sums[at], sums[at + 1], sums[at + 2]));
+                  prefix, nameOf(TYPES.get(at / COUNTERS_PER_TYPE)), sums[at], sums[at + 1], sums[at + 2]));
         }
       }
     });

@@ -23,9 +23,9 @@ final class KeyText {
     boolean plain = raw.matches("[ -~]*") && !isEscaped(raw);
     StringBuilder text = new StringBuilder();
     for (byte octet : name) {
-      boolean asItIs = plain || (octet >= ' ' && octet < 0x7f && octet != '\\' && octet != '"');
+      boolean verbatim = plain || (octet >= ' ' && octet < 0x7f && octet != '\\' && octet != '"');
       text.append(
-          asItIs ? String.valueOf((char) octet) : "\\x" + HexFormat.of().toHexDigits(octet));
+          verbatim ? String.valueOf((char) octet) : "\\x" + HexFormat.of().toHexDigits(octet));
     }
     return text.toString();
   }
@@ -46,7 +46,7 @@ final class KeyText {
    * meanings: the decoded text and the literal text. Both are needed, because a real name can
    * contain text that looks like an escape.
    */
-  static List<byte[]> meanings(String text) {
+  static List<byte[]> candidates(String text) {
     return ESCAPE.matcher(text).find() ? List.of(unescape(text), utf8(text)) : List.of(utf8(text));
   }
 

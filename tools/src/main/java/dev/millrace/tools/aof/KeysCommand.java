@@ -135,7 +135,7 @@ final class KeysCommand implements Callable<Integer> {
    */
   private long read(Path path, String address, RdbSizes.Target target) throws IOException {
     KeySelection selection =
-        new KeySelection(KeyText.parsePattern(pattern), KeyText.meanings(pattern));
+        new KeySelection(KeyText.parsePattern(pattern), KeyText.candidates(pattern));
     try (FileChannel file = FileChannel.open(path);
         RdbReader reader = new RdbReader(file, Integer.MAX_VALUE, true);
         TrialLoad loader = new TrialLoad();

@@ -110,30 +110,30 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
             defaults.retentionMillis(),
             defaults.fsync(),
             defaults.basesKept());
-    Path whole = directory.toAbsolutePath().normalize();
-    return new LogDirectory(whole, FileSegmentStore.existing(whole), options);
+    Path absolute = directory.toAbsolutePath().normalize();
+    return new LogDirectory(absolute, FileSegmentStore.existing(absolute), options);
   }
 
   /** Reads the ledger; the result is empty if it is missing or unreadable. */
-  Notes notes() {
+  LedgerContents readLedger() {
     try {
       List<LedgerRecord> records = LogInspector.ledgerOf(store);
-      String complaint = records.isEmpty() ? "the ledger is missing" : "";
-      return new Notes(records, complaint);
+      String error = records.isEmpty() ? "the ledger is missing" : "";
+      return new LedgerContents(records, error);
     } catch (IOException | RuntimeException e) {
       // Return the problem instead of throwing, so that the user can still inspect the segments.
-      return new Notes(List.of(), "the ledger cannot be read (" + e.getMessage() + ")");
+      return new LedgerContents(List.of(), "the ledger cannot be read (" + e.getMessage() + ")");
     }
   }
 
   /** Creates an inspector that uses these ledger records. */
-  LogInspector inspector(Notes notes) {
-    return new LogInspector(store, options, new UnitScanner(), notes.records());
+  LogInspector inspector(LedgerContents ledger) {
+    return new LogInspector(store, options, new UnitScanner(), ledger.records());
   }
 
   /** The end offset of the AOF, including any torn tail. */
   long end() throws IOException {
-    List<LogInspector.SegmentReport> segments = inspector(notes()).segments();
+    List<LogInspector.SegmentReport> segments = inspector(readLedger()).segments();
     return segments.isEmpty() ? 0 : segments.getLast().segment().range().end();
   }
 
@@ -145,7 +145,7 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
   /**
    * The result of reading the ledger.
    *
-   * @param complaint why no records could be read; empty on success
+   * @param error why no records could be read; empty on success
    */
-  record Notes(List<LedgerRecord> records, String complaint) {}
+  record LedgerContents(List<LedgerRecord> records, String error) {}
 }

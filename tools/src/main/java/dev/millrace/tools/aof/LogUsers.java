@@ -29,7 +29,7 @@ final class LogUsers {
     Path descriptors = PROCESSES.resolve(Long.toString(pid)).resolve("fd");
     try (DirectoryStream<Path> links = Files.newDirectoryStream(descriptors)) {
       for (Path link : links) {
-        if (leadsInto(link, directory)) {
+        if (pointsInto(link, directory)) {
           return true;
         }
       }
@@ -40,7 +40,7 @@ final class LogUsers {
     }
   }
 
-  private static boolean leadsInto(Path link, Path directory) {
+  private static boolean pointsInto(Path link, Path directory) {
     try {
       return Files.readSymbolicLink(link).startsWith(directory);
     } catch (IOException e) {

@@ -75,10 +75,10 @@ final class MigratedKeys {
    */
   void decide() throws IOException {
     versions.values().removeIf(all -> all.size() == 1);
-    Set<String> doubtful = new HashSet<>(missing);
-    doubtful.addAll(versions.keySet());
+    Set<String> unresolved = new HashSet<>(missing);
+    unresolved.addAll(versions.keySet());
     for (ShardMoves shard : shards) {
-      writes.put(shard, shard.lastWrites(doubtful));
+      writes.put(shard, shard.lastWrites(unresolved));
     }
     for (String name : missing) {
       requireArrival(name);

@@ -35,7 +35,7 @@ final class OwnedKeys implements AutoCloseable {
   }
 
   /**
-   * Loads only the keys in slots that a migration has affected. {@link #forEachLeftOut} needs no
+   * Loads only the keys in slots that a migration has affected. {@link #forEachUnowned} needs no
    * other keys.
    */
   void loadMoved(List<RestorePoint> points) throws IOException {
@@ -133,7 +133,7 @@ final class OwnedKeys implements AutoCloseable {
   /**
    * Visits the keys that the shard held but did not own: migration copies and their marker keys.
    */
-  void forEachLeftOut(int index, PastKeys.Reader reader) throws IOException {
+  void forEachUnowned(int index, PastKeys.Reader reader) throws IOException {
     if (!shards.isEmpty()) {
       forEach(shards.get(index), false, reader);
     }
@@ -142,7 +142,7 @@ final class OwnedKeys implements AutoCloseable {
   private void forEach(Shard shard, boolean owned, PastKeys.Reader reader) throws IOException {
     shard.keys.forEach(key -> {
       if (isOwned(shard, key) == owned) {
-        reader.take(key);
+        reader.accept(key);
       }
     });
   }

@@ -92,7 +92,7 @@ final class Period {
     // A later branch repeats the previous branch's bytes up to the divergence point. Skip those
     // bytes, so that no write is counted twice.
     long own =
-        branch.equals(timeline.branches().getFirst()) ? start : Math.max(start, branch.ownFrom());
+        branch.equals(timeline.branches().getFirst()) ? start : Math.max(start, branch.divergenceOffset());
     long from = offsetOf(first, branch, Long.MIN_VALUE);
     long to = offsetOf(last, branch, Long.MAX_VALUE);
     StreamRange range = new StreamRange(branch, Math.max(from, own), Math.min(to, branch.end()));
@@ -102,8 +102,8 @@ final class Period {
       throw new IOException(branch.address() + " is incomplete: " + branch.missingEnd());
     }
     requireListedSegments(branch, from, Math.min(to, start));
-    range.requireWhole();
-    Stream.concat(branch.problems().stream(), branch.notes().stream())
+    range.requireComplete();
+    Stream.concat(branch.problems().stream(), branch.warnings().stream())
         .forEach(note -> notes.accept(branch.address() + ": " + note));
     if ((first.kind != Kind.OPEN && from < own)
         || (last.kind != Kind.OPEN && (beyondEnd || to < own))

@@ -187,8 +187,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   /** Requires the target directory to be empty, apart from leftovers of an interrupted restore. */
   private static void requireEmpty(Path root) throws IOException {
-    try (Stream<Path> there = Files.isDirectory(root) ? Files.list(root) : Stream.empty()) {
-      if (there.anyMatch(
+    try (Stream<Path> entries = Files.isDirectory(root) ? Files.list(root) : Stream.empty()) {
+      if (entries.anyMatch(
           file -> !String.valueOf(file.getFileName()).startsWith(DirectoryLocation.UNFINISHED))) {
         throw new FileAlreadyExistsException(root + " is not empty");
       }
@@ -259,7 +259,7 @@ public final class RestoreCommand implements Callable<Integer> {
       } else {
         String directives =
             RestoredDirectory.write(
-                point, data, keepExpired, reader -> keys.forEachLeftOut(index, reader), null);
+                point, data, keepExpired, reader -> keys.forEachUnowned(index, reader), null);
         boolean isShard = point.branch().shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
         printStart(data, point, directives + (isShard ? " --cluster-enabled yes" : ""));
       }

@@ -53,7 +53,7 @@ final class RestoreTime {
     List<ShardList.Shard> shards = location.shards();
     if (shards.isEmpty()) {
       Timeline timeline = location.timeline();
-      return List.of(noted(timeline, pointIn(timeline, line), notes));
+      return List.of(reportNotes(timeline, pointIn(timeline, line), notes));
     }
     if (offset != null
         || (moment != null && moment.matches("\\d+") && !isRecent(moment, 1_000_000_000_000L))) {
@@ -67,9 +67,9 @@ final class RestoreTime {
     for (ShardList.Shard shard : shards) {
       if (shard.existedAt(millis)) {
         Timeline timeline = location.resolve(shard.name()).timeline();
-        requireBegun(shard, timeline, millis);
+        requireBackupStarted(shard, timeline, millis);
         points.add(
-            noted(timeline, moment == null ? timeline.end() : timeline.atTime(millis), notes));
+            reportNotes(timeline, moment == null ? timeline.end() : timeline.atTime(millis), notes));
       }
     }
     if (points.isEmpty()) {
@@ -78,10 +78,10 @@ final class RestoreTime {
     return points;
   }
 
-  private static RestorePoint noted(Timeline timeline, RestorePoint point, Consumer<String> notes)
+  private static RestorePoint reportNotes(Timeline timeline, RestorePoint point, Consumer<String> notes)
       throws IOException {
     timeline.replacementsUpTo(point.branch()).forEach(notes);
-    point.branch().notes().forEach(notes);
+    point.branch().warnings().forEach(notes);
     return point;
   }
 
@@ -90,7 +90,7 @@ final class RestoreTime {
    * backup begins after the restore time. The shard may already have owned slots at the restore
    * time, and the keys in those slots would be missing.
    */
-  private static void requireBegun(ShardList.Shard shard, Timeline timeline, long millis)
+  private static void requireBackupStarted(ShardList.Shard shard, Timeline timeline, long millis)
       throws IOException {
     TimeMark first = timeline.branches().getFirst().times().first();
     if (shard.absentUntil() != 0 && first != null && millis < first.millis()) {

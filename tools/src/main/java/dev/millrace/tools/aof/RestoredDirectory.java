@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class RestoredDirectory {
   /** Keys to delete from the restored dataset. */
   @FunctionalInterface
-  interface LeftOut {
+  interface ExcludedKeys {
     void forEach(PastKeys.Reader reader) throws IOException;
   }
 
@@ -58,7 +58,7 @@ final class RestoredDirectory {
    * Writes the data directory.
    *
    * @param keepExpired whether to remove the TTL of keys that have expired since the restore point
-   * @param leftOut the keys to omit; must be empty if the directory is for a new replica
+   * @param excluded the keys to omit; must be empty if the directory is for a new replica
    * @param master the master's replication ID if the directory is for a new replica; otherwise null
    * @return the options with which the server must be started if the AOF has a non-default
    *     directory or file name
@@ -67,7 +67,7 @@ final class RestoredDirectory {
       RestorePoint point,
       Path data,
       boolean keepExpired,
-      LeftOut leftOut,
+      ExcludedKeys excluded,
       @Nullable ReplicationId master)
       throws IOException {
     String name = point.branch().directoryName();
@@ -97,7 +97,7 @@ final class RestoredDirectory {
           point.branch().copy(segment.start(), segment.end(), copy);
           if (segment.equals(point.segments().getLast())) {
             OutputStream out = new BufferedOutputStream(Channels.newOutputStream(copy));
-            leftOut.forEach(key -> append(out, "UNLINK", key));
+            excluded.forEach(key -> append(out, "UNLINK", key));
             if (keepExpired) {
               persistExpired(point, out);
             }
@@ -108,7 +108,7 @@ final class RestoredDirectory {
         manifest = manifest.plus(new SegmentName(segment.start()));
       }
       Doubts.mark(
-          store, point.branch().doubts().stream().filter(doubt -> doubt < point.offset()).toList());
+          store, point.branch().suspectOffsets().stream().filter(doubt -> doubt < point.offset()).toList());
       CopiedLog.completed(store, manifest).write(store, logName);
       if (master != null) {
         NewReplica.writeLedger(store, master, point.offset());
@@ -116,7 +116,7 @@ final class RestoredDirectory {
       Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       FileSegmentStore.syncDirectory(data);
     } catch (IOException e) {
-      throw LocalFiles.naming(data, e);
+      throw LocalFiles.withPath(data, e);
     } finally {
       if (Files.exists(unfinished)) {
         LocalFiles.delete(unfinished);
@@ -127,7 +127,7 @@ final class RestoredDirectory {
   }
 
   private static void persistExpired(RestorePoint point, OutputStream out) throws IOException {
-    try (PastKeys keys = PastKeys.load(point, KeySelection.everything())) {
+    try (PastKeys keys = PastKeys.load(point, KeySelection.all())) {
       long now = System.currentTimeMillis();
       keys.forEach(key -> {
         if (key.isExpiredAt(now) && point.wasAlive(key)) {

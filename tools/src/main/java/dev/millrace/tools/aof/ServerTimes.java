@@ -19,7 +19,7 @@ record ServerTimes(DirectoryBranch branch) {
    * until the gap between them is up to 1/256 of their age. For example, checkpoints that are 256
    * minutes old can be one minute apart.
    */
-  private static final long LEDGER_PARTS = 256;
+  private static final long CHECKPOINT_AGE_DIVISOR = 256;
 
   List<TimeMark> marks() throws IOException {
     List<TimeMark> exact = new WriteTimesFile(branch.path()).read(0, Integer.MAX_VALUE);
@@ -58,7 +58,7 @@ record ServerTimes(DirectoryBranch branch) {
         break;
       }
       long earliest =
-          time.millis() - Math.max(1000, (known.getLast().millis() - time.millis()) / LEDGER_PARTS);
+          time.millis() - Math.max(1000, (known.getLast().millis() - time.millis()) / CHECKPOINT_AGE_DIVISOR);
       if (origin == TimeMark.Origin.MASTER
           && !marks.isEmpty()
           && earliest > marks.getLast().millis()) {

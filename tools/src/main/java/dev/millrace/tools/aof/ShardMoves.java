@@ -80,10 +80,10 @@ final class ShardMoves {
   /**
    * Scans the base snapshot and the replication stream for migration events.
    *
-   * @param isAlone whether this is the only shard being restored. If so, the scan can skip the
+   * @param isOnlyShard whether this is the only shard being restored. If so, the scan can skip the
    *     parts of the stream in which no marker key exists
    */
-  ShardMoves(RestorePoint point, StreamKeys stream, boolean isAlone) throws IOException {
+  ShardMoves(RestorePoint point, StreamKeys stream, boolean isOnlyShard) throws IOException {
     this.point = point;
     this.stream = stream;
     Arrays.fill(events, Event.NONE);
@@ -94,8 +94,8 @@ final class ShardMoves {
       point.read(
           part,
           (start, bytes) -> {
-            if (!isAlone || !marks.isEmpty() || BaseMarks.mayBeIn(bytes)) {
-              stream.decode(start, bytes, (end, request) -> take(request, times.of(end)));
+            if (!isOnlyShard || !marks.isEmpty() || BaseMarks.containsPrefix(bytes)) {
+              stream.decode(start, bytes, (end, request) -> scanCommand(request, times.of(end)));
             }
           });
     }
@@ -107,7 +107,7 @@ final class ShardMoves {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
-  private void take(Request request, long millis) {
+  private void scanCommand(Request request, long millis) {
     if (request.is(0, PING)) {
       // A migration labels its transactions with a PING. Keep that label until EXEC. Ignore further
       // PINGs in the transaction, which may just carry the checksum of a long command.
@@ -117,9 +117,9 @@ final class ShardMoves {
     } else if (isFlush(request)) {
       marks.clear();
     } else if (CopyMarks.areChangedBy(request)) {
-      takeMarks(request, millis);
+      scanMarks(request, millis);
     } else {
-      stream.forEachKey(request, key -> takeWrite(request, key, millis));
+      stream.forEachKey(request, key -> scanWrite(request, key, millis));
     }
   }
 
@@ -131,7 +131,7 @@ final class ShardMoves {
     return SlotHashing.slot(request.address(key), request.length(key));
   }
 
-  private void takeMarks(Request request, long millis) {
+  private void scanMarks(Request request, long millis) {
     if (request.is(0, MSET)) {
       slotsMarkedBy(request).forEach(slots -> marked(slots, millis));
       return;
@@ -140,7 +140,7 @@ final class ShardMoves {
     for (int key = 1; key < request.argc(); key++) {
       BitSet slots = marks.remove(slot(request, key));
       if (slots != null) {
-        slots.stream().forEach(slot -> note(slot, event, millis));
+        slots.stream().forEach(slot -> recordEvent(slot, event, millis));
       }
     }
   }
@@ -149,7 +149,7 @@ final class ShardMoves {
     List<BitSet> ranges = new ArrayList<>();
     for (int key = 1; key + 1 < mset.argc(); key += 2) {
       String last = mset.text(key + 1);
-      if (CopyMarks.isMark(mset.address(key), mset.length(key)) && last.matches("\\d{1,5}")) {
+      if (CopyMarks.isMarker(mset.address(key), mset.length(key)) && last.matches("\\d{1,5}")) {
         ranges.add(CopyMarks.slots(mset.address(key), Integer.parseInt(last)));
       }
     }
@@ -158,10 +158,10 @@ final class ShardMoves {
 
   private void marked(BitSet slots, long millis) {
     marks.put(slots.nextSetBit(0), slots);
-    slots.stream().forEach(slot -> note(slot, Event.MARKED, millis));
+    slots.stream().forEach(slot -> recordEvent(slot, Event.MARKED, millis));
   }
 
-  private void takeWrite(Request request, int key, long millis) {
+  private void scanWrite(Request request, int key, long millis) {
     int slot = slot(request, key);
     writeMillis[slot] = millis;
     if (label != MigrationLabel.OUT) {
@@ -175,16 +175,16 @@ final class ShardMoves {
       // the slot. Stop marking the slot as a copy. A marker key covers a range of slots, and the
       // others stay marked.
       marks.values().forEach(slots -> slots.clear(slot));
-      note(slot, Event.KEY_ARRIVED, millis);
+      recordEvent(slot, Event.KEY_ARRIVED, millis);
     } else if (label == MigrationLabel.OUT && request.is(0, DEL)) {
-      note(slot, Event.KEY_LEFT, millis);
+      recordEvent(slot, Event.KEY_LEFT, millis);
       if (millis() - millis <= 2 * CLOCK_SKEW_MILLIS) {
         departures.put(MigratedKeys.name(request.bytes(key)), millis);
       }
     }
   }
 
-  private void note(int slot, Event event, long millis) {
+  private void recordEvent(int slot, Event event, long millis) {
     copies.clear(slot);
     events[slot] = event;
     eventMillis[slot] = millis;
@@ -208,7 +208,7 @@ final class ShardMoves {
                   reached,
                   segment.end(),
                   (start, bytes) ->
-                      stream.decode(start, bytes, (_, request) -> takeLater(request, unchanged)));
+                      stream.decode(start, bytes, (_, request) -> scanLaterCommand(request, unchanged)));
           reached = segment.end();
         }
       }
@@ -218,7 +218,7 @@ final class ShardMoves {
     }
   }
 
-  private void takeLater(Request request, BitSet unchanged) {
+  private void scanLaterCommand(Request request, BitSet unchanged) {
     if (isFlush(request)) {
       unchanged.clear();
     } else if (!CopyMarks.areChangedBy(request)) {

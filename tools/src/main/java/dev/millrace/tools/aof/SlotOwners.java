@@ -92,11 +92,11 @@ final class SlotOwners {
   private static void requireNoHandoff(ShardMoves holder, int slot, List<ShardMoves> shards)
       throws IOException {
     for (ShardMoves other : shards) {
-      boolean hasLetGo =
+      boolean hasReleased =
           other.isCopy(slot)
               || (other.event(slot) == Event.DISCARDED
                   && other.eventMillis(slot) >= holder.eventMillis(slot));
-      if (other != holder && hasLetGo) {
+      if (other != holder && hasReleased) {
         throw new IOException(
             "slot "
                 + slot

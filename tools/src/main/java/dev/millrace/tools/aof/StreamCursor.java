@@ -14,7 +14,7 @@ final class StreamCursor {
   private static final ValueLayout.OfByte BYTE = ValueLayout.JAVA_BYTE;
 
   private final MemorySegment bytes;
-  private final CommandScanner commands = new CommandScanner(this::note);
+  private final CommandScanner commands = new CommandScanner(this::recordArgument);
   private long start;
   private long end;
 
@@ -39,13 +39,13 @@ final class StreamCursor {
     return true;
   }
 
-  private void note(int word, long position, int length) {
-    if (word == positions.length) {
-      positions = Arrays.copyOf(positions, word * 2);
-      lengths = Arrays.copyOf(lengths, word * 2);
+  private void recordArgument(int argument, long position, int length) {
+    if (argument == positions.length) {
+      positions = Arrays.copyOf(positions, argument * 2);
+      lengths = Arrays.copyOf(lengths, argument * 2);
     }
-    positions[word] = position;
-    lengths[word] = length;
+    positions[argument] = position;
+    lengths[argument] = length;
   }
 
   /** Where the command begins. */
@@ -64,8 +64,8 @@ final class StreamCursor {
   }
 
   /** The length of an argument. */
-  int length(int word) {
-    return lengths[word];
+  int length(int argument) {
+    return lengths[argument];
   }
 
   /** Whether the command has this name, which must be given in lower case. */
@@ -78,7 +78,7 @@ final class StreamCursor {
   }
 
   /** One byte of an argument. */
-  byte at(int word, int index) {
-    return bytes.get(BYTE, positions[word] + index);
+  byte at(int argument, int index) {
+    return bytes.get(BYTE, positions[argument] + index);
   }
 }

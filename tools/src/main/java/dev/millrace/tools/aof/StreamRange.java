@@ -20,7 +20,7 @@ record StreamRange(Branch branch, long from, long to) {
   private static final long PIECE_BYTES = 8 << 20;
 
   /** Throws if any part of the range is missing. */
-  void requireWhole() throws IOException {
+  void requireComplete() throws IOException {
     List<Branch.Segment> all = branch.segments();
     for (int i = 1; i < all.size(); i++) {
       if (Math.max(from, all.get(i - 1).end()) < Math.min(to, all.get(i).start())) {
@@ -84,7 +84,7 @@ record StreamRange(Branch branch, long from, long to) {
     for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
       int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
       MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-      writes.take(chunk, length);
+      writes.decode(chunk, length);
     }
   }
 

@@ -54,8 +54,8 @@ public record Timeline(String name, List<Branch> branches) {
     for (int i = 1; i <= branches.indexOf(last); i++) {
       Branch former = branches.get(i - 1);
       Branch next = branches.get(i);
-      long resumedAt = next.ownFrom() == 0 ? next.start() : next.ownFrom();
-      if (next.ownFrom() == 0 && Collections.disjoint(former.ids().values(), next.ids().values())) {
+      long resumedAt = next.divergenceOffset() == 0 ? next.start() : next.divergenceOffset();
+      if (next.divergenceOffset() == 0 && Collections.disjoint(former.ids().values(), next.ids().values())) {
         lines.add(
             "a dataset with another history, of %d bytes at first, replaced the data that ends at %s. To get that data, restore from %s"
                 .formatted(
@@ -135,7 +135,7 @@ public record Timeline(String name, List<Branch> branches) {
             .filter(branch -> branch.start() <= offset && offset <= branch.end())
             .toList();
     List<Branch> own =
-        all.stream().filter(branch -> branch.ownFrom() == 0 || offset > branch.ownFrom()).toList();
+        all.stream().filter(branch -> branch.divergenceOffset() == 0 || offset > branch.divergenceOffset()).toList();
     return own.isEmpty() && !all.isEmpty() ? List.of(all.getLast()) : own;
   }
 }

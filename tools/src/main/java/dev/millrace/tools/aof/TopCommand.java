@@ -58,7 +58,7 @@ final class TopCommand implements Callable<Integer> {
       // The segments were verified while they were read. Add any notes from that verification to
       // the report.
       for (StreamRange range : ranges) {
-        for (String note : range.branch().notes()) {
+        for (String note : range.branch().warnings()) {
           String line = range.branch().address() + ": " + note;
           if (!notes.contains(line)) {
             notes.add(line);
@@ -118,7 +118,7 @@ final class TopCommand implements Callable<Integer> {
   }
 
   private void printKeys(String unit, FrequentKeys keys) {
-    out.printf("%nKeys by %s%s%n", unit, keys.standsOut() ? "" : ": no key stands out");
+    out.printf("%nKeys by %s%s%n", unit, keys.hasHotKey() ? "" : ": no key stands out");
     List<FrequentKeys.Row> rows = keys.top(report.count());
     Columns table = new Columns(">" + unit, ">share", ">db", "key");
     for (FrequentKeys.Row row : rows) {
@@ -171,7 +171,7 @@ final class TopCommand implements Callable<Integer> {
 
   private Object json(FrequentKeys keys) {
     return object(
-        "stands_out", keys.standsOut(),
+        "stands_out", keys.hasHotKey(),
         "unlisted_max", keys.unlistedMax(report.count()),
         "keys",
             keys.top(report.count()).stream()

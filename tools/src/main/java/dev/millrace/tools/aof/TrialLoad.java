@@ -38,7 +38,7 @@ final class TrialLoad implements RdbVisitor, AutoCloseable {
 
   @Override
   public void value(RdbEntry entry, int rdbType, ValueSource source) throws IOException {
-    ValueLoader type = types.reading(rdbType);
+    ValueLoader type = types.loaderFor(rdbType);
     if (type == null) {
       throw new ValueFormatException("unknown RDB value type: " + rdbType);
     }

@@ -31,7 +31,7 @@ import picocli.CommandLine.Parameters;
     mixinStandardHelpOptions = true,
     footer = {"", "Exit code: 0 if the AOF is intact, 1 if it is corrupt or may be."})
 final class VerifyCommand implements Callable<Integer> {
-  private static final int DAMAGED = 1;
+  private static final int EXIT_CORRUPT = 1;
 
   private final PrintWriter out;
 
@@ -95,41 +95,41 @@ final class VerifyCommand implements Callable<Integer> {
     } catch (IOException | UncheckedIOException e) {
       problems.add(FileTrouble.of(e));
     }
-    branch.notes().forEach(note -> out.println("NOTE     " + note));
+    branch.warnings().forEach(note -> out.println("NOTE     " + note));
     problems.forEach(problem -> out.println("CORRUPT  " + problem));
     if (!problems.isEmpty()) {
-      return DAMAGED;
+      return EXIT_CORRUPT;
     }
     out.println("Intact: replication offsets " + branch.start() + " to " + branch.end() + ".");
     return CommandLine.ExitCode.OK;
   }
 
   private int verify(LogDirectory log) throws IOException {
-    LogDirectory.Notes notes = log.notes();
-    LogInspector inspector = log.inspector(notes);
+    LogDirectory.LedgerContents ledger = log.readLedger();
+    LogInspector inspector = log.inspector(ledger);
     List<SegmentReport> segments = inspector.segments();
     List<BaseInfo> bases = inspector.bases();
     out.println("AOF  " + log.path());
-    if (!notes.complaint().isEmpty()) {
+    if (!ledger.error().isEmpty()) {
       out.println(
           "     "
-              + notes.complaint()
+              + ledger.error()
               + ": checking only that commands are complete, not checksums");
     }
     List<Finding> findings = new ArrayList<>(inspector.verify());
     for (BaseInfo base : bases) {
-      BaseCheck.of(base, notes.records()).ifPresent(findings::add);
+      BaseCheck.of(base, ledger.records()).ifPresent(findings::add);
     }
     findings.sort(Comparator.comparingLong(Finding::offset));
     for (Finding finding : findings) {
       out.println(
           (finding.torn() ? "NOTE     " : finding.isDoubt() ? "DOUBT    " : "CORRUPT  ")
-              + place(finding));
+              + describe(finding));
     }
-    List<Finding> damage = findings.stream().filter(f -> !f.torn()).toList();
-    if (!damage.isEmpty()) {
-      printWhatToDo(log, segments, bases, damage);
-      return DAMAGED;
+    List<Finding> corruption = findings.stream().filter(f -> !f.torn()).toList();
+    if (!corruption.isEmpty()) {
+      printWhatToDo(log, segments, bases, corruption);
+      return EXIT_CORRUPT;
     }
     long bytes = segments.stream().mapToLong(s -> s.segment().range().lengthBytes()).sum();
     out.println(
@@ -144,7 +144,7 @@ final class VerifyCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
-  private static String place(Finding finding) {
+  private static String describe(Finding finding) {
     String inFile =
         SegmentName.parse(finding.file())
             .filter(name -> finding.offset() >= name.startOffset())
@@ -155,11 +155,11 @@ final class VerifyCommand implements Callable<Integer> {
   }
 
   private void printWhatToDo(
-      LogDirectory log, List<SegmentReport> segments, List<BaseInfo> bases, List<Finding> damage) {
+      LogDirectory log, List<SegmentReport> segments, List<BaseInfo> bases, List<Finding> corruption) {
     long base = bases.isEmpty() ? 0 : bases.getLast().offset();
     Finding first = null;
     Finding firstNeeded = null;
-    for (Finding finding : damage) {
+    for (Finding finding : corruption) {
       if (SegmentName.parseStored(finding.file()).isPresent()) {
         first = first == null ? finding : first;
         firstNeeded = firstNeeded == null && finding.offset() >= base ? finding : firstNeeded;
@@ -182,7 +182,7 @@ final class VerifyCommand implements Callable<Integer> {
               + ": the server starts without that part and never serves it; a replica that needs"
               + " it gets a full sync.");
     }
-    if (damage.stream()
+    if (corruption.stream()
         .anyMatch(f -> !f.isDoubt() && SegmentName.parseStored(f.file()).isEmpty())) {
       out.println("A corrupt base or manifest can only be restored from a backup.");
     }

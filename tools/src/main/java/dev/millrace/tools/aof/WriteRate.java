@@ -107,9 +107,9 @@ final class WriteRate {
         Moment.of(mostWrites.getKey() * 1000), Moment.of(mostBytes.getKey() * 1000));
   }
 
-  private Map.Entry<Long, Sum> peak(ToLongFunction<Sum> figure) {
+  private Map.Entry<Long, Sum> peak(ToLongFunction<Sum> metric) {
     return Collections.max(
-        intervals.entrySet(), Map.Entry.comparingByValue(Comparator.comparingLong(figure)));
+        intervals.entrySet(), Map.Entry.comparingByValue(Comparator.comparingLong(metric)));
   }
 
   private String perSecond(long sum) {

@@ -129,7 +129,7 @@ public final class BackupCommand implements Callable<Integer> {
       if (metricsAddress != null) {
         metrics.listen(Address.parse(metricsAddress));
       }
-      try (Destination destination = destinationOptions.open(where, this::say)) {
+      try (Destination destination = destinationOptions.open(where, this::printLine)) {
         backUp(given, owner, destination);
       }
     } finally {
@@ -152,7 +152,7 @@ public final class BackupCommand implements Callable<Integer> {
             owner,
             deployment.replaced(),
             () -> awaitMaster(() -> topology.lineage(login)))
-        .acquire(!once, this::say);
+        .acquire(!once, this::printLine);
     awaitMaster(() -> {
       topology.refresh();
       return topology;
@@ -175,7 +175,7 @@ public final class BackupCommand implements Callable<Integer> {
     // do so.
     for (Future<?> shard : running.values()) {
       if (shard.state() == Future.State.FAILED) {
-        say("the backup lacks the last writes: " + Trouble.describe(shard.exceptionNow()));
+        printLine("the backup lacks the last writes: " + Trouble.describe(shard.exceptionNow()));
       }
     }
   }
@@ -190,7 +190,7 @@ public final class BackupCommand implements Callable<Integer> {
 
   /** Retries a lookup until a master exists, for example until the first election has finished. */
   private <T> T awaitMaster(Lookup<T> lookup) throws IOException {
-    Trouble trouble = new Trouble(this::say);
+    Trouble trouble = new Trouble(this::printLine);
     while (true) {
       try {
         return lookup.run();
@@ -213,14 +213,14 @@ public final class BackupCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     BackupPlan plan = new BackupPlan(login, retention, once, compress, stop);
     if (!topology.shards().contains("")) {
-      say("this is a cluster: backing up " + topology.shards().size() + " shards");
+      printLine("this is a cluster: backing up " + topology.shards().size() + " shards");
     }
     long refreshedNanos = System.nanoTime();
-    String lastTrouble = "";
+    String lastError = "";
     do {
       for (String shard : topology.shards()) {
         if (!running.containsKey(shard)) {
-          Consumer<String> report = line -> say(shard.isEmpty() ? line : shard + ": " + line);
+          Consumer<String> report = line -> printLine(shard.isEmpty() ? line : shard + ": " + line);
           BackupTarget target = destination.target(shard, report);
 
           ShardBackup backup = new ShardBackup(plan, topology.sourceOf(shard), target, report);
@@ -247,19 +247,19 @@ public final class BackupCommand implements Callable<Integer> {
       if (!once && System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
         running.values().removeIf(shard -> shard.state() == Future.State.SUCCESS);
         backups.keySet().retainAll(running.keySet());
-        lastTrouble = refresh(topology, lastTrouble);
+        lastError = refresh(topology, lastError);
         refreshedNanos = System.nanoTime();
       }
     } while (!stop.await(CHECK_MILLIS, TimeUnit.MILLISECONDS));
   }
 
-  private String refresh(Topology topology, String lastTrouble) {
+  private String refresh(Topology topology, String lastError) {
     try {
       topology.refresh();
       return "";
     } catch (IOException e) {
-      if (lastTrouble.isEmpty()) {
-        say("cannot look up the master, continuing with the last known one: " + FileTrouble.of(e));
+      if (lastError.isEmpty()) {
+        printLine("cannot look up the master, continuing with the last known one: " + FileTrouble.of(e));
       }
       return FileTrouble.of(e);
     }
@@ -275,7 +275,7 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  private synchronized void say(String line) {
+  private synchronized void printLine(String line) {
     out.println(line);
     out.flush();
   }

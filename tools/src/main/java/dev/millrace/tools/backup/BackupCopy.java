@@ -66,7 +66,7 @@ final class BackupCopy {
       if (i >= copied.size()) {
         Branch.Base base = branch.bases().getFirst();
         target.begin(
-            idAt(branch, base.offset()), base.offset(), branch.ownFrom(), copy.datasetOf(base));
+            idAt(branch, base.offset()), base.offset(), branch.divergenceOffset(), copy.datasetOf(base));
       }
       copy.resume(target.branches().getLast());
     }
@@ -103,11 +103,11 @@ final class BackupCopy {
     // Copy the stream in pieces. A new piece starts at each base snapshot, because a segment must
     // begin there. One also starts at each new replication ID, because a writer handles only one
     // ID.
-    NavigableSet<Long> cuts = new TreeSet<>(source.ids().keySet());
-    source.bases().forEach(base -> cuts.add(base.offset()));
-    cuts.add(copied.end());
-    for (long start : cuts.subSet(copied.end(), true, source.end(), true)) {
-      Long next = cuts.higher(start);
+    NavigableSet<Long> boundaries = new TreeSet<>(source.ids().keySet());
+    source.bases().forEach(base -> boundaries.add(base.offset()));
+    boundaries.add(copied.end());
+    for (long start : boundaries.subSet(copied.end(), true, source.end(), true)) {
+      Long next = boundaries.higher(start);
       try (BranchWriter writer = target.append(idAt(source, start))) {
         for (Branch.Base base : source.bases()) {
           if (base.offset() == start && start > copied.bases().getLast().offset()) {

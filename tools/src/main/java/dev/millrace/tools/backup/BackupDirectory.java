@@ -67,7 +67,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
 
   @Override
   public List<DirectoryBranch> branches() throws IOException {
-    return new DirectoryLocation(data).below();
+    return new DirectoryLocation(data).branches();
   }
 
   @Override
@@ -92,7 +92,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   @Override
   public void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)
       throws IOException {
-    try (DirectoryWriter writer = draft(ownFrom, id, offset)) {
+    try (DirectoryWriter writer = newTempWriter(ownFrom, id, offset)) {
       addBase(writer, dataset);
     }
     install();
@@ -101,7 +101,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   @Override
   public void fork(RestorePoint divergence, ReplicationId id) throws IOException {
     Branch.Base base = Objects.requireNonNull(divergence.base());
-    try (DirectoryWriter writer = draft(divergence.offset(), id, base.offset())) {
+    try (DirectoryWriter writer = newTempWriter(divergence.offset(), id, base.offset())) {
       addBase(writer, out -> Files.copy(divergence.branch().fileOf(base), out));
       for (Branch.Segment segment : divergence.segments()) {
         writer.copy(divergence.branch(), segment);
@@ -123,7 +123,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     return new DirectoryWriter(
         branch.path(),
         branch.identity(),
-        branch.ownFrom(),
+        branch.divergenceOffset(),
         id,
         branch.segments().getLast().start(),
         branch.end(),
@@ -134,19 +134,19 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
    * Returns the temporary path used while a {@link Branch} is created or deleted. First removes
    * anything that a crash left there.
    */
-  private Path clearedDraft() throws IOException {
-    Path draft = data.resolve(DirectoryLocation.UNFINISHED + CURRENT);
-    if (Files.exists(draft)) {
-      LocalFiles.delete(draft);
+  private Path clearTempPath() throws IOException {
+    Path temp = data.resolve(DirectoryLocation.UNFINISHED + CURRENT);
+    if (Files.exists(temp)) {
+      LocalFiles.delete(temp);
     }
-    return draft;
+    return temp;
   }
 
-  private DirectoryWriter draft(long ownFrom, ReplicationId id, long offset) throws IOException {
-    Path draft = clearedDraft();
+  private DirectoryWriter newTempWriter(long ownFrom, ReplicationId id, long offset) throws IOException {
+    Path temp = clearTempPath();
     long previous = branches().stream().mapToLong(Branch::identity).max().orElse(0);
     return new DirectoryWriter(
-        draft,
+        temp,
         Math.max(System.currentTimeMillis(), previous + 1),
         ownFrom,
         id,
@@ -195,9 +195,9 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
 
   @Override
   public void dropOldestBranch() throws IOException {
-    Path gone = clearedDraft();
-    Files.move(branches().getFirst().path(), gone, StandardCopyOption.ATOMIC_MOVE);
-    LocalFiles.delete(gone);
+    Path trash = clearTempPath();
+    Files.move(branches().getFirst().path(), trash, StandardCopyOption.ATOMIC_MOVE);
+    LocalFiles.delete(trash);
   }
 
   @Override

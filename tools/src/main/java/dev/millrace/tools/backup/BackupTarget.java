@@ -54,7 +54,7 @@ interface BackupTarget extends AutoCloseable {
    * Starts a new backup history with the dataset as its first base snapshot.
    *
    * @param ownFrom the offset at which the new history diverges from the previous one; see {@link
-   *     Branch#ownFrom}
+   *     Branch#divergenceOffset}
    */
   void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)
       throws IOException;

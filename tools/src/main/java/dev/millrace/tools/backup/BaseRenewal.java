@@ -49,7 +49,7 @@ final class BaseRenewal implements AutoCloseable {
     baseMillis = newest.millis();
   }
 
-  boolean isUnderWay() {
+  boolean isInProgress() {
     return download != null;
   }
 
@@ -60,7 +60,7 @@ final class BaseRenewal implements AutoCloseable {
    * <p>A new segment must begin at that offset. Blocking keeps the caller from reading the
    * replication stream past the offset before it is known.
    */
-  void startIfDue(Address master, ReplicationId id, ReplicationLink.Pulse pulse)
+  void startIfDue(Address master, ReplicationId id, ReplicationLink.WaitCallback onWait)
       throws IOException {
     long now = System.currentTimeMillis();
     // Take no snapshot while more than a segment of received data is waiting to be stored. On a
@@ -81,7 +81,7 @@ final class BaseRenewal implements AutoCloseable {
     try {
       link.requestDatasetOnly();
       link.offerResumption(held);
-      ReplicationLink.Sync sync = link.psync(null, 0, pulse);
+      ReplicationLink.Sync sync = link.psync(null, 0, onWait);
       if (sync.id().equals(id) && prepareBaseAt(sync.offset())) {
         NewBase base = writer.newBase(sync.offset());
         FutureTask<Long> file =
@@ -125,7 +125,7 @@ final class BaseRenewal implements AutoCloseable {
    * is impossible, or if the snapshot would be no newer than the current one.
    */
   private boolean prepareBaseAt(long offset) throws IOException {
-    return offset > baseOffset && (writer.hasCutAt(offset) || writer.cutAt(offset));
+    return offset > baseOffset && (writer.hasSegmentAt(offset) || writer.rollAt(offset));
   }
 
   /**

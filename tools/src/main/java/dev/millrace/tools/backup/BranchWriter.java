@@ -24,7 +24,7 @@ abstract class BranchWriter implements AutoCloseable {
   private long segmentStartMillis;
   private long written;
   private long unitEnd;
-  private long cutAt = -1;
+  private long rollAt = -1;
 
   /**
    * Creates a writer whose open segment already covers the offsets {@code start} to {@code end}.
@@ -56,10 +56,10 @@ abstract class BranchWriter implements AutoCloseable {
   abstract long committed();
 
   /** Whether a segment already begins at this offset. Segments of earlier writers count too. */
-  abstract boolean hasCutAt(long offset);
+  abstract boolean hasSegmentAt(long offset);
 
   /**
-   * Starts storing a base snapshot. The caller must first call {@link #cutAt} with the same offset.
+   * Starts storing a base snapshot. The caller must first call {@link #rollAt} with the same offset.
    */
   abstract NewBase newBase(long offset);
 
@@ -78,7 +78,7 @@ abstract class BranchWriter implements AutoCloseable {
         end >= 0;
         end = framer.nextUnitEnd(bytes, end, length)) {
       long offset = written + end - from;
-      if (offset == cutAt || offset - segmentStart >= SEGMENT_BYTES) {
+      if (offset == rollAt || offset - segmentStart >= SEGMENT_BYTES) {
         write(segmentFile(), ByteBuffer.wrap(bytes, from, end - from));
         from = end;
         wroteUnitsUpTo(offset);
@@ -120,8 +120,8 @@ abstract class BranchWriter implements AutoCloseable {
    * Makes a new segment begin when the stream reaches this offset, as a base snapshot requires.
    * Returns false if the stream is already past the offset.
    */
-  boolean cutAt(long offset) throws IOException {
-    cutAt = offset;
+  boolean rollAt(long offset) throws IOException {
+    rollAt = offset;
     if (offset == unitEnd && written == unitEnd) {
       roll();
     }

@@ -35,7 +35,7 @@ final class BucketWriter extends BranchWriter {
   private int marksInTails;
   private long tailMillis;
   private long baseOffset = -1;
-  private long cutBaseOffset = -1;
+  private long rolledBaseOffset = -1;
   private volatile long stored;
 
   BucketWriter(
@@ -103,7 +103,7 @@ final class BucketWriter extends BranchWriter {
     FileChannel next = spool.create();
     finishSegment();
     segment = next;
-    cutBaseOffset = received() == baseOffset ? baseOffset : cutBaseOffset;
+    rolledBaseOffset = received() == baseOffset ? baseOffset : rolledBaseOffset;
   }
 
   private void finishSegment() throws IOException {
@@ -132,9 +132,9 @@ final class BucketWriter extends BranchWriter {
   }
 
   @Override
-  boolean hasCutAt(long offset) {
+  boolean hasSegmentAt(long offset) {
     return offset == segmentStart()
-        || offset == cutBaseOffset
+        || offset == rolledBaseOffset
         || catalog.contents().catalog().branches().getLast().stream().stream()
             .anyMatch(file -> file.start() == offset || file.end() == offset);
   }
@@ -142,11 +142,11 @@ final class BucketWriter extends BranchWriter {
   @Override
   NewBase newBase(long offset) {
     baseOffset = offset;
-    cutBaseOffset = hasCutAt(offset) ? offset : -1;
+    rolledBaseOffset = hasSegmentAt(offset) ? offset : -1;
     return bases.start(
         offset,
         base -> {
-          if (cutBaseOffset != offset) {
+          if (rolledBaseOffset != offset) {
             return false;
           }
           queue.add(() -> catalog.update(all -> all.withNewest(one -> one.withBase(base))), 0);

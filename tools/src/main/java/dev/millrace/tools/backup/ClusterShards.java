@@ -28,7 +28,7 @@ final class ClusterShards {
    * The longest time between two calls of {@link #update} that still counts as continuous
    * monitoring. During a longer gap, a node could fail and come back unnoticed.
    */
-  private static final long WATCHED_MILLIS_MAX = 10_000;
+  private static final long UPDATE_GAP_MILLIS_MAX = 10_000;
 
   /** A line of CLUSTER NODES. */
   record Node(String id, String address, String masterId, boolean hasSlots, boolean isUp) {
@@ -48,14 +48,14 @@ final class ClusterShards {
     return clusterNodes
         .lines()
         .map(line -> line.split(" ", -1))
-        .filter(words -> words.length >= 8 && !words[2].contains("handshake"))
-        .map(words ->
+        .filter(fields -> fields.length >= 8 && !fields[2].contains("handshake"))
+        .map(fields ->
             new Node(
-                words[0],
-                words[1].replaceAll("@.*", ""),
-                words[3],
-                words.length > 8 && !words[8].isEmpty(),
-                words[7].equals("connected") && !words[2].matches(".*(\\bfail\\b|noaddr).*")))
+                fields[0],
+                fields[1].replaceAll("@.*", ""),
+                fields[3],
+                fields.length > 8 && !fields[8].isEmpty(),
+                fields[7].equals("connected") && !fields[2].matches(".*(\\bfail\\b|noaddr).*")))
         .toList();
   }
 
@@ -134,7 +134,7 @@ final class ClusterShards {
    * recent.
    */
   private boolean hasHandedOver(Shard shard, List<Node> nodes, long nowMillis) {
-    return nowMillis - updatedMillis <= WATCHED_MILLIS_MAX
+    return nowMillis - updatedMillis <= UPDATE_GAP_MILLIS_MAX
         && idsOf(nodes.stream().filter(Node::isUp).toList()).containsAll(shard.nodes());
   }
 

@@ -49,7 +49,7 @@ public final class CopyCommand implements Callable<Integer> {
     Location source = new DirectoryLocation(directory);
     List<ShardList.Shard> shards = source.shards();
     List<Timeline> timelines = source.timelines();
-    try (Destination destination = options.open(address, this::say)) {
+    try (Destination destination = options.open(address, this::printLine)) {
       BackupOwner owner = BackupOwner.of(source);
       destination.acquire(() -> {
         BackupOwner other = BackupOwner.of(destination.stored());
@@ -69,9 +69,9 @@ public final class CopyCommand implements Callable<Integer> {
       }
       for (Timeline timeline : timelines) {
         try (BackupTarget target =
-            destination.target(shards.isEmpty() ? "" : timeline.name(), this::say)) {
+            destination.target(shards.isEmpty() ? "" : timeline.name(), this::printLine)) {
           target.acquire();
-          BackupCopy.copy(timeline, target, this::say);
+          BackupCopy.copy(timeline, target, this::printLine);
         }
       }
       copyIfPresent(source, destination, "", BackupOwner.FILE);
@@ -79,7 +79,7 @@ public final class CopyCommand implements Callable<Integer> {
       for (ShardList.Shard shard : shards) {
         copyIfPresent(source, destination, shard.name(), LostShard.SETTLED);
       }
-      say("copied " + directory + " to " + destination);
+      printLine("copied " + directory + " to " + destination);
     }
     return CommandLine.ExitCode.OK;
   }
@@ -92,7 +92,7 @@ public final class CopyCommand implements Callable<Integer> {
     }
   }
 
-  private synchronized void say(String line) {
+  private synchronized void printLine(String line) {
     out.println(line);
     out.flush();
   }

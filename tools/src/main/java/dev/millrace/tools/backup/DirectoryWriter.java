@@ -92,10 +92,10 @@ final class DirectoryWriter extends BranchWriter {
   }
 
   private void createIndex(String indexed, byte[] record) throws IOException {
-    try (FileOutputStream draft = new FileOutputStream(store.path("temp-index").toFile())) {
-      draft.write(BackupIndex.header(identity, ownFrom));
-      draft.write(record);
-      draft.getFD().sync();
+    try (FileOutputStream temp = new FileOutputStream(store.path("temp-index").toFile())) {
+      temp.write(BackupIndex.header(identity, ownFrom));
+      temp.write(record);
+      temp.getFD().sync();
     }
     store.rename("temp-index", indexed + BackupIndex.SUFFIX);
   }
@@ -161,7 +161,7 @@ final class DirectoryWriter extends BranchWriter {
 
   @Override
   NewBase newBase(long offset) {
-    Path draft = store.directory().resolveSibling(DirectoryLocation.UNFINISHED + "base");
+    Path temp = store.directory().resolveSibling(DirectoryLocation.UNFINISHED + "base");
     return new NewBase() {
       private int crc32c;
 
@@ -170,22 +170,22 @@ final class DirectoryWriter extends BranchWriter {
         BasePart start = dataset.start();
         if (start == null) {
           partial.drop();
-          crc32c = writeWhole(dataset, draft);
+          crc32c = writeWhole(dataset, temp);
         } else {
-          partial.receive(dataset, start, draft);
+          partial.receive(dataset, start, temp);
           crc32c = start.base().crc32c();
         }
-        return Files.size(draft);
+        return Files.size(temp);
       }
 
       @Override
       public boolean adopt() throws IOException {
-        return install(draft, new Checksum(0, Files.size(draft), crc32c), offset);
+        return install(temp, new Checksum(0, Files.size(temp), crc32c), offset);
       }
 
       @Override
       public void close() throws IOException {
-        Files.deleteIfExists(draft);
+        Files.deleteIfExists(temp);
       }
     };
   }
@@ -201,13 +201,13 @@ final class DirectoryWriter extends BranchWriter {
   }
 
   @Override
-  boolean hasCutAt(long offset) {
+  boolean hasSegmentAt(long offset) {
     return store.exists(new SegmentName(offset).fileName());
   }
 
   private boolean install(Path file, Checksum checksum, long offset) throws IOException {
     String name = new BaseName(offset).fileName();
-    if (!hasCutAt(offset) || store.exists(name)) {
+    if (!hasSegmentAt(offset) || store.exists(name)) {
       return false;
     }
     createIndex(name, BackupIndex.of(checksum));

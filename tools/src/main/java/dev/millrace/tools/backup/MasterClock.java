@@ -38,7 +38,7 @@ final class MasterClock implements AutoCloseable {
   private @Nullable RespConnection connection;
   private TimeMark last;
   private @Nullable TimeMark skipped;
-  private long askFrom;
+  private long fetchFrom;
   private long firstSampledOffset = -1;
 
   /**
@@ -52,7 +52,7 @@ final class MasterClock implements AutoCloseable {
     this.address = address;
     this.id = id;
     this.last = known;
-    this.askFrom = known.offset();
+    this.fetchFrom = known.offset();
   }
 
   /** The server's offset at the first sample; -1 before that. */
@@ -91,7 +91,7 @@ final class MasterClock implements AutoCloseable {
       millis = System.currentTimeMillis();
     }
     InfoText info = new InfoText(server.reply());
-    sourceAge.note(info);
+    sourceAge.update(info);
     String current = info.text("master_replid");
     if (info.text("master_link_status").equals("down")
         || !(current.isEmpty() || current.equals(id.hex()))) {
@@ -111,7 +111,7 @@ final class MasterClock implements AutoCloseable {
     while (waiting.size() < WAITING_MAX) {
       List<?> page;
       try {
-        page = server.list("MILLRACE", "TIMES", Long.toString(askFrom));
+        page = server.list("MILLRACE", "TIMES", Long.toString(fetchFrom));
       } catch (ErrorReply e) {
         return true;
       }
@@ -122,7 +122,7 @@ final class MasterClock implements AutoCloseable {
           if (offset > sample.offset() || (offset == sample.offset() && millis > sample.millis())) {
             return true;
           }
-          askFrom = offset;
+          fetchFrom = offset;
           boolean isOwn = mark.get(2).equals("written");
           addRecorded(
               new TimeMark(
@@ -147,7 +147,7 @@ final class MasterClock implements AutoCloseable {
   void addRecorded(TimeMark mark) {
     long pauseMillis = mark.millis() - last.millis();
     if (mark.origin() == TimeMark.Origin.MASTER
-        || (pauseMillis >= 0 && pauseMillis <= TimeSpan.KNOWN_MILLIS)) {
+        || (pauseMillis >= 0 && pauseMillis <= TimeSpan.GAP_MILLIS_MAX)) {
       keepSkipped();
       add(mark);
     }

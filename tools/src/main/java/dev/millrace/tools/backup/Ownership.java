@@ -37,19 +37,19 @@ final class Ownership {
 
   private final Destination destination;
   private final BackupOwner own;
-  private final String consent;
+  private final String replaceableOwner;
   private final Servers servers;
 
   /**
    * Creates the ownership check.
    *
-   * @param consent the value of {@code --replace-deployment}, or empty. It names the owner that
+   * @param replaceableOwner the value of {@code --replace-deployment}, or empty. It names the owner that
    *     this deployment may replace
    */
-  Ownership(Destination destination, BackupOwner own, String consent, Servers servers) {
+  Ownership(Destination destination, BackupOwner own, String replaceableOwner, Servers servers) {
     this.destination = destination;
     this.own = own;
-    this.consent = consent;
+    this.replaceableOwner = replaceableOwner;
     this.servers = servers;
   }
 
@@ -80,7 +80,7 @@ final class Ownership {
     if (recorded != null && recorded.isSameAs(own)) {
       return new Claim(merged, Contention.STAND_BY, "");
     }
-    if (recorded != null && recorded.label().equals(consent)) {
+    if (recorded != null && recorded.label().equals(replaceableOwner)) {
       return takeOver(recorded);
     }
     boolean isUnnamed = recorded == null || recorded.name().isEmpty();
@@ -95,7 +95,7 @@ final class Ownership {
       }
       if (recorded == null || (isUnnamed && recorded.sharesAddressWith(own))) {
         return new Claim(
-            merged.after(last),
+            merged.withFormerIds(last),
             Contention.FAIL,
             "warning: %s names no deployment, and the data of %s does not continue it. It now belongs to %2$s, unless the former dataset's server returns"
                 .formatted(destination, own.label()));

@@ -20,15 +20,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replication connection of a backup, which acts as a replica. While waiting for the server, it
- * runs a {@link Pulse} callback a few times per second. While the owning thread is blocked on
+ * runs a {@link WaitCallback} callback a few times per second. While the owning thread is blocked on
  * storage, a background thread sends keepalive newlines, as a loading replica does.
  *
  * <p>Owned by: one thread at a time; any thread may close the link.
  */
 final class ReplicationLink implements AutoCloseable {
-  static final int PULSE_MILLIS = 200;
-  private static final int SILENCE_SECONDS_MAX = 60;
-  private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final int POLL_MILLIS = 200;
+  private static final int IDLE_SECONDS_MAX = 60;
+  private static final long KEEPALIVE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** We assume that every master's {@code repl-timeout} is at least this long. */
   private static final long TIMEOUT_NANOS_MIN = TimeUnit.SECONDS.toNanos(3);
@@ -42,8 +42,8 @@ final class ReplicationLink implements AutoCloseable {
    * by throwing.
    */
   @FunctionalInterface
-  interface Pulse {
-    void beat() throws IOException;
+  interface WaitCallback {
+    void run() throws IOException;
   }
 
   /**
@@ -62,7 +62,7 @@ final class ReplicationLink implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile long sentNanos = System.nanoTime();
   private boolean isDatasetOnly;
-  private long heardNanos = System.nanoTime();
+  private long receivedNanos = System.nanoTime();
   private @Nullable BasePart offered;
 
   /**
@@ -80,7 +80,7 @@ final class ReplicationLink implements AutoCloseable {
   /** Sends a REPLCONF; returns whether the server accepted it. */
   boolean configure(String option, String value) throws IOException {
     try {
-      connection.ask("REPLCONF", option, value);
+      connection.call("REPLCONF", option, value);
       return true;
     } catch (ErrorReply e) {
       return false;
@@ -104,7 +104,7 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   /** Sends PSYNC with the given replication ID and offset. A null ID requests a full sync. */
-  Sync psync(@Nullable ReplicationId id, long offset, Pulse pulse) throws IOException {
+  Sync psync(@Nullable ReplicationId id, long offset, WaitCallback onWait) throws IOException {
     if (!mode.needsFile()) {
       configure("capa", "eof");
     }
@@ -118,8 +118,8 @@ final class ReplicationLink implements AutoCloseable {
     }
     connection.send(
         "PSYNC", id == null ? "?" : id.hex(), id == null ? "-1" : Long.toString(offset + 1));
-    connection.readTimeout(PULSE_MILLIS);
-    String reply = line(pulse);
+    connection.readTimeout(POLL_MILLIS);
+    String reply = line(onWait);
     if (!isDatasetOnly) {
       keepAlive();
     }
@@ -142,8 +142,8 @@ final class ReplicationLink implements AutoCloseable {
 
   private void sendEmptyLines() {
     try {
-      while (!closed.await(PAUSE_NANOS, TimeUnit.NANOSECONDS)) {
-        if (System.nanoTime() - sentNanos >= PAUSE_NANOS) {
+      while (!closed.await(KEEPALIVE_NANOS, TimeUnit.NANOSECONDS)) {
+        if (System.nanoTime() - sentNanos >= KEEPALIVE_NANOS) {
           synchronized (sending) {
             connection.write(new byte[] {'\n'}, 0, 1);
             connection.flush();
@@ -161,12 +161,12 @@ final class ReplicationLink implements AutoCloseable {
    * Waits until the server starts sending the RDB of a full sync, and returns a handle for reading
    * the RDB.
    */
-  NewBase.Dataset awaitDataset(Sync sync, Pulse pulse) throws IOException {
+  NewBase.Dataset awaitDataset(Sync sync, WaitCallback onWait) throws IOException {
     String first;
     try {
-      first = line(pulse);
+      first = line(onWait);
     } catch (IOException e) {
-      mode.notBegun();
+      mode.rdbNotSent();
       throw e;
     }
     BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
@@ -179,7 +179,7 @@ final class ReplicationLink implements AutoCloseable {
     return new NewBase.Dataset() {
       @Override
       public void writeTo(OutputStream out) throws IOException {
-        receiveDataset(start == null ? first : line(pulse), start, out, pulse);
+        receiveDataset(start == null ? first : line(onWait), start, out, onWait);
       }
 
       @Override
@@ -190,12 +190,12 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   private void receiveDataset(
-      String header, @Nullable BasePart start, OutputStream out, Pulse pulse) throws IOException {
+      String header, @Nullable BasePart start, OutputStream out, WaitCallback onWait) throws IOException {
     if (!header.matches("\\$(\\d{1,18}|EOF:.{40})")) {
       throw new IOException("the server sent no dataset, but: " + header);
     }
     ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-    Payload payload = new Payload(header, pulse, start == null ? mode::disklessTimedOut : () -> {});
+    Payload payload = new Payload(header, onWait, start == null ? mode::disklessTimedOut : () -> {});
 
     try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
       // In a resumable transfer, a "$EOF:" header means that the data is compressed. Do not guess
@@ -213,7 +213,7 @@ final class ReplicationLink implements AutoCloseable {
 
   /** Reads an RDB payload, delimited by the length or the EOF mark in its header. */
   private final class Payload implements ReadableByteChannel {
-    private final Pulse pulse;
+    private final WaitCallback onWait;
     private final byte[] mark;
     private final byte[] buffer = new byte[BUFFER_BYTES + MARK_BYTES];
     private final Runnable onTimeout;
@@ -225,10 +225,10 @@ final class ReplicationLink implements AutoCloseable {
     private int held;
     private long longestPauseNanos;
 
-    Payload(String header, Pulse pulse, Runnable onTimeout) {
+    Payload(String header, WaitCallback onWait, Runnable onTimeout) {
       this.onTimeout = onTimeout;
       boolean hasMark = header.startsWith("$EOF:");
-      this.pulse = pulse;
+      this.onWait = onWait;
       this.mark = hasMark ? header.substring(5).getBytes(StandardCharsets.ISO_8859_1) : new byte[0];
       this.left = hasMark ? Long.MAX_VALUE : Long.parseLong(header.substring(1));
     }
@@ -238,7 +238,7 @@ final class ReplicationLink implements AutoCloseable {
       if (left == 0 || (held == MARK_BYTES && Arrays.equals(buffer, 0, held, mark, 0, held))) {
         return -1;
       }
-      pulse.beat();
+      onWait.run();
       int count = receive((int) Math.min(Math.min(BUFFER_BYTES, into.remaining()), left));
       left -= count;
       int ready = Math.max(0, held + count - mark.length);
@@ -274,12 +274,12 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   /** Reads the next non-empty line. A busy master sends empty lines as keepalives. */
-  private String line(Pulse pulse) throws IOException {
+  private String line(WaitCallback onWait) throws IOException {
     StringBuilder line = new StringBuilder();
     byte[] one = new byte[1];
     while (line.length() < LINE_BYTES_MAX) {
       if (readRaw(one, 0, 1) == 0 || (one[0] == '\n' && line.isEmpty())) {
-        pulse.beat();
+        onWait.run();
       } else if (one[0] == '\n') {
         break;
       } else if (one[0] != '\r') {
@@ -289,7 +289,7 @@ final class ReplicationLink implements AutoCloseable {
     return line.toString();
   }
 
-  /** Reads available stream bytes; returns 0 if none arrive within {@link #PULSE_MILLIS}. */
+  /** Reads available stream bytes; returns 0 if none arrive within {@link #POLL_MILLIS}. */
   synchronized int read(byte[] into, int offset, int length) throws IOException {
     return stream.read(into, offset, length);
   }
@@ -297,9 +297,9 @@ final class ReplicationLink implements AutoCloseable {
   private int readRaw(byte[] into, int offset, int length) throws IOException {
     int count = connection.read(into, offset, length);
     if (count > 0) {
-      heardNanos = System.nanoTime();
-    } else if (System.nanoTime() - heardNanos > TimeUnit.SECONDS.toNanos(SILENCE_SECONDS_MAX)) {
-      throw new IOException("the server has sent nothing for " + SILENCE_SECONDS_MAX + " s");
+      receivedNanos = System.nanoTime();
+    } else if (System.nanoTime() - receivedNanos > TimeUnit.SECONDS.toNanos(IDLE_SECONDS_MAX)) {
+      throw new IOException("the server has sent nothing for " + IDLE_SECONDS_MAX + " s");
     }
     return count;
   }

@@ -24,7 +24,7 @@ final class ShardBackup {
   private static final int BUFFER_BYTES = 256 << 10;
   private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
   private static final long POLL_NANOS =
-      TimeUnit.MILLISECONDS.toNanos(ReplicationLink.PULSE_MILLIS / 2);
+      TimeUnit.MILLISECONDS.toNanos(ReplicationLink.POLL_MILLIS / 2);
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -39,7 +39,7 @@ final class ShardBackup {
   private final MasterSource source;
   private final BackupTarget target;
   private final Consumer<String> report;
-  private final Trouble trouble;
+  private final Trouble failures;
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
   private long polledNanos;
@@ -51,7 +51,7 @@ final class ShardBackup {
     this.source = source;
     this.target = target;
     this.report = report;
-    this.trouble = new Trouble(report);
+    this.failures = new Trouble(report);
     this.sourceAge = new SourceAge(report);
   }
 
@@ -80,13 +80,13 @@ final class ShardBackup {
           break;
         } catch (IOException e) {
           target.requireUsable();
-          String cause = FileTrouble.of(LocalFiles.naming(target.localDirectory(), e));
+          String cause = FileTrouble.of(LocalFiles.withPath(target.localDirectory(), e));
           if (!neededFile && mode.needsFile()) {
             cause += ". The store is slow, so the next sync is not diskless";
           } else if (plan.once() && !hasAdvanced(held, target.heldPart(), ofEarlierRun)) {
             throw new IOException("the backup of " + master + " is incomplete: " + cause, e);
           }
-          trouble("not backing up " + master + ", retrying every second: " + cause);
+          reportFailure("not backing up " + master + ", retrying every second: " + cause);
           var _ = plan.stop().await(1, TimeUnit.SECONDS);
         }
       }
@@ -114,9 +114,9 @@ final class ShardBackup {
     return after.isResumed() && (before == null || before.equals(ofEarlierRun));
   }
 
-  private void trouble(String text) {
+  private void reportFailure(String text) {
     if (!plan.isStopped()) {
-      trouble.report(text);
+      failures.report(text);
     }
   }
 
@@ -125,34 +125,34 @@ final class ShardBackup {
     RespConnection server = plan.connect(master);
     try (ReplicationLink link = new ReplicationLink(server, plan.compress(), mode)) {
       refuseIfJustDemoted(server);
-      Resumption resumption = Resumption.find(target, server, this::trouble);
+      Resumption resumption = Resumption.find(target, server, this::reportFailure);
       if (source.isUnderSentinel()) {
         // Announce an unresolvable address, because a stock Sentinel would otherwise list the
         // backup as a replica.
         link.configure("ip-address", "millrace-backup.invalid");
       }
       link.offerResumption(target.heldPart());
-      long asked = System.nanoTime();
+      long psyncNanos = System.nanoTime();
       ReplicationLink.Sync sync =
           link.psync(
               resumption == null ? null : resumption.id(),
               resumption == null ? 0 : resumption.offset(),
               () -> {
-                requireWanted(master);
-                if (System.nanoTime() - asked > WAIT_REPORT_NANOS) {
-                  trouble("waiting for " + master + " to reply to PSYNC");
+                requireActive(master);
+                if (System.nanoTime() - psyncNanos > WAIT_REPORT_NANOS) {
+                  reportFailure("waiting for " + master + " to reply to PSYNC");
                 }
               });
       RestorePoint divergence = resumption == null ? null : resumption.divergence();
       TimeMark known = target.lastKnown(sync.offset(), !sync.full() && divergence == null);
       try (MasterClock clock = new MasterClock(plan.login(), master, sync.id(), known, sourceAge)) {
-        ReplicationLink.Pulse pulse =
+        ReplicationLink.WaitCallback onWait =
             () -> {
-              requireWanted(master);
+              requireActive(master);
               poll(clock);
             };
         if (sync.full()) {
-          copyDataset(master, link, sync, pulse);
+          copyDataset(master, link, sync, onWait);
         } else if (divergence != null) {
           report.accept(
               "starting a new branch of the backup at offset "
@@ -161,12 +161,12 @@ final class ShardBackup {
           target.fork(divergence, sync.id());
         }
         report.accept("following " + master + " from replication offset " + sync.offset());
-        trouble.end();
+        failures.end();
         Branch.Base base = target.branches().getLast().bases().getLast();
         try (BranchWriter writer = target.append(sync.id());
             BaseRenewal renewal = new BaseRenewal(plan, mode, target, writer, base)) {
           try {
-            follow(new Session(master, sync.id(), link, clock, writer, renewal), pulse);
+            follow(new Session(master, sync.id(), link, clock, writer, renewal), onWait);
           } finally {
             clock.keepSkipped();
             writer.commit(clock.takeUpTo(writer.received()));
@@ -192,7 +192,7 @@ final class ShardBackup {
   }
 
   private void copyDataset(
-      Address master, ReplicationLink link, ReplicationLink.Sync sync, ReplicationLink.Pulse pulse)
+      Address master, ReplicationLink link, ReplicationLink.Sync sync, ReplicationLink.WaitCallback onWait)
       throws IOException {
     report.accept(
         (target.branches().isEmpty()
@@ -200,7 +200,7 @@ final class ShardBackup {
                 : "the server refused a partial resync, so a new backup starts next to the old one: ")
             + "copying the dataset of "
             + master);
-    NewBase.Dataset dataset = link.awaitDataset(sync, pulse);
+    NewBase.Dataset dataset = link.awaitDataset(sync, onWait);
     BasePart start = dataset.start();
     if (start != null && start.isResumed()) {
       report.accept("resuming at byte " + start.position() + " of " + start.base().bytes());
@@ -216,13 +216,13 @@ final class ShardBackup {
       BranchWriter writer,
       BaseRenewal renewal) {}
 
-  private void follow(Session session, ReplicationLink.Pulse pulse) throws IOException {
+  private void follow(Session session, ReplicationLink.WaitCallback onWait) throws IOException {
     BranchWriter writer = session.writer;
     byte[] buffer = new byte[BUFFER_BYTES];
     long committedNanos = System.nanoTime() - COMMIT_NANOS;
     long prunedNanos = System.nanoTime() - MINUTE_NANOS;
     while (true) {
-      pulse.beat();
+      onWait.run();
       long wanted = session.clock.firstSampledOffset();
       boolean caughtUp = plan.once() && wanted >= 0 && writer.received() >= wanted;
       if (caughtUp || System.nanoTime() - committedNanos >= COMMIT_NANOS) {
@@ -230,13 +230,13 @@ final class ShardBackup {
         writer.commit(session.clock.takeUpTo(writer.received()));
         session.link.acknowledge(writer.received(), writer.committed());
         writer.rollIfOld();
-        if (renewBase(session, pulse)
+        if (renewBase(session, onWait)
             || caughtUp
             || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
           prunedNanos = System.nanoTime();
           target.prune(plan.retention());
         }
-        if (caughtUp && !session.renewal.isUnderWay()) {
+        if (caughtUp && !session.renewal.isInProgress()) {
           return;
         }
       }
@@ -252,18 +252,18 @@ final class ShardBackup {
    * added. With {@code --once}, a failure is thrown. Otherwise it is only reported, and the backup
    * continues.
    */
-  private boolean renewBase(Session session, ReplicationLink.Pulse pulse) throws IOException {
+  private boolean renewBase(Session session, ReplicationLink.WaitCallback onWait) throws IOException {
     try {
       if (session.renewal.adoptIfReady()) {
         report.accept("took a new base at replication offset " + session.renewal.baseOffset());
         return true;
       }
-      session.renewal.startIfDue(session.master, session.id, pulse);
+      session.renewal.startIfDue(session.master, session.id, onWait);
     } catch (IOException e) {
       if (plan.once()) {
         throw e;
       }
-      trouble(
+      reportFailure(
           (target.heldPart() == null
                   ? "cannot take a new base, retrying in a minute: "
                   : "the transfer of a new base broke, and will be resumed: ")
@@ -272,7 +272,7 @@ final class ShardBackup {
     return false;
   }
 
-  private void requireWanted(Address master) throws IOException {
+  private void requireActive(Address master) throws IOException {
     target.requireUsable();
     if (plan.isStopped()) {
       throw new IOException("it was stopped");
@@ -292,7 +292,7 @@ final class ShardBackup {
       if (plan.once()) {
         throw e;
       }
-      trouble("cannot read the server's offset and time: " + FileTrouble.of(e));
+      reportFailure("cannot read the server's offset and time: " + FileTrouble.of(e));
     }
     polledNanos = System.nanoTime();
   }

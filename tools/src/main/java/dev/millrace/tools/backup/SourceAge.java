@@ -25,7 +25,7 @@ final class SourceAge {
   /**
    * Reads from the server's {@code INFO replication} whether its data is stale, and how old it is.
    */
-  void note(InfoText info) throws IOException {
+  void update(InfoText info) throws IOException {
     boolean wasStale = staleMillis > 0;
     if (!info.text("master_data_stale").equals("1")) {
       staleMillis = 0;

@@ -180,7 +180,7 @@ public final class StatusCommand implements Callable<Integer> {
       }
       errors.forEach(problem -> lines.add("error   " + problem));
       problems += errors.size();
-      branch.notes().forEach(note -> lines.add("note    " + note));
+      branch.warnings().forEach(note -> lines.add("note    " + note));
       endMillis = last == null ? endMillis : last.millis();
     }
     return endMillis;

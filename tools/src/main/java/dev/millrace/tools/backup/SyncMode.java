@@ -25,7 +25,7 @@ final class SyncMode {
    * Switches back to diskless sync. Called when the master sent no RDB, which may mean that the
    * master cannot write the RDB file to its disk.
    */
-  void notBegun() {
+  void rdbNotSent() {
     needsFile = false;
   }
 }

@@ -110,7 +110,7 @@ final class Topology {
       requireSameKind(destination.stored().shards());
       if (kind == Kind.CLUSTER) {
         return new Lineage(
-            ClusterShards.parse(server.ask("CLUSTER", "NODES")).stream()
+            ClusterShards.parse(server.call("CLUSTER", "NODES")).stream()
                 .map(ClusterShards.Node::id)
                 .collect(Collectors.toSet()),
             null);
@@ -233,7 +233,7 @@ final class Topology {
   private Map<String, Address> askCluster(Address contact, RespConnection server)
       throws IOException {
     long now = System.currentTimeMillis();
-    List<ClusterShards.Node> nodes = ClusterShards.parse(server.ask("CLUSTER", "NODES"));
+    List<ClusterShards.Node> nodes = ClusterShards.parse(server.call("CLUSTER", "NODES"));
     if (nodes.stream().noneMatch(ClusterShards.Node::hasSlots)) {
       throw new NoMasterException(contact + " is a cluster node that knows no master with slots");
     }

@@ -25,7 +25,7 @@ final class UploadQueue {
 
   /** Background work that runs only when the queue is empty. */
   @FunctionalInterface
-  interface Chore {
+  interface IdleTask {
     /** Returns false if there was nothing to do. */
     boolean step() throws IOException;
   }
@@ -65,13 +65,13 @@ final class UploadQueue {
    * Runs the oldest pending write. If the queue is empty, runs one step of the given background
    * work instead. Returns false if there was nothing to do.
    */
-  boolean step(Chore chore) throws IOException {
+  boolean step(IdleTask idleTask) throws IOException {
     running.lock();
     try {
       requireUsable();
       Entry first = entries.peek();
       if (first == null) {
-        return chore.step();
+        return idleTask.step();
       }
       first.task.run();
       entries.remove();

@@ -97,25 +97,25 @@ final class CatalogText {
     Map<String, Long> trash = new TreeMap<>();
     String deleteFailure = "";
     for (String line : lines) {
-      String[] words = line.split(" ", -1);
-      String rest = line.substring(words[0].length() + 1);
-      switch (words[0]) {
+      String[] fields = line.split(" ", -1);
+      String rest = line.substring(fields[0].length() + 1);
+      switch (fields[0]) {
         case "writer" -> writer = rest;
         case "revision" -> {}
         case "sequence" -> sequence = Long.parseLong(rest);
         case "branch" ->
             branches.add(
                 new StoredBranch(
-                    Long.parseLong(words[1]),
-                    Long.parseLong(words[2]),
+                    Long.parseLong(fields[1]),
+                    Long.parseLong(fields[2]),
                     new TreeMap<>(),
                     new ArrayList<>(),
                     new ArrayList<>()));
         case "id" ->
-            branches.getLast().ids().put(Long.parseLong(words[1]), new ReplicationId(words[2]));
+            branches.getLast().ids().put(Long.parseLong(fields[1]), new ReplicationId(fields[2]));
         case "base" -> branches.getLast().bases().add(StoredFile.parse(rest));
         case "stream" -> branches.getLast().stream().add(StoredFile.parse(rest));
-        case "trash" -> trash.put(words[2], Long.parseLong(words[1]));
+        case "trash" -> trash.put(fields[2], Long.parseLong(fields[1]));
         case "delete-failure" -> deleteFailure = rest;
         default -> throw new IllegalArgumentException("unknown line: " + line);
       }

@@ -65,7 +65,7 @@ public final class CatalogWriter {
    */
   public Contents takeOver() throws IOException {
     Contents found = Contents.read(bucket);
-    Catalog before = found.whole();
+    Catalog before = found.catalogWithTails();
     Catalog next =
         before
             .withTrash(
@@ -150,7 +150,7 @@ public final class CatalogWriter {
         StoredFile.tail(
             before.catalog().tailPrefix(),
             before.tails().size(),
-            before.whole().branches().getLast().end(),
+            before.catalogWithTails().branches().getLast().end(),
             end,
             TimeSpan.of(marks));
     upload(tail, bytes, marks);

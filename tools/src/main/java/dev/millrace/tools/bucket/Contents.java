@@ -117,7 +117,7 @@ public record Contents(
   }
 
   /** Returns the catalog with the open segment's incremental uploads appended. */
-  public Catalog whole() {
+  public Catalog catalogWithTails() {
     return tails.isEmpty() ? catalog : catalog.withNewest(branch -> branch.withStream(tails));
   }
 
@@ -134,7 +134,7 @@ public record Contents(
    * storage class. Returns an empty string if the bucket listing shows no problem. A restore tries
    * to read the file anyway, because it may have been retrieved from the archive.
    */
-  public String obstacleTo(StoredFile file) {
+  public String warningFor(StoredFile file) {
     return file.parts().stream()
         .map(Part::name)
         .filter(unreadable::containsKey)
@@ -166,7 +166,7 @@ public record Contents(
 
   /** Returns the total size of the objects in use, excluding those that await deletion. */
   public long usedBytes() {
-    return whole()
+    return catalogWithTails()
         .files()
         .flatMap(file -> file.parts().stream())
         .map(Part::name)

@@ -45,7 +45,7 @@ public final class Downloads implements Closeable {
   }
 
   private final Mode mode;
-  private final Path place;
+  private final Path root;
   private final Progress progress;
   private final Thread atExit = Thread.ofPlatform().unstarted(this::clearAtExit);
 
@@ -57,12 +57,12 @@ public final class Downloads implements Closeable {
   /**
    * Creates the download cache, without touching the disk yet.
    *
-   * @param place where the files go. RESUMABLE mode uses this directory itself, and the other modes
+   * @param root where the files go. RESUMABLE mode uses this directory itself, and the other modes
    *     create a temporary directory inside it
    */
-  public Downloads(Mode mode, Path place, Consumer<String> report) {
+  public Downloads(Mode mode, Path root, Consumer<String> report) {
     this.mode = mode;
-    this.place = place;
+    this.root = root;
     this.progress = new Progress(report);
   }
 
@@ -127,7 +127,7 @@ public final class Downloads implements Closeable {
       }
       contents.bucket().transfers().runAll(tasks);
     } catch (IOException e) {
-      throw LocalFiles.naming(place, e);
+      throw LocalFiles.withPath(root, e);
     }
     return path;
   }
@@ -167,9 +167,9 @@ public final class Downloads implements Closeable {
   private Path pathOf(String name) throws IOException {
     Path parent = directory;
     if (parent == null) {
-      parent = Files.createDirectories(place);
+      parent = Files.createDirectories(root);
       if (mode != Mode.RESUMABLE) {
-        parent = Files.createTempDirectory(place, "millrace-download-");
+        parent = Files.createTempDirectory(root, "millrace-download-");
       }
       directory = parent;
       if (mode == Mode.ALL) {
@@ -188,7 +188,7 @@ public final class Downloads implements Closeable {
 
   /** Deletes the downloaded files. */
   public void clear() throws IOException {
-    Path parent = mode == Mode.RESUMABLE ? place : directory;
+    Path parent = mode == Mode.RESUMABLE ? root : directory;
     if (parent != null && Files.exists(parent)) {
       LocalFiles.delete(parent);
     }

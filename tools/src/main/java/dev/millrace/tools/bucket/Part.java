@@ -101,7 +101,7 @@ record Part(String name, long position, int length) {
     try {
       bytes = bucket.store().get(bucket.prefix() + name).bytes();
     } catch (StoreException e) {
-      throw explained(e);
+      throw withPruneHint(e);
     }
     ByteSource object = ByteSource.of(bytes);
     SeekTable table = SeekTable.read(address, object, bytes.length);
@@ -131,7 +131,7 @@ record Part(String name, long position, int length) {
           ByteSource.of(bucket.store().get(bucket.prefix() + name, start, count).bytes());
       return (into, at) -> bytes.readFully(into, at - start);
     } catch (StoreException e) {
-      throw explained(e);
+      throw withPruneHint(e);
     }
   }
 
@@ -139,7 +139,7 @@ record Part(String name, long position, int length) {
    * Adds a hint to a not-found error. The object existed when we listed the bucket, so a running
    * backup process may have deleted it since then.
    */
-  private static StoreException explained(StoreException failure) {
+  private static StoreException withPruneHint(StoreException failure) {
     return failure.kind() == StoreException.Kind.MISSING
         ? new StoreException(
             failure.kind(),

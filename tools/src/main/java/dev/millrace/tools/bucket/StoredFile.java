@@ -106,13 +106,13 @@ public record StoredFile(String stem, long start, long end, long bytes, @Nullabl
   }
 
   static StoredFile parse(String line) {
-    String[] words = line.split(" ", -1);
+    String[] fields = line.split(" ", -1);
     return new StoredFile(
-        words[0],
-        Long.parseLong(words[1]),
-        Long.parseLong(words[2]),
-        Long.parseLong(words[3]),
-        parseTimes(words[4]));
+        fields[0],
+        Long.parseLong(fields[1]),
+        Long.parseLong(fields[2]),
+        Long.parseLong(fields[3]),
+        parseTimes(fields[4]));
   }
 
   private static String text(@Nullable TimeSpan times) {

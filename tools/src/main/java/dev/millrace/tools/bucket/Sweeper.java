@@ -27,7 +27,7 @@ public final class Sweeper {
   private static final int STEP_OBJECTS = 32;
   private static final Duration RETRY = Duration.ofMinutes(10);
 
-  private record Sweep(Map<String, Long> due, Queue<String> doomed) {}
+  private record Sweep(Map<String, Long> due, Queue<String> toDelete) {}
 
   private final CatalogWriter writer;
   private final Duration grace;
@@ -58,14 +58,14 @@ public final class Sweeper {
       sweep = plan();
       return sweep != null;
     }
-    if (current.doomed.isEmpty()) {
+    if (current.toDelete.isEmpty()) {
       finish(current.due, "", grace);
       return true;
     }
     Contents contents = writer.contents();
     Bucket bucket = contents.bucket();
     List<Transfers.Task> deletes = new ArrayList<>();
-    for (String name : current.doomed.stream().limit(STEP_OBJECTS).toList()) {
+    for (String name : current.toDelete.stream().limit(STEP_OBJECTS).toList()) {
       deletes.add(() -> {
         bucket.store().delete(bucket.prefix() + name);
         contents.objects().remove(name);
@@ -73,7 +73,7 @@ public final class Sweeper {
     }
     try {
       bucket.transfers().runAll(deletes);
-      deletes.forEach(_ -> current.doomed.remove());
+      deletes.forEach(_ -> current.toDelete.remove());
     } catch (StoreException e) {
       report.accept("cannot delete old objects, retrying in 10 minutes: " + e.getMessage());
       finish(Map.of(), String.valueOf(e.getMessage()), RETRY);
@@ -102,9 +102,9 @@ public final class Sweeper {
     if (due.isEmpty() || now < notBeforeMillis) {
       return null;
     }
-    Catalog catalog = writer.contents().whole();
+    Catalog catalog = writer.contents().catalogWithTails();
     Set<String> used = catalog.files().map(StoredFile::stem).collect(Collectors.toSet());
-    Queue<String> doomed = new ArrayDeque<>();
+    Queue<String> toDelete = new ArrayDeque<>();
     for (String name : new TreeMap<>(writer.contents().bucket().list()).keySet()) {
       StoredFile.ObjectName object = StoredFile.ObjectName.parse(name).orElse(null);
       if (object != null && !used.contains(object.stem())) {
@@ -112,10 +112,10 @@ public final class Sweeper {
         if (entries.isEmpty()
             ? object.generation() < catalog.generation()
             : due.keySet().containsAll(entries)) {
-          doomed.add(name);
+          toDelete.add(name);
         }
       }
     }
-    return new Sweep(due, doomed);
+    return new Sweep(due, toDelete);
   }
 }

@@ -69,7 +69,7 @@ public final class CompareCommand implements Callable<Integer> {
       if (StockComparison.isStock(first) || StockComparison.isStock(second)) {
         return compareWithStock(new StockComparison(first, second).compare());
       }
-      Pair all = ask(first, second, "PARTS");
+      Pair all = fetchDigests(first, second, "PARTS");
       // Compare the per-partition digests too. They cover expiry times and consumer groups, which
       // the overall digest omits.
       if (all.one.digest().equals(all.other.digest())
@@ -83,7 +83,7 @@ public final class CompareCommand implements Callable<Integer> {
           "different at offset %d: %d keys on the first server, %d on the second%n",
           all.one.offset(), all.one.keyCount(), all.other.keyCount());
       Long part = firstDifference(all.one.parts(), all.other.parts());
-      Pair some = ask(first, second, "KEYS", String.valueOf(part));
+      Pair some = fetchDigests(first, second, "KEYS", String.valueOf(part));
       DatasetDigest.Key key = firstDifference(some.one.keys(), some.other.keys());
       if (key == null) {
         out.printf("the keys of part %d became equal by offset %d%n", part, some.one.offset());
@@ -132,7 +132,7 @@ public final class CompareCommand implements Callable<Integer> {
    * slightly ahead of both servers. If a server has already passed the offset, the next attempt
    * aims further ahead.
    */
-  private static Pair ask(RespConnection one, RespConnection other, String... detail)
+  private static Pair fetchDigests(RespConnection one, RespConnection other, String... detail)
       throws IOException, InterruptedException {
     long lead = 0;
     IOException last =
@@ -141,20 +141,20 @@ public final class CompareCommand implements Callable<Integer> {
       long offset = Math.max(offset(one), offset(other)) + lead;
       send(one, offset, detail);
       send(other, offset, detail);
-      DatasetDigest here = null;
-      DatasetDigest there = null;
+      DatasetDigest first = null;
+      DatasetDigest second = null;
       try {
-        here = DatasetDigest.of(one.value());
+        first = DatasetDigest.of(one.value());
       } catch (IOException e) {
         last = requireRetryable(e, offset);
       }
       try {
-        there = DatasetDigest.of(other.value());
+        second = DatasetDigest.of(other.value());
       } catch (IOException e) {
         last = requireRetryable(e, offset);
       }
-      if (here != null && there != null && here.offset() == there.offset()) {
-        return new Pair(here, there);
+      if (first != null && second != null && first.offset() == second.offset()) {
+        return new Pair(first, second);
       }
       lead = Math.clamp(lead * LEAD_GROWTH, FIRST_LEAD_BYTES, LEAD_BYTES_MAX);
       TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);

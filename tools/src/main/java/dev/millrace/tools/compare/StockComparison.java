@@ -28,7 +28,7 @@ final class StockComparison {
   /** Whether a server lacks the MILLRACE command. */
   static boolean isStock(RespConnection server) throws IOException {
     try {
-      server.ask("MILLRACE");
+      server.call("MILLRACE");
       return false;
     } catch (IOException e) {
       return String.valueOf(e.getMessage()).contains("unknown command");
@@ -63,10 +63,10 @@ final class StockComparison {
     }
     one.send("DEBUG", "DIGEST");
     other.send("DEBUG", "DIGEST");
-    String here = one.reply();
-    String there = other.reply();
+    String first = one.reply();
+    String second = other.reply();
     return offset(one) == offset && offset(other) == offset
-        ? new Result(offset, here, there)
+        ? new Result(offset, first, second)
         : null;
   }
 

@@ -18,14 +18,14 @@ final class Accounts implements AutoCloseable {
    * The timeout for WAIT. If no replica confirms a deposit in this time, the deposit counts as
    * unacknowledged.
    */
-  private static final String CONFIRM_MILLIS = "100";
+  private static final String WAIT_MILLIS = "100";
 
   private static final int REPLY_MILLIS_MAX = 5_000;
   private static final int RETRY_MILLIS = 5;
   private static final String MOVED = "MOVED ";
 
   private final int[] ports;
-  private final int[] places;
+  private final int[] ownerPorts;
   private final Map<Integer, RespConnection> connections = new HashMap<>();
 
   /**
@@ -36,38 +36,38 @@ final class Accounts implements AutoCloseable {
    */
   Accounts(int count, int[] ports) {
     this.ports = ports.clone();
-    this.places = new int[count];
+    this.ownerPorts = new int[count];
     for (int account = 0; account < count; account++) {
-      places[account] = ports[0];
+      ownerPorts[account] = ports[0];
     }
   }
 
   /** A request to the node that owns an account. */
   @FunctionalInterface
-  private interface Question {
+  private interface NodeRequest {
     String ask(RespConnection node) throws IOException;
   }
 
-  private String askOwner(int account, Question question) throws InterruptedException {
+  private String askOwner(int account, NodeRequest request) throws InterruptedException {
     while (true) {
-      int port = places[account];
+      int port = ownerPorts[account];
       try {
         RespConnection node = connections.get(port);
         if (node == null) {
           node = new RespConnection(port, REPLY_MILLIS_MAX);
           connections.put(port, node);
         }
-        return question.ask(node);
-      } catch (ErrorReply elsewhere) {
-        if (elsewhere.text().startsWith(MOVED)) {
-          String address = elsewhere.text();
-          places[account] = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
+        return request.ask(node);
+      } catch (ErrorReply error) {
+        if (error.text().startsWith(MOVED)) {
+          String address = error.text();
+          ownerPorts[account] = Integer.parseInt(address.substring(address.lastIndexOf(':') + 1));
         } else {
           TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
         }
       } catch (IOException gone) {
         disconnect(port);
-        places[account] = after(port);
+        ownerPorts[account] = nextPort(port);
         TimeUnit.MILLISECONDS.sleep(RETRY_MILLIS);
       }
     }
@@ -84,7 +84,7 @@ final class Accounts implements AutoCloseable {
    * Returns the port of the next node to try. Any node will do, because it redirects us to the
    * account's owner.
    */
-  private int after(int port) {
+  private int nextPort(int port) {
     for (int i = 0; i < ports.length; i++) {
       if (ports[i] == port) {
         return ports[(i + 1) % ports.length];
@@ -100,30 +100,30 @@ final class Accounts implements AutoCloseable {
   /** Stores filler data for an account, so that the migration has something to move. */
   void history(int account, String text) throws InterruptedException {
     String key = "history:{" + account + "}";
-    askOwner(account, node -> node.ask("SET", key, text));
+    askOwner(account, node -> node.call("SET", key, text));
   }
 
   /** Increments an account and returns the new balance. */
   long deposit(int account) throws InterruptedException {
-    return Long.parseLong(askOwner(account, node -> node.ask("INCR", balance(account))));
+    return Long.parseLong(askOwner(account, node -> node.call("INCR", balance(account))));
   }
 
   /**
    * Sends WAIT and returns whether a replica has acknowledged the last deposit. The caller must
    * pass the account of that deposit, so that WAIT uses the same connection.
    */
-  boolean isConfirmed(int account) {
-    RespConnection node = connections.get(places[account]);
+  boolean isAcknowledged(int account) {
+    RespConnection node = connections.get(ownerPorts[account]);
     try {
-      return node != null && Long.parseLong(node.ask("WAIT", "1", CONFIRM_MILLIS)) > 0;
+      return node != null && Long.parseLong(node.call("WAIT", "1", WAIT_MILLIS)) > 0;
     } catch (IOException gone) {
-      disconnect(places[account]);
+      disconnect(ownerPorts[account]);
       return false;
     }
   }
 
   long balanceOf(int account) throws InterruptedException {
-    String balance = askOwner(account, node -> node.ask("GET", balance(account)));
+    String balance = askOwner(account, node -> node.call("GET", balance(account)));
     return balance.isEmpty() ? 0 : Long.parseLong(balance);
   }
 

@@ -30,7 +30,7 @@ final class ClusterDemo {
   private final DemoDirectory directory;
   private final long datasetBytes;
   private final int slots;
-  private final int calmSeconds;
+  private final int baselineSeconds;
   private final SplittableRandom random = new SplittableRandom();
   private final List<Depositor> depositors = new ArrayList<>();
   private final List<Phase> phases = new ArrayList<>();
@@ -45,12 +45,12 @@ final class ClusterDemo {
   }
 
   ClusterDemo(
-      Screen screen, DemoDirectory directory, long datasetBytes, int slots, int calmSeconds) {
+      Screen screen, DemoDirectory directory, long datasetBytes, int slots, int baselineSeconds) {
     this.screen = screen;
     this.directory = directory;
     this.datasetBytes = datasetBytes;
     this.slots = slots;
-    this.calmSeconds = calmSeconds;
+    this.baselineSeconds = baselineSeconds;
   }
 
   /**
@@ -63,15 +63,15 @@ final class ClusterDemo {
 
   /** Runs the demo; returns true if no acknowledged write was lost. */
   boolean run() throws IOException, InterruptedException {
-    screen.say("Millrace cluster demo: slot migration and failover while clients write.");
-    screen.say("");
-    screen.say("1. Start six nodes: three masters that share the keys, each with one replica.");
+    screen.println("Millrace cluster demo: slot migration and failover while clients write.");
+    screen.println("");
+    screen.println("1. Start six nodes: three masters that share the keys, each with one replica.");
     DemoCluster cluster = new DemoCluster(directory);
     try {
       cluster.join();
       return steps(cluster);
     } catch (IOException e) {
-      cluster.lastWords(screen);
+      cluster.printLastOutput(screen);
       throw e;
     }
   }
@@ -94,7 +94,7 @@ final class ClusterDemo {
         replaceMaster(cluster);
       } finally {
         for (Depositor depositor : depositors) {
-          depositor.end();
+          depositor.stop();
         }
       }
       return result();
@@ -104,7 +104,7 @@ final class ClusterDemo {
   }
 
   private void load(Accounts client) throws InterruptedException {
-    screen.say(
+    screen.println(
         format(ROOT, "2. Load %d accounts, %d MB in total.", ACCOUNTS, datasetBytes / 1_000_000));
     int length = (int) Math.max(1, datasetBytes / ACCOUNTS);
     for (int account = 0; account < ACCOUNTS; account++) {
@@ -124,34 +124,34 @@ final class ClusterDemo {
   }
 
   private void begin(String phase) {
-    phases.add(new Phase(phase, depositors.stream().map(Depositor::recordInto).toList()));
+    phases.add(new Phase(phase, depositors.stream().map(Depositor::newHistogram).toList()));
   }
 
   private void measureBaseline() throws InterruptedException {
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "3. %d clients deposit into random accounts and wait for a replica's"
                 + " acknowledgement (%d s).",
             CLIENTS,
-            calmSeconds));
+            baselineSeconds));
     // Warm up before measuring.
     TimeUnit.SECONDS.sleep(1);
     begin("before");
-    TimeUnit.SECONDS.sleep(calmSeconds);
+    TimeUnit.SECONDS.sleep(baselineSeconds);
   }
 
   /** Moves slots from the first master to the second. */
   private void move(DemoCluster cluster) throws IOException, InterruptedException {
     DemoCluster.Node target = cluster.master(1);
     String last = Integer.toString(slots - 1);
-    screen.say(
+    screen.println(
         format(ROOT, "4. Migrate %d slots to another master, by sending it this command:", slots));
-    screen.say("   CLUSTER MIGRATION IMPORT 0 " + last);
+    screen.println("   CLUSTER MIGRATION IMPORT 0 " + last);
     begin("during slot migration");
     long began = System.nanoTime();
     try (RespConnection node = target.connect()) {
-      String id = node.ask("CLUSTER", "MIGRATION", "IMPORT", "0", last);
+      String id = node.call("CLUSTER", "MIGRATION", "IMPORT", "0", last);
       String state = "";
       while (!state.equals("completed")) {
         TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
@@ -162,7 +162,7 @@ final class ClusterDemo {
           throw new IOException("slot migration failed: " + field(fields, "last_error"));
         }
         if (state.equals("completed")) {
-          screen.say(
+          screen.println(
               format(
                   ROOT,
                   "   Migrated in %.1f s. Writes to these slots paused for %s ms; other"
@@ -172,7 +172,7 @@ final class ClusterDemo {
         }
       }
     }
-    DemoCluster.awaitLevel(target, cluster.replica(1));
+    DemoCluster.awaitCaughtUp(target, cluster.replica(1));
   }
 
   private static String field(List<?> fields, String name) {
@@ -183,20 +183,20 @@ final class ClusterDemo {
   private void replaceMaster(DemoCluster cluster) throws IOException, InterruptedException {
     DemoCluster.Node master = cluster.master(1);
     DemoCluster.Node replica = cluster.replica(1);
-    screen.say("5. Kill the master that received the slots (SIGKILL).");
+    screen.println("5. Kill the master that received the slots (SIGKILL).");
     begin("during failover");
     long killed = System.nanoTime();
     master.kill();
     DemoCluster.await(
         "no replica was promoted to master",
         () -> replica.replication().text("role").equals("master"));
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "   The other nodes marked it as failed and elected its replica in %.1f s.",
             secondsSince(killed)));
     TimeUnit.SECONDS.sleep(1);
-    screen.say("6. Restart the killed node: it rejoins as a replica of the new master.");
+    screen.println("6. Restart the killed node: it rejoins as a replica of the new master.");
     begin("after failover");
     cluster.restart(master);
     DemoCluster.await(
@@ -206,18 +206,18 @@ final class ClusterDemo {
           return replication.text("role").equals("slave")
               && replication.text("master_link_status").equals("up");
         });
-    screen.say("   " + replica.replication().text("last_resync"));
+    screen.println("   " + replica.replication().text("last_resync"));
     TimeUnit.SECONDS.sleep(1);
   }
 
   private boolean result() throws InterruptedException {
-    screen.say("7. Stop the clients and read every account.");
-    screen.say("");
-    screen.say("Result");
-    screen.say(format(ROOT, "   %-29s %10s %12s %12s", "deposits", "number", "p99", "longest"));
+    screen.println("7. Stop the clients and read every account.");
+    screen.println("");
+    screen.println("Result");
+    screen.println(format(ROOT, "   %-29s %10s %12s %12s", "deposits", "number", "p99", "longest"));
     for (Phase phase : phases) {
       Histogram all = phase.all();
-      screen.say(
+      screen.println(
           format(
               ROOT,
               "   %-29s %10d %9.2f ms %9.2f ms",
@@ -226,21 +226,21 @@ final class ClusterDemo {
               all.getValueAtPercentile(99) / 1e6,
               all.getMaxValue() / 1e6));
     }
-    long confirmed = 0;
+    long acknowledged = 0;
     long lost = 0;
     for (Depositor depositor : depositors) {
-      confirmed += depositor.deposits();
+      acknowledged += depositor.deposits();
       lost += depositor.lost();
     }
-    screen.say(format(ROOT, "   %-29s %10d", "acknowledged by a replica", confirmed));
-    screen.say(format(ROOT, "   %-29s %10d", "of which lost", lost));
-    screen.say("");
-    boolean kept = lost == 0 && confirmed > 0;
-    screen.say(
-        kept
+    screen.println(format(ROOT, "   %-29s %10d", "acknowledged by a replica", acknowledged));
+    screen.println(format(ROOT, "   %-29s %10d", "of which lost", lost));
+    screen.println("");
+    boolean passed = lost == 0 && acknowledged > 0;
+    screen.println(
+        passed
             ? "PASSED: every acknowledged deposit survived the slot migration and the failover."
             : "FAILED: deposits that a replica had acknowledged were lost.");
-    return kept;
+    return passed;
   }
 
   private static double secondsSince(long nanos) {

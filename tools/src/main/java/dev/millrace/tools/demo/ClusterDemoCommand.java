@@ -45,7 +45,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
       paramLabel = "N",
       description =
           "How long to measure the clients before the migration (default: ${DEFAULT-VALUE}).")
-  private int calmSeconds = 4;
+  private int baselineSeconds = 4;
 
   @Mixin private DemoPlace place = new DemoPlace();
 
@@ -61,23 +61,23 @@ public final class ClusterDemoCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     requireBetween("--dataset-mb", datasetMegabytes, 1, 100_000);
     requireBetween("--slots", slots, 1, DemoCluster.SLOTS_OF_FIRST);
-    requireBetween("--calm-seconds", calmSeconds, 1, 3600);
+    requireBetween("--calm-seconds", baselineSeconds, 1, 3600);
     long bytes = datasetMegabytes * 1_000_000L;
     try (DemoDirectory directory = place.open(ClusterDemo.diskBytes(bytes))) {
       Screen screen = new Screen(out, terminal);
-      boolean held = new ClusterDemo(screen, directory, bytes, slots, calmSeconds).run();
+      boolean passed = new ClusterDemo(screen, directory, bytes, slots, baselineSeconds).run();
       if (place.isKept()) {
-        screen.say("");
-        screen.say("The files are in " + directory.path());
+        screen.println("");
+        screen.println("The files are in " + directory.path());
       }
-      return held ? CommandLine.ExitCode.OK : FAILED;
+      return passed ? CommandLine.ExitCode.OK : FAILED;
     }
   }
 
-  private void requireBetween(String option, int value, int least, int most) {
-    if ((value < least || value > most) && spec != null) {
+  private void requireBetween(String option, int value, int min, int max) {
+    if ((value < min || value > max) && spec != null) {
       throw new ParameterException(
-          spec.commandLine(), option + " must be between " + least + " and " + most);
+          spec.commandLine(), option + " must be between " + min + " and " + max);
     }
   }
 }

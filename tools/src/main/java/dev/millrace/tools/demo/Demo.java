@@ -51,7 +51,7 @@ final class Demo {
    * @param missedBytes the minimum stream bytes written while the replica is disconnected
    * @param segmentBytes the master's {@code aof-segment-size}
    * @param writesPerSecond the write load while the replica catches up
-   * @param calmSeconds the duration of the baseline measurement
+   * @param baselineSeconds the duration of the baseline measurement
    * @param transferBytesPerSecond the master's {@code repl-transfer-max-rate}
    */
   record Sizes(
@@ -59,7 +59,7 @@ final class Demo {
       long missedBytes,
       long segmentBytes,
       int writesPerSecond,
-      int calmSeconds,
+      int baselineSeconds,
       long transferBytesPerSecond) {
     private static final long SPARE_BYTES = 256 << 20;
 
@@ -103,28 +103,28 @@ final class Demo {
 
   /** Runs the demo; returns true if all checks passed. */
   boolean run() throws IOException, InterruptedException {
-    screen.say("Millrace demo: after an outage, a replica catches up from the AOF on disk");
-    screen.say("by a partial resync instead of a full sync.");
-    screen.say("");
-    screen.say(
+    screen.println("Millrace demo: after an outage, a replica catches up from the AOF on disk");
+    screen.println("by a partial resync instead of a full sync.");
+    screen.println("");
+    screen.println(
         format(ROOT, "   files    %s%s", directory.path(), kept ? "" : " (removed at the end)"));
-    screen.say(format(ROOT, "   replica  %s", program.title()));
-    screen.say(
-        processors.areDealtOut()
+    screen.println(format(ROOT, "   replica  %s", program.title()));
+    screen.println(
+        processors.hasReplicaCore()
             ? format(
                 ROOT,
                 "   machine  %d cores, one reserved for the replica to simulate a separate host",
                 processors.all().size())
             : "   machine  master, client and replica share all cores");
-    screen.say("");
+    screen.println("");
     try {
       processors.confineThisProcess();
       return steps();
     } catch (IOException e) {
       for (ServerProcess server : servers) {
-        screen.say("");
-        screen.say(format(ROOT, "Last output of %s:", server.name()));
-        screen.say(server.lastLines());
+        screen.println("");
+        screen.println(format(ROOT, "Last output of %s:", server.name()));
+        screen.println(server.lastLines());
       }
       throw e;
     } finally {
@@ -138,18 +138,18 @@ final class Demo {
       load(toMaster);
       ServerProcess replica = startReplica(master);
       try (RespConnection toReplica = connect(replica)) {
-        follow(toMaster, toReplica);
+        awaitInitialSync(toMaster, toReplica);
         Counters before = Counters.of(toMaster);
-        long leftAt = disconnect(replica, toMaster, toReplica);
+        long disconnectOffset = disconnect(replica, toMaster, toReplica);
         missWrites(toMaster);
-        Outcome outcome = reconnect(master, replica, toMaster, toReplica, leftAt, before);
-        boolean held = outcome.print(screen);
+        Outcome outcome = reconnect(master, replica, toMaster, toReplica, disconnectOffset, before);
+        boolean passed = outcome.print(screen);
         if (kept) {
-          screen.say("");
-          screen.say(
+          screen.println("");
+          screen.println(
               format(ROOT, "Inspect the AOF:  ./millrace aof inspect %s/master", directory.path()));
         }
-        return held;
+        return passed;
       }
     }
   }
@@ -162,7 +162,7 @@ final class Demo {
     int port = ServerProcess.freePort();
     long retention =
         Math.max(RETENTION_BYTES_MIN, 2 * (sizes.datasetBytes() + sizes.missedBytes()));
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "1. Start a Millrace master on port %d: repl-backlog-size %d MB, aof-segment-size %d MB,"
@@ -205,14 +205,14 @@ final class Demo {
                     "--enable-debug-command",
                     "yes")));
     servers.add(master);
-    master.awaitAnswer();
+    master.awaitReady();
     return master;
   }
 
   private ServerProcess startReplica(ServerProcess master)
       throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
-    screen.say(format(ROOT, "3. Start %s as its replica on port %d.", program.name(), port));
+    screen.println(format(ROOT, "3. Start %s as its replica on port %d.", program.name(), port));
     ServerProcess replica =
         directory.start(
             "the replica",
@@ -235,12 +235,12 @@ final class Demo {
                     "--enable-debug-command",
                     "yes")));
     servers.add(replica);
-    replica.awaitAnswer();
+    replica.awaitReady();
     return replica;
   }
 
   private void load(RespConnection toMaster) throws IOException {
-    screen.say(format(ROOT, "2. Load a dataset of %s.", megabytes(sizes.datasetBytes())));
+    screen.println(format(ROOT, "2. Load a dataset of %s.", megabytes(sizes.datasetBytes())));
     long began = System.nanoTime();
     long keys = sizes.keys();
     for (long key = 0; key < keys; ) {
@@ -263,11 +263,11 @@ final class Demo {
     }
   }
 
-  private void follow(RespConnection toMaster, RespConnection toReplica)
+  private void awaitInitialSync(RespConnection toMaster, RespConnection toReplica)
       throws IOException, InterruptedException {
     long began = System.nanoTime();
     awaitCaughtUp(toMaster, toReplica, began + TIMEOUT_NANOS);
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "   The replica was empty, so it needed one initial full sync: %.1f s.",
@@ -296,13 +296,13 @@ final class Demo {
       throws IOException, InterruptedException {
     long offset = toReplica.info("replication").number("slave_repl_offset");
     replica.pause();
-    toMaster.ask("CLIENT", "KILL", "TYPE", "replica");
-    screen.say(format(ROOT, "4. The replica disconnects at replication offset %d.", offset));
+    toMaster.call("CLIENT", "KILL", "TYPE", "replica");
+    screen.println(format(ROOT, "4. The replica disconnects at replication offset %d.", offset));
     return offset;
   }
 
   private void missWrites(RespConnection toMaster) throws IOException, InterruptedException {
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "   Meanwhile %s is written: %d times the master's in-memory backlog.",
@@ -312,7 +312,7 @@ final class Demo {
     long written = 0;
     while (written < sizes.missedBytes()) {
       for (int i = 0; i < PIPELINE; i++) {
-        writes.set(toMaster, writes.any(sizes.keys()));
+        writes.set(toMaster, writes.randomBelow(sizes.keys()));
       }
       awaitOk(toMaster, PIPELINE);
       written += (long) PIPELINE * writes.commandBytes();
@@ -339,49 +339,49 @@ final class Demo {
       ServerProcess replica,
       RespConnection toMaster,
       RespConnection toReplica,
-      long leftAt,
+      long disconnectOffset,
       Counters before)
       throws IOException, InterruptedException {
-    Histogram calm = WriteLoad.histogram();
-    Histogram betweenTimes = WriteLoad.histogram();
+    Histogram baseline = WriteLoad.histogram();
+    Histogram unmeasured = WriteLoad.histogram();
     Histogram busy = WriteLoad.histogram();
     Timing timing;
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "5. A client sends %d writes/s (baseline measured for %d s); then the replica"
                 + " reconnects.",
             sizes.writesPerSecond(),
-            sizes.calmSeconds()));
+            sizes.baselineSeconds()));
     try (WriteLoad load =
         new WriteLoad(
-            connect(master), writes, sizes.keys(), sizes.writesPerSecond(), betweenTimes)) {
+            connect(master), writes, sizes.keys(), sizes.writesPerSecond(), unmeasured)) {
       load.start();
       // Let the bulk load's background work finish, so that it does not skew the baseline.
       TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
-      load.recordInto(calm);
-      long calmEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(sizes.calmSeconds());
-      while (System.nanoTime() < calmEnd) {
+      load.recordInto(baseline);
+      long baselineEnd = System.nanoTime() + TimeUnit.SECONDS.toNanos(sizes.baselineSeconds());
+      while (System.nanoTime() < baselineEnd) {
         // Poll INFO during the baseline too, so that both latency measurements include the polling
         // overhead.
         toMaster.info("replication");
         TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
       }
-      load.recordInto(betweenTimes);
+      load.recordInto(unmeasured);
       long returned = System.nanoTime();
       replica.resume();
       long linked = awaitLink(toMaster);
       load.recordInto(busy);
-      long levelOffset = watch(toMaster, toReplica, leftAt, linked);
-      load.recordInto(betweenTimes);
-      timing = new Timing(returned, linked, System.nanoTime(), levelOffset - leftAt);
+      long caughtUpOffset = watch(toMaster, toReplica, disconnectOffset, linked);
+      load.recordInto(unmeasured);
+      timing = new Timing(returned, linked, System.nanoTime(), caughtUpOffset - disconnectOffset);
     }
-    screen.say("6. Stop the client and compare master and replica.");
+    screen.println("6. Stop the client and compare master and replica.");
     awaitCaughtUp(toMaster, toReplica, System.nanoTime() + TIMEOUT_NANOS);
     Counters after = Counters.of(toMaster);
-    String masterDigest = toMaster.ask("DEBUG", "DIGEST");
-    String replicaDigest = toReplica.ask("DEBUG", "DIGEST");
-    return new Outcome(leftAt, timing, before, after, calm, busy, masterDigest, replicaDigest);
+    String masterDigest = toMaster.call("DEBUG", "DIGEST");
+    String replicaDigest = toReplica.call("DEBUG", "DIGEST");
+    return new Outcome(disconnectOffset, timing, before, after, baseline, busy, masterDigest, replicaDigest);
   }
 
   private static long awaitLink(RespConnection toMaster) throws IOException, InterruptedException {
@@ -396,26 +396,26 @@ final class Demo {
   }
 
   /** Shows the replica's progress; returns the offset at which it caught up. */
-  private long watch(RespConnection toMaster, RespConnection toReplica, long leftAt, long began)
+  private long watch(RespConnection toMaster, RespConnection toReplica, long disconnectOffset, long began)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
-    long seen = leftAt;
+    long seen = disconnectOffset;
     while (true) {
       // Read the master's offset before the replica's. The replica has caught up if it has reached
       // that offset, even if the master has moved on.
       InfoText master = toMaster.info("replication");
       long end = master.number("master_repl_offset");
       InfoText replica = toReplica.info("replication");
-      long at = Math.max(leftAt, replica.number("slave_repl_offset"));
+      long at = Math.max(disconnectOffset, replica.number("slave_repl_offset"));
       String text =
           format(
               ROOT,
               "%.1f of %.1f MB  %s%s",
-              (at - leftAt) / MEGABYTE,
-              (end - leftAt) / MEGABYTE,
-              rate(at - leftAt, began),
+              (at - disconnectOffset) / MEGABYTE,
+              (end - disconnectOffset) / MEGABYTE,
+              rate(at - disconnectOffset, began),
               age(master, replica));
-      screen.progress(at - leftAt, end - leftAt, text);
+      screen.progress(at - disconnectOffset, end - disconnectOffset, text);
       if (at >= end && replica.text("master_link_status").equals("up")) {
         screen.progressDone();
         return at;

@@ -64,9 +64,9 @@ final class DemoCluster {
       return new RespConnection(port, REPLY_MILLIS_MAX);
     }
 
-    private String ask(String... words) throws IOException {
+    private String ask(String... arguments) throws IOException {
       try (RespConnection node = connect()) {
-        return node.ask(words);
+        return node.call(arguments);
       }
     }
 
@@ -107,7 +107,7 @@ final class DemoCluster {
       nodes.add(new Node("replica-" + i, directory));
     }
     for (Node node : nodes) {
-      node.process.awaitAnswer();
+      node.process.awaitReady();
     }
   }
 
@@ -137,10 +137,10 @@ final class DemoCluster {
       master.ask("CLUSTER", "ADDSLOTSRANGE", first, last);
       master.ask("CLUSTER", "SET-CONFIG-EPOCH", Integer.toString(i + 1));
     }
-    Node inviting = master(0);
+    Node seed = master(0);
     for (Node node : nodes.subList(1, nodes.size())) {
       String port = Integer.toString(node.port);
-      inviting.ask("CLUSTER", "MEET", "127.0.0.1", port, Integer.toString(node.busPort));
+      seed.ask("CLUSTER", "MEET", "127.0.0.1", port, Integer.toString(node.busPort));
     }
     await(
         "the nodes did not discover each other",
@@ -177,34 +177,34 @@ final class DemoCluster {
   }
 
   /** Waits until a replica reaches its master's current offset. */
-  static void awaitLevel(Node master, Node replica) throws IOException, InterruptedException {
+  static void awaitCaughtUp(Node master, Node replica) throws IOException, InterruptedException {
     long end = master.replication().number("master_repl_offset");
     await(
         "a replica did not catch up",
         () -> {
-          InfoText there = replica.replication();
-          return there.text("master_link_status").equals("up")
-              && there.number("slave_repl_offset") >= end;
+          InfoText info = replica.replication();
+          return info.text("master_link_status").equals("up")
+              && info.number("slave_repl_offset") >= end;
         });
   }
 
   /** Restarts a killed node. */
   void restart(Node node) throws IOException, InterruptedException {
     node.process = directory.start(node.name, node.port, node.command);
-    node.process.awaitAnswer();
+    node.process.awaitReady();
   }
 
   /**
    * Waits up to two minutes for a condition.
    *
-   * @param otherwise the error message on timeout
+   * @param timeoutMessage the error message on timeout
    */
-  static void await(String otherwise, Condition condition)
+  static void await(String timeoutMessage, Condition condition)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     while (!holds(condition)) {
       if (System.nanoTime() > deadline) {
-        throw new IOException(otherwise);
+        throw new IOException(timeoutMessage);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
     }
@@ -221,11 +221,11 @@ final class DemoCluster {
   }
 
   /** Prints the tail of each node's output, for troubleshooting. */
-  void lastWords(Screen screen) {
+  void printLastOutput(Screen screen) {
     for (Node node : nodes) {
-      screen.say("");
-      screen.say("Last output of " + node.name + ":");
-      screen.say(node.process.lastLines());
+      screen.println("");
+      screen.println("Last output of " + node.name + ":");
+      screen.println(node.process.lastLines());
     }
   }
 }

@@ -31,7 +31,7 @@ public final class DemoCommand implements Callable<Integer> {
   private static final int FAILED = 1;
   private final PrintWriter out;
   private final boolean terminal;
-  private final List<Path> places;
+  private final List<Path> searchPath;
 
   @Option(
       names = "--dataset-mb",
@@ -63,7 +63,7 @@ public final class DemoCommand implements Callable<Integer> {
       description =
           "How long to measure the writer before the replica reconnects (default:"
               + " ${DEFAULT-VALUE}).")
-  private int calmSeconds = 4;
+  private int baselineSeconds = 4;
 
   @Option(
       names = "--transfer-rate-mb",
@@ -91,11 +91,11 @@ public final class DemoCommand implements Callable<Integer> {
 
   /** Creates a demo that prints to {@code out}, redrawing progress bars in place on a terminal. */
   public DemoCommand(PrintWriter out, boolean terminal) {
-    this(out, terminal, StockRedis.usualPlaces());
+    this(out, terminal, StockRedis.searchPath());
   }
 
-  DemoCommand(PrintWriter out, boolean terminal, List<Path> places) {
-    this.places = places;
+  DemoCommand(PrintWriter out, boolean terminal, List<Path> searchPath) {
+    this.searchPath = searchPath;
     this.out = out;
     this.terminal = terminal;
   }
@@ -106,7 +106,7 @@ public final class DemoCommand implements Callable<Integer> {
     requirePositive("--missed-mb", missedMegabytes);
     requirePositive("--segment-mb", segmentMegabytes);
     requirePositive("--write-rate", writesPerSecond);
-    requirePositive("--calm-seconds", calmSeconds);
+    requirePositive("--calm-seconds", baselineSeconds);
     if (transferMegabytes < 0 && spec != null) {
       throw new ParameterException(spec.commandLine(), "--transfer-rate-mb must be at least 0");
     }
@@ -114,23 +114,23 @@ public final class DemoCommand implements Callable<Integer> {
       throw new ParameterException(
           spec.commandLine(), "--compress and --redis-server exclude each other");
     }
-    Path stock = redisServer != null ? redisServer : StockRedis.find(places).orElse(null);
+    Path stock = redisServer != null ? redisServer : StockRedis.find(searchPath).orElse(null);
     Demo.Sizes sizes =
         new Demo.Sizes(
             datasetMegabytes * 1_000_000L,
             missedMegabytes * 1_000_000L,
             segmentMegabytes * (1L << 20),
             writesPerSecond,
-            calmSeconds,
+            baselineSeconds,
             transferMegabytes * (1L << 20));
     ReplicaProgram program =
         new ReplicaProgram(stock == null || compress ? null : StockRedis.at(stock), compress);
     try (DemoDirectory directory = place.open(sizes.diskBytes())) {
       Screen screen = new Screen(out, terminal);
-      boolean held =
+      boolean passed =
           new Demo(screen, directory, program, Processors.ofThisProcess(), sizes, place.isKept())
               .run();
-      return held ? CommandLine.ExitCode.OK : FAILED;
+      return passed ? CommandLine.ExitCode.OK : FAILED;
     }
   }
 

@@ -17,7 +17,7 @@ final class DemoDirectory implements AutoCloseable {
   private final Path path;
   private final boolean kept;
   private final List<ServerProcess> servers = new ArrayList<>();
-  private final Thread atShutdown = new Thread(this::end, "demo-end");
+  private final Thread atShutdown = new Thread(this::cleanUp, "demo-end");
   private boolean ended;
 
   /**
@@ -53,7 +53,7 @@ final class DemoDirectory implements AutoCloseable {
 
   @Override
   public void close() {
-    end();
+    cleanUp();
     try {
       Runtime.getRuntime().removeShutdownHook(atShutdown);
     } catch (IllegalStateException e) {
@@ -62,7 +62,7 @@ final class DemoDirectory implements AutoCloseable {
     }
   }
 
-  private synchronized void end() {
+  private synchronized void cleanUp() {
     if (ended) {
       return;
     }

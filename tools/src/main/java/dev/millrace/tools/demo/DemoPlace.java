@@ -27,12 +27,12 @@ final class DemoPlace {
    * @throws IOException on an I/O error, or if there is too little free space
    */
   DemoDirectory open(long neededBytes) throws IOException {
-    long room = parent.toFile().getUsableSpace();
-    if (room < neededBytes) {
+    long freeBytes = parent.toFile().getUsableSpace();
+    if (freeBytes < neededBytes) {
       throw new IOException(
           parent
               + " has "
-              + room / 1_000_000
+              + freeBytes / 1_000_000
               + " MB free, but the demo needs "
               + neededBytes / 1_000_000
               + " MB: choose another directory with --dir, or smaller sizes");

@@ -7,7 +7,7 @@ import org.HdrHistogram.Histogram;
 /**
  * A client that makes sequential deposits into its own accounts and records the acknowledged ones.
  *
- * <p>Owned by: its own thread. The creating thread calls {@link #recordInto} and {@link #end}, and
+ * <p>Owned by: its own thread. The creating thread calls {@link #newHistogram} and {@link #stop}, and
  * then reads the results.
  */
 final class Depositor {
@@ -16,7 +16,7 @@ final class Depositor {
   private final Accounts accounts;
   private final SplittableRandom random;
   private final int first;
-  private final long[] confirmed;
+  private final long[] acknowledged;
   private final Thread thread;
   private volatile Histogram latencies = new Histogram(LATENCY_NANOS_MAX, 3);
   private volatile boolean stopping;
@@ -31,13 +31,13 @@ final class Depositor {
   Depositor(Accounts accounts, int first, int count, SplittableRandom random) {
     this.accounts = accounts;
     this.first = first;
-    this.confirmed = new long[count];
+    this.acknowledged = new long[count];
     this.random = random;
     this.thread = Thread.ofPlatform().name("depositor").daemon(true).start(this::run);
   }
 
   /** Switches to a new latency histogram and returns it. */
-  Histogram recordInto() {
+  Histogram newHistogram() {
     Histogram next = new Histogram(LATENCY_NANOS_MAX, 3);
     latencies = next;
     return next;
@@ -47,12 +47,12 @@ final class Depositor {
     try {
       while (!stopping) {
         Histogram into = latencies;
-        int chosen = random.nextInt(confirmed.length);
+        int chosen = random.nextInt(acknowledged.length);
         long began = System.nanoTime();
         long balance = accounts.deposit(first + chosen);
         into.recordValue(Math.min(System.nanoTime() - began, LATENCY_NANOS_MAX));
-        if (accounts.isConfirmed(first + chosen)) {
-          confirmed[chosen] = balance;
+        if (accounts.isAcknowledged(first + chosen)) {
+          acknowledged[chosen] = balance;
           deposits++;
         }
       }
@@ -69,14 +69,14 @@ final class Depositor {
   /** The number of acknowledged deposits that are missing. */
   long lost() throws InterruptedException {
     long lost = 0;
-    for (int i = 0; i < confirmed.length; i++) {
-      lost += Math.max(0, confirmed[i] - accounts.balanceOf(first + i));
+    for (int i = 0; i < acknowledged.length; i++) {
+      lost += Math.max(0, acknowledged[i] - accounts.balanceOf(first + i));
     }
     return lost;
   }
 
   /** Stops the client after its current deposit. */
-  void end() throws InterruptedException {
+  void stop() throws InterruptedException {
     stopping = true;
     // Interrupt the thread too, because it may be waiting for a node that never recovers.
     thread.interrupt();

@@ -25,12 +25,12 @@ final class MillraceProgram {
     List<String> command = new ArrayList<>(prefix);
     command.add(Path.of(System.getProperty("java.home", ""), "bin", "java").toString());
     for (String flag : ManagementFactory.getRuntimeMXBean().getInputArguments()) {
-      boolean mine =
+      boolean parentOnly =
           flag.startsWith("-Xm")
               || flag.startsWith("-Xshare")
               || flag.startsWith("-agent")
               || flag.startsWith("-java");
-      if (!mine) {
+      if (!parentOnly) {
         command.add(flag);
       }
     }
@@ -38,14 +38,14 @@ final class MillraceProgram {
     command.add(System.getProperty("java.class.path", ""));
     // This property names a file of JVM flags. They come last, so they override the flags and the
     // class path above.
-    String more = System.getProperty("millrace.server.flags", "");
-    if (!more.isEmpty()) {
-      command.add("@" + more);
+    String flagsFile = System.getProperty("millrace.server.flags", "");
+    if (!flagsFile.isEmpty()) {
+      command.add("@" + flagsFile);
     }
-    Path kept = Path.of(System.getProperty("millrace.server.cache", ""));
-    if (Files.isRegularFile(kept)) {
+    Path aotCache = Path.of(System.getProperty("millrace.server.cache", ""));
+    if (Files.isRegularFile(aotCache)) {
       // Use the AOT cache from the build, as the launcher does.
-      command.addAll(List.of("-XX:AOTCache=" + kept, "-Xlog:aot=off", "-Xlog:cds=off"));
+      command.addAll(List.of("-XX:AOTCache=" + aotCache, "-Xlog:aot=off", "-Xlog:cds=off"));
     }
     command.add(MillraceServer.class.getName());
     command.addAll(directives);

@@ -9,18 +9,18 @@ import org.HdrHistogram.Histogram;
 /**
  * The demo's measurements and verdict.
  *
- * @param leftAt the offset at which the replica disconnected
+ * @param disconnectOffset the offset at which the replica disconnected
  * @param before the master's counters at that time
  * @param after the counters after the replica caught up and writes stopped
- * @param calm the baseline write latencies, in nanoseconds
+ * @param baseline the baseline write latencies, in nanoseconds
  * @param busy the write latencies during the catch-up
  */
 record Outcome(
-    long leftAt,
+    long disconnectOffset,
     Timing timing,
     Counters before,
     Counters after,
-    Histogram calm,
+    Histogram baseline,
     Histogram busy,
     String masterDigest,
     String replicaDigest) {
@@ -31,60 +31,60 @@ record Outcome(
     long fullSyncs = after.fullSyncs() - before.fullSyncs();
     long partialSyncs = after.partialSyncs() - before.partialSyncs();
     boolean equal = masterDigest.equals(replicaDigest);
-    screen.say("");
-    screen.say("Result");
-    screen.say(format(ROOT, "   bytes from the AOF      %,15d   (repl_bytes_from_log)", logBytes));
-    screen.say(
+    screen.println("");
+    screen.println("Result");
+    screen.println(format(ROOT, "   bytes from the AOF      %,15d   (repl_bytes_from_log)", logBytes));
+    screen.println(
         format(ROOT, "   bytes from the backlog  %,15d   (repl_bytes_from_backlog)", backlogBytes));
     long compressedBytes = after.compressedBytes() - before.compressedBytes();
     if (compressedBytes > 0) {
-      screen.say(
+      screen.println(
           format(
               ROOT,
               "   bytes after compression %,15d   (repl_compressed_sent_bytes), %.1f times fewer",
               compressedBytes,
               (double) (logBytes + backlogBytes) / compressedBytes));
     }
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "   time to catch up        %13.2f s   after %.2f s to reconnect; %.0f MB/s",
             timing.secondsToCatchUp(),
             timing.secondsToLink(),
             timing.megabytesPerSecond()));
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "   full syncs              %15d   more (sync_full %d -> %d)",
             fullSyncs,
             before.fullSyncs(),
             after.fullSyncs()));
-    screen.say(
+    screen.println(
         format(
             ROOT,
             "   partial resyncs         %15d   more (sync_partial_ok %d -> %d)",
             partialSyncs,
             before.partialSyncs(),
             after.partialSyncs()));
-    screen.say(format(ROOT, "   writer's p99 before     %s", latency(calm)));
-    screen.say(format(ROOT, "   writer's p99 during     %s", latency(busy)));
-    screen.say(format(ROOT, "   DEBUG DIGEST, master    %s", masterDigest));
-    screen.say(
+    screen.println(format(ROOT, "   writer's p99 before     %s", latency(baseline)));
+    screen.println(format(ROOT, "   writer's p99 during     %s", latency(busy)));
+    screen.println(format(ROOT, "   DEBUG DIGEST, master    %s", masterDigest));
+    screen.println(
         format(
             ROOT,
             "   DEBUG DIGEST, replica   %s   %s",
             replicaDigest,
             equal ? "equal" : "DIFFERENT"));
-    screen.say("");
-    screen.say("The master's resync decision (INFO replication, last_resync):");
-    screen.say(format(ROOT, "   %s", after.lastResync()));
-    screen.say("");
-    boolean kept = fullSyncs == 0 && partialSyncs == 1 && logBytes > 0 && equal;
-    screen.say(
-        kept
+    screen.println("");
+    screen.println("The master's resync decision (INFO replication, last_resync):");
+    screen.println(format(ROOT, "   %s", after.lastResync()));
+    screen.println("");
+    boolean passed = fullSyncs == 0 && partialSyncs == 1 && logBytes > 0 && equal;
+    screen.println(
+        passed
             ? "PASSED: the replica resumed at its offset, from the AOF, without a full sync."
             : "FAILED: the replica did not catch up from the AOF as expected.");
-    return kept;
+    return passed;
   }
 
   private static String latency(Histogram nanos) {

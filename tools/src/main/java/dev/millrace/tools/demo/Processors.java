@@ -48,18 +48,18 @@ record Processors(List<Integer> all) {
   }
 
   /** Whether the replica has a dedicated core. */
-  boolean areDealtOut() {
+  boolean hasReplicaCore() {
     return all.size() > 1;
   }
 
   /** The {@code taskset} prefix for the replica's command line. */
   List<String> ofReplica() {
-    return areDealtOut() ? prefix(all.subList(all.size() - 1, all.size())) : List.of();
+    return hasReplicaCore() ? prefix(all.subList(all.size() - 1, all.size())) : List.of();
   }
 
   /** The {@code taskset} prefix for the master's command line. */
   List<String> ofMaster() {
-    return areDealtOut() ? prefix(masterCores()) : List.of();
+    return hasReplicaCore() ? prefix(masterCores()) : List.of();
   }
 
   private List<Integer> masterCores() {
@@ -76,14 +76,14 @@ record Processors(List<Integer> all) {
 
   /** Pins all threads of this process to the master's cores. */
   void confineThisProcess() throws IOException, InterruptedException {
-    if (areDealtOut()) {
+    if (hasReplicaCore()) {
       pinThisProcess(masterCores());
     }
   }
 
   /** Undoes {@link #confineThisProcess}. */
   void releaseThisProcess() throws IOException, InterruptedException {
-    if (areDealtOut()) {
+    if (hasReplicaCore()) {
       pinThisProcess(all);
     }
   }

@@ -22,7 +22,7 @@ record StockRedis(Path path, String version) {
   private static final String PROGRAM = "redis-server";
 
   /** The PATH, followed by the usual installation directories. */
-  static List<Path> usualPlaces() {
+  static List<Path> searchPath() {
     String searched = Optional.ofNullable(System.getenv("PATH")).orElse("");
     return Stream.concat(
             Stream.of(searched.split(File.pathSeparator)),
@@ -44,11 +44,11 @@ record StockRedis(Path path, String version) {
   static StockRedis at(Path program) throws IOException, InterruptedException {
     Process process =
         new ProcessBuilder(program.toString(), "--version").redirectErrorStream(true).start();
-    String said = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+    String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     process.waitFor();
-    Matcher version = VERSION.matcher(said);
+    Matcher version = VERSION.matcher(output);
     if (!version.find()) {
-      throw new IOException(program + " is not a redis-server; it printed: " + said.strip());
+      throw new IOException(program + " is not a redis-server; it printed: " + output.strip());
     }
     return new StockRedis(program, version.group(1));
   }

@@ -66,7 +66,7 @@ final class WriteLoad implements AutoCloseable {
         } else {
           began = due;
         }
-        writes.set(server, writes.any(keys));
+        writes.set(server, writes.randomBelow(keys));
         server.flush();
         server.expectOk();
         latencies.recordValue(Math.min(System.nanoTime() - began, LATENCY_NANOS_MAX));

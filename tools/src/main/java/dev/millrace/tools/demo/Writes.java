@@ -70,7 +70,7 @@ final class Writes {
   }
 
   /** A random number below {@code bound}. */
-  long any(long bound) {
+  long randomBelow(long bound) {
     return random.nextLong(bound);
   }
 }

@@ -115,9 +115,9 @@ public final class Login {
     ErrorReply refusal = null;
     try {
       if (!name.isEmpty()) {
-        server.ask("AUTH", name, secret);
+        server.call("AUTH", name, secret);
       } else if (!secret.isEmpty()) {
-        server.ask("AUTH", secret);
+        server.call("AUTH", secret);
       }
     } catch (ErrorReply e) {
       // AUTH failed, but the server may simply have no password, like a typical Sentinel. The PING
@@ -125,7 +125,7 @@ public final class Login {
       refusal = e;
     }
     try {
-      server.ask("PING");
+      server.call("PING");
     } catch (ErrorReply e) {
       if (e.text().startsWith("NOAUTH") || e.text().startsWith("DENIED")) {
         throw refusal == null ? e : refusal;
@@ -146,7 +146,7 @@ public final class Login {
       return new RespConnection(
           resolved,
           Math.toIntExact(TimeUnit.SECONDS.toMillis(replySecondsMax)),
-          socket -> secure == null ? socket : secure.over(socket, address.host()));
+          socket -> secure == null ? socket : secure.wrap(socket, address.host()));
     } catch (IOException e) {
       throw new IOException("cannot connect to " + address + ": " + e.getMessage(), e);
     }

@@ -67,20 +67,20 @@ public final class RespConnection implements AutoCloseable {
   }
 
   /** Sends one command and returns its reply (a status, a number or a string) as text. */
-  public String ask(String... words) throws IOException {
-    send(words);
+  public String call(String... arguments) throws IOException {
+    send(arguments);
     return reply();
   }
 
   /** Sends one command, whose reply is read later. */
-  public void send(String... words) throws IOException {
-    client.requests().command(StandardCharsets.UTF_8, List.of(words));
+  public void send(String... arguments) throws IOException {
+    client.requests().command(StandardCharsets.UTF_8, List.of(arguments));
     flush();
   }
 
   /** Sends a command and returns its array reply of strings, numbers and nested lists. */
-  public List<?> list(String... words) throws IOException {
-    send(words);
+  public List<?> list(String... arguments) throws IOException {
+    send(arguments);
     return value() instanceof List<?> items ? items : List.of();
   }
 
@@ -122,13 +122,13 @@ public final class RespConnection implements AutoCloseable {
   }
 
   /** Sends a command whose reply has the format of {@code INFO}. */
-  public InfoText fields(String... words) throws IOException {
-    return new InfoText(ask(words));
+  public InfoText fields(String... arguments) throws IOException {
+    return new InfoText(call(arguments));
   }
 
   /** Buffers a command with binary arguments. */
-  public void write(byte[]... words) throws IOException {
-    client.requests().command(List.of(words));
+  public void write(byte[]... arguments) throws IOException {
+    client.requests().command(List.of(arguments));
   }
 
   /** Buffers raw bytes of a command. */

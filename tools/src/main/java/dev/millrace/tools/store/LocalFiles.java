@@ -24,7 +24,7 @@ public final class LocalFiles {
   }
 
   /** Adds the directory's path to a disk-full error, because Java's message has no path. */
-  public static IOException naming(Path directory, IOException failure) {
+  public static IOException withPath(Path directory, IOException failure) {
     String reason = String.valueOf(failure.getMessage());
     if (!reason.matches("No space left on device|(Disk quota|Quota) exceeded")) {
       return failure;

@@ -13,7 +13,7 @@ final class RateLimit {
   private static final int URGENT_BYTES_MAX = 16 << 10;
 
   private final long bytesPerSecond;
-  private double paidUntilNanos = Double.NEGATIVE_INFINITY;
+  private double reservedUntilNanos = Double.NEGATIVE_INFINITY;
 
   RateLimit(long bytesPerSecond) {
     this.bytesPerSecond = bytesPerSecond;
@@ -24,8 +24,8 @@ final class RateLimit {
    * Bandwidth that goes unused while idle is not saved up for a later burst.
    */
   synchronized Duration reserve(int bytes, long nowNanos) {
-    double startNanos = Math.max(paidUntilNanos, (double) nowNanos);
-    paidUntilNanos = startNanos + bytes * 1e9 / bytesPerSecond;
+    double startNanos = Math.max(reservedUntilNanos, (double) nowNanos);
+    reservedUntilNanos = startNanos + bytes * 1e9 / bytesPerSecond;
     return Duration.ofNanos(bytes <= URGENT_BYTES_MAX ? 0 : (long) (startNanos - nowNanos));
   }
 }

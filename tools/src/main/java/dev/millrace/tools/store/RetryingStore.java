@@ -22,7 +22,7 @@ public final class RetryingStore implements ObjectStore {
   private static final long BACKOFF_MILLIS_MIN = 100;
   private static final long BACKOFF_MILLIS_MAX = 5_000;
 
-  private static final Duration FIRST_PATIENCE = Duration.ofSeconds(3);
+  private static final Duration FIRST_RETRY_PERIOD = Duration.ofSeconds(3);
 
   private static final int BULK_BYTES = 256 << 10;
   private static final int FAILURES_MAX = 100;
@@ -32,7 +32,7 @@ public final class RetryingStore implements ObjectStore {
   }
 
   private final ObjectStore store;
-  private final Duration patience;
+  private final Duration retryPeriod;
   private final RateLimit limit;
   private final RequestCounts counts;
   private final AtomicLong bulkTransfers = new AtomicLong();
@@ -41,16 +41,16 @@ public final class RetryingStore implements ObjectStore {
   /**
    * Wraps a store, with no rate limit.
    *
-   * @param patience how long to keep retrying after a call's first failure. Capped at three seconds
+   * @param retryPeriod how long to keep retrying after a call's first failure. Capped at three seconds
    *     if the store has never replied, because the address is then probably wrong
    */
-  public RetryingStore(ObjectStore store, Duration patience) {
-    this(store, patience, new RateLimit(Long.MAX_VALUE), new RequestCounts());
+  public RetryingStore(ObjectStore store, Duration retryPeriod) {
+    this(store, retryPeriod, new RateLimit(Long.MAX_VALUE), new RequestCounts());
   }
 
-  RetryingStore(ObjectStore store, Duration patience, RateLimit limit, RequestCounts counts) {
+  RetryingStore(ObjectStore store, Duration retryPeriod, RateLimit limit, RequestCounts counts) {
     this.store = store;
-    this.patience = patience;
+    this.retryPeriod = retryPeriod;
     this.limit = limit;
     this.counts = counts;
   }
@@ -121,19 +121,19 @@ public final class RetryingStore implements ObjectStore {
    */
   private String outcomeOf(String name, byte[] bytes, Condition condition, StoreException failure)
       throws StoreException {
-    Condition holding = Condition.ABSENT;
+    Condition actual = Condition.ABSENT;
     try {
       Content stored = send(Operation.GET, () -> store.get(name));
       if (Arrays.equals(stored.bytes(), bytes)) {
         return stored.version();
       }
-      holding = new Condition.Version(stored.version());
-    } catch (StoreException unread) {
-      if (unread.kind() != Kind.MISSING) {
-        throw unread;
+      actual = new Condition.Version(stored.version());
+    } catch (StoreException readFailure) {
+      if (readFailure.kind() != Kind.MISSING) {
+        throw readFailure;
       }
     }
-    throw holding.equals(condition)
+    throw actual.equals(condition)
         ? failure
         : new StoreException(
             Kind.CONDITION_FAILED, addressOf(name) + " was changed by another writer");
@@ -189,7 +189,7 @@ public final class RetryingStore implements ObjectStore {
         }
         long now = System.nanoTime();
         long periodNanos =
-            Math.min(patience.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_PATIENCE.toNanos());
+            Math.min(retryPeriod.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_RETRY_PERIOD.toNanos());
         // One hung request can use up the whole retry period, so the first timeout is always
         // retried.
         // For example, SeaweedFS hangs a GET if the object is deleted at the same moment.

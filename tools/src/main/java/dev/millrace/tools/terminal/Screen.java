@@ -29,7 +29,7 @@ public final class Screen {
   }
 
   /** Prints one line, erasing any progress bar. */
-  public void say(String line) {
+  public void println(String line) {
     erase();
     out.println(line);
     out.flush();
@@ -39,11 +39,11 @@ public final class Screen {
    * Updates the progress bar.
    *
    * @param done the amount of work completed
-   * @param whole the total amount of work, in the same unit
+   * @param total the total amount of work, in the same unit
    * @param text the text to print after the bar
    */
-  public void progress(long done, long whole, String text) {
-    double share = whole <= 0 ? 1 : Math.clamp((double) done / whole, 0, 1);
+  public void progress(long done, long total, String text) {
+    double share = total <= 0 ? 1 : Math.clamp((double) done / total, 0, 1);
     int percent = (int) (share * 100);
     int step = terminal ? percent : (int) (share * LINES_PER_BAR);
     if (step == lastStep) {

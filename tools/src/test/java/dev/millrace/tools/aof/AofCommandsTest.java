@@ -46,7 +46,7 @@ class AofCommandsTest {
   private Path log;
 
   @BeforeAll
-  static void writeTheLog() throws Exception {
+  static void writeAof() throws Exception {
     try (LiveServer server = new LiveServer(written)) {
       Jedis client = server.client();
       client.set("first", "one two\n\u0001");
@@ -66,7 +66,7 @@ class AofCommandsTest {
   }
 
   @BeforeEach
-  void copyTheLog() throws IOException {
+  void copyAof() throws IOException {
     try (Stream<Path> files = Files.walk(written)) {
       for (Path file : files.toList()) {
         Path to = data.resolve(written.relativize(file));
@@ -163,7 +163,7 @@ class AofCommandsTest {
   void truncateShouldRepairCorruptionFoundByVerify() throws Exception {
     String damaged =
         segments().stream()
-            .filter(s -> startOf(s) > 0 && after(s))
+            .filter(s -> startOf(s) > 0 && isAfterBase(s))
             .skip(1)
             .findFirst()
             .orElseThrow();
@@ -178,22 +178,22 @@ class AofCommandsTest {
     Matcher first =
         Pattern.compile("First corrupt byte: replication offset (\\d+)").matcher(run.out());
     assertThat(first.find()).as(run.out()).isTrue();
-    long named = Long.parseLong(first.group(1));
-    assertThat(named).isBetween(startOf(damaged), startOf(damaged) + position);
+    long reportedOffset = Long.parseLong(first.group(1));
+    assertThat(reportedOffset).isBetween(startOf(damaged), startOf(damaged) + position);
     assertThat(run.lines())
         .anyMatch(line -> line.startsWith("CORRUPT") && line.contains(damaged))
-        .anyMatch(line -> line.endsWith("millrace aof truncate " + log + " " + named));
+        .anyMatch(line -> line.endsWith("millrace aof truncate " + log + " " + reportedOffset));
     assertThatThrownBy(() -> new LiveServer(data).close())
         .isInstanceOfSatisfying(
             LogDamagedException.class,
             e ->
-                assertThat(e.mendingCommand())
-                    .isEqualTo("millrace aof truncate " + log + " " + named));
+                assertThat(e.repairCommand())
+                    .isEqualTo("millrace aof truncate " + log + " " + reportedOffset));
 
-    CommandLineRun mended = CommandLineRun.of("aof", "truncate", log, named);
-    assertThat(mended.err()).isEmpty();
-    assertThat(mended.status()).isZero();
-    assertThat(mended.out()).contains("now ends at replication offset " + named + ";");
+    CommandLineRun repaired = CommandLineRun.of("aof", "truncate", log, reportedOffset);
+    assertThat(repaired.err()).isEmpty();
+    assertThat(repaired.status()).isZero();
+    assertThat(repaired.out()).contains("now ends at replication offset " + reportedOffset + ";");
     assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
     try (LiveServer server = new LiveServer(data)) {
       assertThat(server.client().get("key:" + (KEYS_BEFORE_BASE - 1))).isEqualTo(VALUE);
@@ -203,7 +203,7 @@ class AofCommandsTest {
     assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
   }
 
-  private boolean after(String segment) {
+  private boolean isAfterBase(String segment) {
     try {
       return startOf(segment) >= baseOffset();
     } catch (IOException e) {
@@ -271,14 +271,14 @@ class AofCommandsTest {
     assertThat(run.status()).isZero();
     int select = "*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n".length();
     int set = "*3\r\n$3\r\nSET\r\n$5\r\nfirst\r\n$9\r\none two\n_\r\n".length();
-    int proof = "*2\r\n$4\r\nPING\r\n$15\r\ncrc32c:09375d38\r\n".length();
+    int checksumPing = "*2\r\n$4\r\nPING\r\n$15\r\ncrc32c:09375d38\r\n".length();
     assertThat(run.lines())
         .startsWith(
             "# " + segments().getFirst(),
             "0 SELECT 0",
             select + " SET first \"one two\\n\\x01\"",
             select + set + " PING crc32c:09375d38",
-            select + set + proof + " SET key:0 " + "v".repeat(40) + "...(10000 bytes)");
+            select + set + checksumPing + " SET key:0 " + "v".repeat(40) + "...(10000 bytes)");
     assertThat(run.lines()).filteredOn(line -> line.contains(" SET key:")).hasSize(KEYS);
     assertThat(run.lines())
         .filteredOn(line -> line.startsWith("# "))
@@ -371,7 +371,7 @@ class AofCommandsTest {
 
   private List<OffsetTime> times() throws IOException {
     LogDirectory directory = LogDirectory.find(data);
-    return directory.inspector(directory.notes()).times();
+    return directory.inspector(directory.readLedger()).times();
   }
 
   @Test

@@ -29,9 +29,9 @@ class BackupCommandTest {
   }
 
   private static String digest(LiveServer server) {
-    Object answer =
+    Object reply =
         server.client().sendCommand(() -> "DEBUG".getBytes(StandardCharsets.US_ASCII), "DIGEST");
-    return SafeEncoder.encode((byte[]) answer);
+    return SafeEncoder.encode((byte[]) reply);
   }
 
   private static void write(Jedis client, int from, int to) {

@@ -22,7 +22,7 @@ class KeyTextTest {
           .forEach(i -> text.append(ALPHABET.charAt(i)));
       byte[] name = text.toString().getBytes(StandardCharsets.ISO_8859_1);
       assertThat(KeyText.parse(KeyText.of(name))).isEqualTo(name);
-      assertThat(KeyText.meanings(KeyText.of(name))).contains(name);
+      assertThat(KeyText.candidates(KeyText.of(name))).contains(name);
 
       StreamCursor command =
           new StreamCursor(
@@ -33,9 +33,9 @@ class KeyTextTest {
       // Strip the quotes, as a shell would.
       String unquoted =
           printed.startsWith("\"") ? printed.substring(1, printed.length() - 1) : printed;
-      assertThat(KeyText.meanings(unquoted)).as(printed).contains(name);
+      assertThat(KeyText.candidates(unquoted)).as(printed).contains(name);
       if (printed.contains("\\")) {
-        assertThat(KeyText.meanings(printed)).as(printed).contains(name);
+        assertThat(KeyText.candidates(printed)).as(printed).contains(name);
       }
     }
   }

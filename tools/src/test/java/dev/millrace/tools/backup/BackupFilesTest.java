@@ -88,7 +88,7 @@ class BackupFilesTest {
   @Test
   void shouldDetectACorruptByteInAnyFile() throws IOException {
     write("SET balance EUR-100");
-    writer.cutAt(writer.received());
+    writer.rollAt(writer.received());
     write("SET other 1");
     for (Path file : files(backup)) {
       byte[] intact = Files.readAllBytes(file);
@@ -111,7 +111,7 @@ class BackupFilesTest {
     for (Path file : files(backup)) {
       Files.copy(file, copy.resolve(file.getFileName()));
     }
-    writer.cutAt(writer.received());
+    writer.rollAt(writer.received());
     String manifest = "appendonly.aof.manifest";
     Files.copy(backup.resolve("appendonlydir").resolve(manifest), copy.resolve(manifest));
     assertThat(CommandLineRun.of("restore", copy, "--dry-run").err())
@@ -258,7 +258,7 @@ class BackupFilesTest {
         ends.add(writer.committed());
         if (round % 4 == 1 && random.nextInt(3) == 0) {
           List<Path> complete = files(backup);
-          writer.cutAt(writer.received());
+          writer.rollAt(writer.received());
           for (Path each : complete) {
             finished.putIfAbsent(each, Files.readAllBytes(each));
           }
@@ -285,7 +285,7 @@ class BackupFilesTest {
   @Test
   void shouldFailIfTheNewestSegmentIsEmptiedOrDeleted() throws IOException {
     write("SET a 1");
-    writer.cutAt(writer.received());
+    writer.rollAt(writer.received());
     write("SET b 1");
     Path newest = files(backup).reversed().get(1);
 

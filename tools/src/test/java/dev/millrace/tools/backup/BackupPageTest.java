@@ -31,7 +31,7 @@ class BackupPageTest {
   void shouldRunEveryCommandOnADirectory() throws Exception {
     Path data = Files.createDirectory(root.resolve("data"));
     List<String> commands = commands().filter(line -> !line.contains("s3://")).toList();
-    Map<String, String> ours =
+    Map<String, String> replacements =
         new HashMap<>(
             Map.of(
                 "/backup",
@@ -41,32 +41,32 @@ class BackupPageTest {
                 "/data",
                 data.toString()));
     try (LiveServer server = new LiveServer(data)) {
-      ours.put("10.0.0.1:6379", "127.0.0.1:" + server.port());
+      replacements.put("10.0.0.1:6379", "127.0.0.1:" + server.port());
       server.client().hset("user:7", "name", "Ada");
-      run(commands.getFirst(), ours);
+      run(commands.getFirst(), replacements);
       long second = System.currentTimeMillis() / 1000;
       Awaitility.await().until(() -> System.currentTimeMillis() / 1000 > second);
-      ours.put("2026-01-31 18:31:00", Moment.of(second * 1000));
-      ours.put(
+      replacements.put("2026-01-31 18:31:00", Moment.of(second * 1000));
+      replacements.put(
           "481599871",
           server
               .client()
               .info("replication")
               .replaceAll("(?s).*master_repl_offset:(\\d+).*", "$1"));
       server.client().del("user:7");
-      List<String> continuous = words(commands.get(1), ours);
+      List<String> continuous = words(commands.get(1), replacements);
       try (RunningBackup backup =
           new RunningBackup(
               server.port(),
               Path.of(continuous.get(2)),
               continuous.subList(3, continuous.size()).toArray())) {
         backup.awaitCaughtUp();
-        commands.subList(2, commands.size() - 1).forEach(command -> run(command, ours));
+        commands.subList(2, commands.size() - 1).forEach(command -> run(command, replacements));
       }
       assertThat(server.client().hget("user:7", "name")).isEqualTo("Ada");
       assertThat(server.client().hget("user:7:old", "name")).isEqualTo("Ada");
     }
-    run(commands.getLast(), ours);
+    run(commands.getLast(), replacements);
     for (Path directory : List.of(data, root.resolve("restored"))) {
       try (LiveServer past = new LiveServer(directory)) {
         assertThat(past.client().keys("*")).containsExactly("user:7");
@@ -79,16 +79,16 @@ class BackupPageTest {
   void shouldRunEveryCommandOnABucket() throws Exception {
     try (LiveServer server = new LiveServer(Files.createDirectory(root.resolve("data")));
         FakeS3 s3 = new FakeS3(new MemoryStore())) {
-      Map<String, String> ours =
+      Map<String, String> replacements =
           Map.of(
               "/backup", root + "/backup",
               "/replica", root + "/replica",
               "10.0.0.1:6379", "127.0.0.1:" + server.port());
-      run(commands().findFirst().orElseThrow(), ours);
+      run(commands().findFirst().orElseThrow(), replacements);
       commands()
           .filter(line -> line.contains("s3://"))
           .map(line -> line.replace("--keep-for", "--once --keep-for"))
-          .forEach(line -> run(line + " " + String.join(" ", s3.options()), ours));
+          .forEach(line -> run(line + " " + String.join(" ", s3.options()), replacements));
       assertThat(root.resolve("replica/appendonlydir")).isNotEmptyDirectory();
     }
   }
@@ -98,18 +98,18 @@ class BackupPageTest {
         .filter(line -> line.startsWith("./millrace "));
   }
 
-  private static List<String> words(String command, Map<String, String> ours) {
+  private static List<String> words(String command, Map<String, String> replacements) {
     return Pattern.compile("\"[^\"]*\"|'[^']*'|\\S+")
         .matcher(command.replaceAll(" #.*", ""))
         .results()
         .skip(1)
         .map(word -> word.group().replaceAll("[\"']", ""))
-        .map(word -> ours.getOrDefault(word, word))
+        .map(word -> replacements.getOrDefault(word, word))
         .toList();
   }
 
-  private static void run(String command, Map<String, String> ours) {
-    CommandLineRun run = CommandLineRun.of(words(command, ours).toArray());
+  private static void run(String command, Map<String, String> replacements) {
+    CommandLineRun run = CommandLineRun.of(words(command, replacements).toArray());
     assertThat(run.status()).as("%s: %s%s", command, run.out(), run.err()).isZero();
   }
 }

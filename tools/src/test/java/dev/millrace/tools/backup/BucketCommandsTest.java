@@ -141,7 +141,7 @@ class BucketCommandsTest {
     try (ServerProcess stock = new ServerProcess("redis", port, redis, root.resolve("redis.log"));
         LiveServer master =
             start("master", "--repl-backlog-size", "16kb", "--repl-log-max-gap-percent", "50")) {
-      stock.awaitAnswer();
+      stock.awaitReady();
       for (int each : List.of(port, master.port())) {
         succeed("backup", "127.0.0.1:" + each, BUCKET + each, "--once");
         try (Jedis client = new Jedis("127.0.0.1", each, 30_000)) {

@@ -84,7 +84,7 @@ class BucketEndToEndTest {
             + FakeS3.KEY_ID
             + "\naws_secret_access_key="
             + FakeS3.SECRET);
-    proxy = own(new FaultyProxy(SeaweedFs.port()));
+    proxy = closeAfterTest(new FaultyProxy(SeaweedFs.port()));
     proxy.otherwise(() -> Fault.quickOrNone(faults, 10));
   }
 
@@ -127,7 +127,7 @@ class BucketEndToEndTest {
   @Test
   void aBackupShouldResumeAfterACrash() throws Exception {
     LiveServer master = server("master");
-    SteadyWriter load = own(SteadyWriter.start(master.port(), "counter", 500));
+    SteadyWriter load = closeAfterTest(SteadyWriter.start(master.port(), "counter", 500));
     for (int round = 0; round < 3; round++) {
       try (Writer _ = writer(master)) {
         awaitStored();
@@ -136,7 +136,7 @@ class BucketEndToEndTest {
       }
       assertThat(succeed("aof", "verify", bucket)).contains("Intact");
     }
-    load.end();
+    load.stop();
     writer(master);
 
     awaitStored();
@@ -177,7 +177,7 @@ class BucketEndToEndTest {
   void aReplicaSeededFromS3ShouldAvoidAFullSync() throws Exception {
     LiveServer master = server("master");
     write(master, 30_000);
-    SteadyWriter load = own(SteadyWriter.start(master.port(), "counter", 500));
+    SteadyWriter load = closeAfterTest(SteadyWriter.start(master.port(), "counter", 500));
     writer(master);
     awaitStored();
     String fullSyncs = info(master, "sync_full");
@@ -186,7 +186,7 @@ class BucketEndToEndTest {
         "restore", bucket, root.resolve("replica"), "--replica-of", "127.0.0.1:" + master.port());
     LiveServer replica = server("replica", "--replicaof", "127.0.0.1", "" + master.port());
     await().until(() -> info(replica, "master_link_status").equals("up"));
-    load.end();
+    load.stop();
 
     await().until(() -> digest(replica).equals(digest(master)));
     assertThat(info(master, "sync_full")).isEqualTo(fullSyncs);
@@ -211,7 +211,7 @@ class BucketEndToEndTest {
     await()
         .until(() ->
             nodes.stream()
-                .allMatch(node -> ask(node, "CLUSTER", "INFO").contains("cluster_state:ok")));
+                .allMatch(node -> call(node, "CLUSTER", "INFO").contains("cluster_state:ok")));
     nodes.forEach(node -> write(node, 1_000));
     writer(nodes.getFirst());
     awaitStored();
@@ -262,7 +262,7 @@ class BucketEndToEndTest {
             "--metrics-listen",
             "127.0.0.1:" + port));
     Redirect output = Redirect.appendTo(root.resolve("output").toFile());
-    return own(
+    return closeAfterTest(
         new Writer(
             new ProcessBuilder(command).redirectErrorStream(true).redirectOutput(output).start(),
             port));
@@ -304,7 +304,7 @@ class BucketEndToEndTest {
   }
 
   private LiveServer server(String name, String... directives) throws IOException {
-    return own(
+    return closeAfterTest(
         LiveServer.startIn(
             Files.createDirectories(root.resolve(name)),
             Stream.concat(Stream.of("--appendonly", "yes"), Stream.of(directives))
@@ -328,7 +328,7 @@ class BucketEndToEndTest {
     }
   }
 
-  private <T extends AutoCloseable> T own(T resource) {
+  private <T extends AutoCloseable> T closeAfterTest(T resource) {
     started.add(resource);
     return resource;
   }
@@ -340,14 +340,14 @@ class BucketEndToEndTest {
   }
 
   private static String digest(LiveServer server) {
-    return ask(server, "DEBUG", "DIGEST");
+    return call(server, "DEBUG", "DIGEST");
   }
 
   private static String info(LiveServer server, String field) {
-    return ask(server, "INFO").replaceAll("(?s).*\n" + field + ":(\\S*).*", "$1");
+    return call(server, "INFO").replaceAll("(?s).*\n" + field + ":(\\S*).*", "$1");
   }
 
-  private static String ask(LiveServer server, Object... command) {
+  private static String call(LiveServer server, Object... command) {
     try (RespClient client = RespClient.connect(server.port())) {
       return RespClient.render(client.call(command));
     }

@@ -83,8 +83,8 @@ class BucketFaultsTest {
       crashPoints.clear();
     }
     assertThat(restored).isGreaterThan(SECONDS);
-    writers.forEach(BucketFaultsTest::end);
-    checkNoOrphanStays();
+    writers.forEach(BucketFaultsTest::closeQuietly);
+    checkNoOrphans();
   }
 
   private void disturbMaster() {
@@ -92,7 +92,7 @@ class BucketFaultsTest {
     switch (event) {
       case 0, 1, 2, 3 -> master.failOver(random.nextInt(8));
       case 4 -> master.restartEmpty();
-      case 5 -> master.forgetStream();
+      case 5 -> master.pruneStream();
       default -> {}
     }
     // After a failover or restart (events 0 to 4), write at least once. This makes the new master's
@@ -118,7 +118,7 @@ class BucketFaultsTest {
       return true;
     } catch (FatalBackupException replaced) {
       assertThat(replaced).hasMessageContaining("has taken over");
-      end(writer);
+      closeQuietly(writer);
       return false;
     } catch (IOException failure) {
       assertThat(failure).hasMessageMatching(".*(injected failure|by another writer)");
@@ -126,7 +126,7 @@ class BucketFaultsTest {
     }
   }
 
-  private static void end(SteppedBackup writer) {
+  private static void closeQuietly(SteppedBackup writer) {
     try {
       writer.close();
     } catch (IOException asIfKilled) {
@@ -149,7 +149,7 @@ class BucketFaultsTest {
     }
   }
 
-  private void checkNoOrphanStays() throws IOException {
+  private void checkNoOrphans() throws IOException {
     lateWrites.forEach(Runnable::run);
     try (SteppedBackup last = new SteppedBackup(master, bucket, work, random.nextLong())) {
       last.step();

@@ -65,7 +65,7 @@ class BucketRestoreTest {
    * base snapshot, a finished segment, and the pieces of the current segment that were uploaded so
    * far.
    */
-  private MemoryStore running() throws IOException {
+  private MemoryStore snapshotOfRunningBackup() throws IOException {
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
       follow(backup, 3);
       backup.disconnect();
@@ -82,7 +82,7 @@ class BucketRestoreTest {
 
   @Test
   void statusAndRestoreShouldReportWhichObjectIsMissing() throws IOException {
-    MemoryStore intact = running();
+    MemoryStore intact = snapshotOfRunningBackup();
     List<String> names = dataObjects(intact);
     assertThat(names).hasSize(7);
     // Skip the newest object: losing it only makes the backup end earlier.
@@ -99,7 +99,7 @@ class BucketRestoreTest {
 
   @Test
   void shouldNameTheCorruptObjectInTheError() throws IOException {
-    MemoryStore intact = running();
+    MemoryStore intact = snapshotOfRunningBackup();
     List<String> names = dataObjects(intact);
     for (String name : Stream.concat(names.stream(), Stream.of("catalog")).toList()) {
       byte[] bytes = intact.get(name).bytes();
@@ -117,7 +117,7 @@ class BucketRestoreTest {
 
   @Test
   void shouldStartANewBackupHistoryIfAnObjectIsMissing() throws IOException {
-    MemoryStore store = running();
+    MemoryStore store = snapshotOfRunningBackup();
     store.delete(dataObjects(store).get(1));
     try (SteppedBackup next = new SteppedBackup(master, store, root, 2)) {
       follow(next, 2);
@@ -282,7 +282,7 @@ class BucketRestoreTest {
 
   @Test
   void shouldNotCopyIntoAnotherBackup() throws IOException {
-    running();
+    snapshotOfRunningBackup();
     master.restartEmpty();
     Path directory = directoryBackup();
     assertThatThrownBy(() -> copy(directory, bucket)).hasMessageContaining("holds another backup");
@@ -304,7 +304,7 @@ class BucketRestoreTest {
 
   @Test
   void shouldExplainHowToRecoverFromAMissingCatalog() throws IOException {
-    MemoryStore store = running();
+    MemoryStore store = snapshotOfRunningBackup();
     store.delete("catalog");
     assertThatThrownBy(() -> restoreEnd(store))
         .hasMessageContaining("delete the remaining objects");
@@ -322,7 +322,7 @@ class BucketRestoreTest {
 
   @Test
   void shouldExplainAnObjectDeletedDuringARestore() throws IOException {
-    MemoryStore store = running();
+    MemoryStore store = snapshotOfRunningBackup();
     try (BackupReader reader = BackupReader.of(store, root)) {
       Timeline timeline = reader.location().timeline();
       store.delete(dataObjects(store).getFirst());
@@ -332,7 +332,7 @@ class BucketRestoreTest {
 
   @Test
   void shouldNameTheDirectoryThatIsFull() throws IOException {
-    MemoryStore store = running();
+    MemoryStore store = snapshotOfRunningBackup();
     try (BackupReader reader = BackupReader.of(store, root)) {
       Timeline timeline = reader.location().timeline();
       store.before((_, _) -> {

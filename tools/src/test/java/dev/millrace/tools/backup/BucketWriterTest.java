@@ -174,7 +174,7 @@ class BucketWriterTest {
     client.before(UNREACHABLE);
     for (int second = 0; second < 30; second++) {
       master.tick(2);
-      master.forgetStream();
+      master.pruneStream();
       assertThat(backup.receive().committed()).isEqualTo(stored);
       if (second > 1) {
         assertThatThrownBy(backup::upload).hasMessageContaining("injected");
@@ -193,7 +193,7 @@ class BucketWriterTest {
               for (int segment = 0; segment <= SteppedBackup.SPOOL_BYTES >> 20; segment++) {
                 master.tick(1);
                 BranchWriter writer = backup.receive();
-                writer.cutAt(writer.received());
+                writer.rollAt(writer.received());
               }
               backup.receive();
             })
@@ -220,7 +220,7 @@ class BucketWriterTest {
     for (int second = 0; second < 10; second++) {
       master.tick(1);
     }
-    master.forgetStream();
+    master.pruneStream();
     client.before(MemoryStore.Hook.NONE);
     follow(backup, 1);
 

@@ -190,7 +190,7 @@ class ClusterRestoreTest {
         .contains("{t}b")
         .doesNotContain("{t}a");
     try (PastKeys keys =
-        PastKeys.load(endOf(restored.resolve(target.name)), KeySelection.everything())) {
+        PastKeys.load(endOf(restored.resolve(target.name)), KeySelection.all())) {
       List<byte[]> names = new ArrayList<>();
       keys.forEach(key -> names.add(key.name()));
       assertThat(names).containsExactly("own".getBytes(StandardCharsets.UTF_8));

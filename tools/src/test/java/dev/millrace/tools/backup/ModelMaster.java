@@ -30,10 +30,10 @@ final class ModelMaster implements InstantSource {
       Pattern.compile("APPEND\r\n\\$\\d+\r\n(\\w+)\r\n\\$\\d+\r\n(\\w+)\r\n");
 
   /** The master's replication ID and replication stream at the end of one second. */
-  private record Past(ReplicationId id, String stream) {}
+  private record State(ReplicationId id, String stream) {}
 
-  private final NavigableMap<Long, Past> seconds = new TreeMap<>();
-  private final Map<String, Long> earlier = new HashMap<>();
+  private final NavigableMap<Long, State> seconds = new TreeMap<>();
+  private final Map<String, Long> previousIds = new HashMap<>();
   private long second = 1_700_000_000L;
   private int masters;
   private int writes;
@@ -69,7 +69,7 @@ final class ModelMaster implements InstantSource {
       List<String> command = List.of("APPEND", "k" + ++writes % 7, "v" + writes);
       stream += new String(RequestWriter.encode(ISO_8859_1, command), ISO_8859_1);
     }
-    seconds.put(second, new Past(id, stream));
+    seconds.put(second, new State(id, stream));
   }
 
   /** Advances the clock by {@code count} seconds without recording any {@link TimeMark}. */
@@ -82,32 +82,32 @@ final class ModelMaster implements InstantSource {
     for (int i = 0; i < lostWrites && !stream.isEmpty(); i++) {
       stream = stream.substring(0, stream.lastIndexOf('*'));
     }
-    earlier.put(id.hex(), offset());
-    earlier.replaceAll((_, upTo) -> Math.min(upTo, offset()));
+    previousIds.put(id.hex(), offset());
+    previousIds.replaceAll((_, upTo) -> Math.min(upTo, offset()));
     keptFrom = Math.min(keptFrom, offset());
     id = nextId();
   }
 
   void restartEmpty() {
-    earlier.clear();
+    previousIds.clear();
     stream = "";
     keptFrom = 0;
     id = nextId();
   }
 
   /** Simulates AOF retention deleting the whole replication stream written so far. */
-  void forgetStream() {
+  void pruneStream() {
     keptFrom = offset();
   }
 
   ServerHistory history() {
-    Map<String, Long> all = new HashMap<>(earlier);
+    Map<String, Long> all = new HashMap<>(previousIds);
     all.put(id.hex(), offset());
     return new ServerHistory(all);
   }
 
-  boolean continues(ReplicationId asked, long offset) {
-    return offset >= keptFrom && offset <= history().validUpTo().getOrDefault(asked.hex(), -1L);
+  boolean canPartialResync(ReplicationId requested, long offset) {
+    return offset >= keptFrom && offset <= history().validUpTo().getOrDefault(requested.hex(), -1L);
   }
 
   byte[] streamFrom(long offset) {
@@ -117,11 +117,11 @@ final class ModelMaster implements InstantSource {
   /** Returns the current master's {@link TimeMark}s that are later than {@code known}. */
   List<TimeMark> marksAfter(TimeMark known) {
     return seconds.tailMap(known.millis() / 1000, false).entrySet().stream()
-        .filter(past -> past.getValue().id.equals(id))
-        .map(past ->
+        .filter(state -> state.getValue().id.equals(id))
+        .map(state ->
             new TimeMark(
-                past.getValue().stream.length(),
-                past.getKey() * 1000 + 999,
+                state.getValue().stream.length(),
+                state.getKey() * 1000 + 999,
                 TimeMark.Origin.MASTER))
         .filter(mark -> mark.offset() >= known.offset())
         .toList();
@@ -131,11 +131,11 @@ final class ModelMaster implements InstantSource {
   byte[] dataset() {
     StringBuilder rdb = new StringBuilder("REDIS0010");
     replay(new TreeMap<>(), stream)
-        .forEach((key, value) -> rdb.append('\0').append(counted(key)).append(counted(value)));
+        .forEach((key, value) -> rdb.append('\0').append(lengthPrefixed(key)).append(lengthPrefixed(value)));
     return (rdb + "\u00ff" + "\0".repeat(8)).getBytes(ISO_8859_1);
   }
 
-  private static String counted(String text) {
+  private static String lengthPrefixed(String text) {
     return "" + (char) (0x40 | text.length() >> 8) + (char) (text.length() & 0xff) + text;
   }
 
@@ -148,8 +148,8 @@ final class ModelMaster implements InstantSource {
     byte[] rdb = Files.readAllBytes(Objects.requireNonNull(point.baseFile()));
     Map<String, String> data = new TreeMap<>();
     for (int at = "REDIS0010".length(); rdb[at] == 0; ) {
-      String key = countedAt(rdb, at + 1);
-      String value = countedAt(rdb, at + 3 + key.length());
+      String key = stringAt(rdb, at + 1);
+      String value = stringAt(rdb, at + 3 + key.length());
       data.put(key, value);
       at += 5 + key.length() + value.length();
     }
@@ -161,7 +161,7 @@ final class ModelMaster implements InstantSource {
     return data;
   }
 
-  private static String countedAt(byte[] rdb, int at) {
+  private static String stringAt(byte[] rdb, int at) {
     int length = (rdb[at] & 0x3f) << 8 | (rdb[at + 1] & 0xff);
     return new String(Arrays.copyOfRange(rdb, at + 2, at + 2 + length), ISO_8859_1);
   }

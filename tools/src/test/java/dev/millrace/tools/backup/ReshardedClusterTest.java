@@ -107,12 +107,12 @@ class ReshardedClusterTest {
     return node;
   }
 
-  private static ConditionFactory patiently() {
+  private static ConditionFactory longAwait() {
     return Awaitility.await().pollInSameThread().atMost(Duration.ofSeconds(40)).ignoreExceptions();
   }
 
   private static void until(Callable<Boolean> condition) {
-    patiently().until(condition);
+    longAwait().until(condition);
   }
 
   private static Object send(LiveServer node, String command, Object... arguments) {
@@ -258,7 +258,7 @@ class ReshardedClusterTest {
     until(() ->
         send(second, "CLUSTER", "MIGRATION", "STATUS", "ALL").toString().contains("following"));
     send(first, "EVAL", "redis.call('incr', KEYS[1]) redis.call('incr', KEYS[1])", 1, "{b}2");
-    patiently().until(() -> kinds(second), Set.of("RESTORE in", "INCR in transaction")::equals);
+    longAwait().until(() -> kinds(second), Set.of("RESTORE in", "INCR in transaction")::equals);
 
     send(replica, "CONFIG", "SET", "masterauth", "");
     awaitImport(second, id);
@@ -279,7 +279,7 @@ class ReshardedClusterTest {
   void clusterResetShouldStartANewChangeStream() throws Exception {
     LiveServer replica = replicaOf(second);
     send(second, "RPUSH", "{a}", "old");
-    patiently().until(() -> kinds(replica), Set.of("RPUSH")::equals);
+    longAwait().until(() -> kinds(replica), Set.of("RPUSH")::equals);
 
     for (LiveServer master : List.of(first, second)) {
       master.client().clusterForget(replica.client().clusterMyId());
@@ -307,14 +307,14 @@ class ReshardedClusterTest {
     send(second, "RPUSH", "{a}", "old");
     send(first, "SET", "{b}", "new");
     send(replica, "READONLY");
-    patiently().until(() -> kinds(replica), Set.of("RPUSH")::equals);
+    longAwait().until(() -> kinds(replica), Set.of("RPUSH")::equals);
 
     send(replica, "CONFIG", "SET", "masterauth", "wrong");
     replica.client().clusterReplicate(first.client().clusterMyId());
     assertThatThrownBy(() -> kinds(replica)).hasMessageStartingWith("TRYAGAIN");
 
     send(replica, "CONFIG", "SET", "masterauth", "");
-    patiently().until(() -> kinds(replica).stream().anyMatch(kind -> kind.startsWith("SET")));
+    longAwait().until(() -> kinds(replica).stream().anyMatch(kind -> kind.startsWith("SET")));
     assertThat(kinds(replica)).noneMatch(kind -> kind.startsWith("RPUSH"));
   }
 
@@ -329,7 +329,7 @@ class ReshardedClusterTest {
     send(second, "CONFIG", "SET", "aof-retention-size", 0, "aof-retention-grace", 0);
     send(second, "BGREWRITEAOF");
 
-    patiently()
+    longAwait()
         .until(
             () -> kinds(second),
             Set.of("RPUSH snapshot", "SET in snapshot", "PING snapshot")::equals);
@@ -349,7 +349,7 @@ class ReshardedClusterTest {
   }
 
   private void awaitModelIn(LiveServer copy) {
-    patiently()
+    longAwait()
         .untilAsserted(() ->
             assertThat(content(copy.client()))
                 .as(Files.readAllLines(root.resolve("consumer.log")).reversed().toString())

@@ -81,17 +81,17 @@ class ResumedBaseTest {
   }
 
   /** Runs one backup, and breaks its connection once, halfway through the base snapshot. */
-  private void backUpThroughABreak(String kind, String... options) throws Exception {
-    long end = link.carriedBytes() + BASE_BYTES / 2;
+  private void backUpWithDisconnect(String kind, String... options) throws Exception {
+    long end = link.forwardedBytes() + BASE_BYTES / 2;
     link.failAfter(BASE_BYTES / 2);
     FutureTask<CommandLineRun> backup = new FutureTask<>(() -> backUp(kind, options));
     Thread.ofPlatform().start(backup);
     await()
         .atMost(Duration.ofSeconds(60))
         .pollInterval(Duration.ofMillis(5))
-        .until(() -> link.carriedBytes() >= end);
-    link.cut();
-    link.mend();
+        .until(() -> link.forwardedBytes() >= end);
+    link.closeConnections();
+    link.heal();
     assertThat(backup.get().status()).as(backup.get().err()).isZero();
   }
 
@@ -115,7 +115,7 @@ class ResumedBaseTest {
     link.failAfter(BASE_BYTES / 2);
     assertThat(backUp("directory", "--compress").status()).isNotZero();
     master.client().set("after", "the break");
-    link.mend();
+    link.heal();
 
     CommandLineRun second = backUp("directory", "--compress");
 
@@ -130,16 +130,16 @@ class ResumedBaseTest {
         backup.resolve("temp-partial-" + "a".repeat(40) + "-7-999999-00000000.rdb"),
         new byte[300_000]);
 
-    backUpThroughABreak("directory");
+    backUpWithDisconnect("directory");
 
     expectRestorable("directory", 1);
   }
 
   @Test
   void anUploadIsResumedAfterABrokenLink() throws Exception {
-    backUpThroughABreak("bucket");
+    backUpWithDisconnect("bucket");
 
-    assertThat(link.carriedBytes()).isLessThan(BASE_BYTES * 5L / 4);
+    assertThat(link.forwardedBytes()).isLessThan(BASE_BYTES * 5L / 4);
     expectRestorable("bucket", 1);
   }
 
@@ -152,7 +152,7 @@ class ResumedBaseTest {
     long dueMillis = System.currentTimeMillis() + 2000;
     await().until(() -> System.currentTimeMillis() > dueMillis);
 
-    backUpThroughABreak(kind, "--base-every", "1s");
+    backUpWithDisconnect(kind, "--base-every", "1s");
 
     assertThat(run(kind, "backup", "status", destination(kind)).out()).contains("bases: 2");
     expectRestorable(kind, 2);

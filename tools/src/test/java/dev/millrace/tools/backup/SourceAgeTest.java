@@ -13,12 +13,12 @@ class SourceAgeTest {
   private final SourceAge age = new SourceAge(reported::add);
 
   private void note(int stale, long millis) throws IOException {
-    age.note(new InfoText("master_data_stale:" + stale + "\r\nmaster_data_age_ms:" + millis));
+    age.update(new InfoText("master_data_stale:" + stale + "\r\nmaster_data_age_ms:" + millis));
   }
 
   @Test
   void shouldLogOnceWhenTheSourceBecomesStaleAndOnceWhenItRecovers() throws IOException {
-    age.note(new InfoText("role:master"));
+    age.update(new InfoText("role:master"));
     note(0, 700);
     assertThat(reported).isEmpty();
 

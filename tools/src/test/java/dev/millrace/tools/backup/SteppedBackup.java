@@ -85,7 +85,7 @@ final class SteppedBackup implements AutoCloseable {
         branches.isEmpty()
             ? null
             : Resumption.of(target, branches.getLast(), master.history(), reports::add);
-    if (resumption == null || !master.continues(resumption.id(), resumption.offset())) {
+    if (resumption == null || !master.canPartialResync(resumption.id(), resumption.offset())) {
       known = target.lastKnown(master.offset(), false);
       target.begin(master.id(), master.offset(), 0, out -> out.write(master.dataset()));
     } else if (resumption.divergence() != null) {
@@ -104,7 +104,7 @@ final class SteppedBackup implements AutoCloseable {
     BranchWriter open = receive();
     target.flush();
     long offset = master.offset();
-    if (offset > target.branches().getLast().bases().getLast().offset() && open.cutAt(offset)) {
+    if (offset > target.branches().getLast().bases().getLast().offset() && open.rollAt(offset)) {
       try (NewBase base = open.newBase(offset)) {
         base.store(out -> out.write(master.dataset()));
         base.adopt();

@@ -67,7 +67,7 @@ class TopCommandTest {
         millis += 1000;
         if (!second.contains("SET untimed 1")) {
           writer.commit(List.of(new TimeMark(writer.received(), millis, TimeMark.Origin.MASTER)));
-          writer.cutAt(writer.received());
+          writer.rollAt(writer.received());
         }
       }
     }

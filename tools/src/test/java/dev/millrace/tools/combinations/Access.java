@@ -57,7 +57,7 @@ final class Access {
 
   private final Plan plan;
   private final Path directory;
-  private final X509Bundle authority;
+  private final X509Bundle ca;
   private volatile X509Bundle certificate;
   private volatile SSLContext tls;
   private volatile String password = "first-password";
@@ -65,13 +65,13 @@ final class Access {
   Access(Plan plan, Path directory) throws Exception {
     this.plan = plan;
     this.directory = directory;
-    authority =
+    ca =
         new CertificateBuilder()
             .subject("CN=authority")
             .setIsCertificateAuthority(true)
             .ecp256()
             .buildSelfSigned();
-    Files.writeString(directory.resolve("ca.crt"), authority.getRootCertificatePEM());
+    Files.writeString(directory.resolve("ca.crt"), ca.getRootCertificatePEM());
     certificate = issue();
     tls = context();
   }
@@ -86,7 +86,7 @@ final class Access {
     CertificateBuilder builder =
         new CertificateBuilder().subject("CN=millrace").addSanIpAddress("127.0.0.1").ecp256();
     Jvm.HOST_NAMES.forEach(builder::addSanDnsName);
-    X509Bundle issued = builder.buildIssuedBy(authority);
+    X509Bundle issued = builder.buildIssuedBy(ca);
     Files.writeString(directory.resolve("tls.key"), issued.getPrivateKeyPEM());
     Files.writeString(directory.resolve("tls.crt"), issued.getCertificatePEM());
     return issued;
@@ -96,12 +96,12 @@ final class Access {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
         certificate.toKeyManagerFactory().getKeyManagers(),
-        authority.toTrustManagerFactory().getTrustManagers(),
+        ca.toTrustManagerFactory().getTrustManagers(),
         null);
     return context;
   }
 
-  void assertShowsCurrentCertificate(int port) throws Exception {
+  void assertServesCurrentCertificate(int port) throws Exception {
     // Use a new SSLContext, so that no session is resumed.
     try (SSLSocket socket =
         (SSLSocket)
@@ -128,7 +128,7 @@ final class Access {
   }
 
   /** The port and TLS directives for any kind of server. */
-  List<String> listening(int port) {
+  List<String> portDirectives(int port) {
     if (!plan.has(Feature.TLS)) {
       return List.of("port " + port);
     }
@@ -147,7 +147,7 @@ final class Access {
    * Returns the authentication directives of a node or voter: its users, and its credentials for
    * connecting to peers.
    */
-  List<String> logins(Server.Role role) {
+  List<String> authDirectives(Server.Role role) {
     List<String> lines = new ArrayList<>(List.of("masterauth " + password));
     if (!plan.has(Feature.ACL_USERS)) {
       lines.add("requirepass " + password);

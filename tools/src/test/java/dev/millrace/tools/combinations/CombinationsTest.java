@@ -43,35 +43,35 @@ class CombinationsTest {
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
   void documentedGuaranteesShouldHold(
       Plan plan, @TempDir(cleanup = CleanupMode.ON_SUCCESS) Path root) throws Exception {
-    Story story = new Story();
+    Story trace = new Story();
     try (Site site = new Site(plan, jvm, root);
         LiveServer scratch =
             new LiveServer(Files.createDirectory(root.resolve("scratch")), "--appendonly", "no")) {
       try {
-        run(site, scratch.port(), story);
-        System.out.println("Passed: " + plan + "\n" + story);
+        run(site, scratch.port(), trace);
+        System.out.println("Passed: " + plan + "\n" + trace);
       } catch (Exception | AssertionError e) {
-        System.out.println("Failed: " + plan + "\n" + story + "\n" + e + site.logs());
-        throw new AssertionError(plan + "\n" + story, e);
+        System.out.println("Failed: " + plan + "\n" + trace + "\n" + e + site.logs());
+        throw new AssertionError(plan + "\n" + trace, e);
       }
     }
   }
 
-  private static void run(Site site, int scratchPort, Story story) throws Exception {
+  private static void run(Site site, int scratchPort, Story trace) throws Exception {
     SplittableRandom random = new SplittableRandom(site.plan.seed());
     Deployment deployment = Deployment.of(site);
-    story.add("start");
+    trace.add("start");
     deployment.start();
     deployment.awaitReady();
     try (Workload workload = new Workload(deployment, scratchPort, random.split())) {
-      Operator operator = new Operator(deployment, workload, story, random.split());
+      Operator operator = new Operator(deployment, workload, trace, random.split());
       List<Operation> operations = site.plan.operations();
       // RESTORE_VOLUME needs a volume snapshot. If the plan has that operation, pick a random
       // earlier moment to take the snapshot.
       int restore = operations.indexOf(Operation.RESTORE_VOLUME);
       int snapshot = restore < 0 ? -1 : random.nextInt(restore + 1);
       workload.start();
-      story.skipRestores();
+      trace.skipRestores();
       for (int i = 0; i < operations.size(); i++) {
         if (i == snapshot) {
           operator.snapshotVolumes();
@@ -79,10 +79,10 @@ class CombinationsTest {
         }
         operator.perform(operations.get(i));
         workload.awaitWrites();
-        story.drawSecond(random);
+        trace.pickRestoreSecond(random);
       }
-      story.add("checks");
-      workload.check(story.secondsToRestore());
+      trace.add("checks");
+      workload.check(trace.secondsToRestore());
       deployment.awaitReady();
     }
   }

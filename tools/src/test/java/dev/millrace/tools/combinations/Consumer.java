@@ -41,7 +41,7 @@ final class Consumer implements AutoCloseable {
   private final RespClient scratch;
   private final Map<String, Copy> copies = new HashMap<>();
   private final Map<Server, RespClient> connections = new HashMap<>();
-  private final List<String> notes = new ArrayList<>();
+  private final List<String> errors = new ArrayList<>();
   private final Thread thread = Thread.ofPlatform().name("consumer").unstarted(this::run);
   private volatile boolean stopped;
 
@@ -61,7 +61,7 @@ final class Consumer implements AutoCloseable {
           readIfMaster(node);
         } catch (IOException | UncheckedIOException | IllegalStateException e) {
           Optional.ofNullable(connections.remove(node)).ifPresent(RespClient::close);
-          note(node + ": " + e);
+          recordError(node + ": " + e);
         }
       }
       Waits.pause(300);
@@ -83,16 +83,16 @@ final class Consumer implements AutoCloseable {
     String from = lastId(shard);
     Object reply = client.call("XREAD", "COUNT", 1000, "STREAMS", STREAM, from);
     if (reply instanceof RespError error && CANNOT_CONTINUE.matcher(error.text()).find()) {
-      note(node + ": " + error.text());
+      recordError(node + ": " + error.text());
       discard(shard);
     } else if (reply != null) {
       apply(shard, from, Replies.list(Replies.list(Replies.list(reply).getFirst()).get(1)));
     }
   }
 
-  private synchronized void note(String error) {
-    if (!notes.contains(error)) {
-      notes.add(error);
+  private synchronized void recordError(String error) {
+    if (!errors.contains(error)) {
+      errors.add(error);
     }
   }
 
@@ -114,16 +114,16 @@ final class Consumer implements AutoCloseable {
     for (Object entry : entries) {
       List<?> fields = Replies.list(Replies.list(entry).get(1));
       List<Object> command = new ArrayList<>();
-      boolean isOfAClient = true;
+      boolean isClientWrite = true;
       for (int i = 0; i < fields.size(); i += 2) {
         String field = RespClient.render(fields.get(i));
         if (field.equals("command") || field.startsWith("arg")) {
           command.add(fields.get(i + 1));
         }
-        isOfAClient &= !field.equals("migration") && !field.equals("snapshot");
+        isClientWrite &= !field.equals("migration") && !field.equals("snapshot");
       }
       scratch.text(command.toArray());
-      if (isOfAClient) {
+      if (isClientWrite) {
         copy.clientWrites.add(
             command.stream().map(RespClient::render).collect(Collectors.joining(" ")));
       }
@@ -151,7 +151,7 @@ final class Consumer implements AutoCloseable {
           .forEach((key, value) -> all.merge(key, value, (one, other) -> one + " and " + other));
     }
     assertThat(all)
-        .as("the consumer's copy; it met the errors %s", notes)
+        .as("the consumer's copy; it met the errors %s", errors)
         .containsExactlyInAnyOrderEntriesOf(dataset);
   }
 

@@ -170,7 +170,7 @@ abstract class Deployment {
   }
 
   /** Asserts that every Sentinel or voter reports the current master. */
-  final void assertMonitorsName(Shard shard) {
+  final void assertMonitorsReportMaster(Shard shard) {
     Server master = shard.master();
     for (Server monitor : monitors) {
       assertThat(monitor.run("SENTINEL", "GET-MASTER-ADDR-BY-NAME", shard.name()))

@@ -42,7 +42,7 @@ final class Model {
    * dataset that is restored to an earlier time must still contain those writes.
    */
   record Loss(String node, long failedMillis, long fromMillis, long toMillis) {
-    boolean excuses(Write write, long atMillis) {
+    boolean covers(Write write, long atMillis) {
       return atMillis >= failedMillis
           && write.node().equals(node)
           && write.acknowledgedMillis() >= fromMillis
@@ -97,7 +97,7 @@ final class Model {
 
   private boolean isCertain(Write write, long atMillis) {
     return write.acknowledgedMillis() < atMillis
-        && losses.stream().noneMatch(loss -> loss.excuses(write, atMillis));
+        && losses.stream().noneMatch(loss -> loss.covers(write, atMillis));
   }
 
   private List<String> describe(String key, long atMillis) {

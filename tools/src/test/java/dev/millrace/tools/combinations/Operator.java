@@ -14,16 +14,16 @@ import redis.clients.jedis.util.JedisClusterCRC16;
 final class Operator {
   private final Deployment deployment;
   private final Workload workload;
-  private final Story story;
+  private final Story trace;
   private final SplittableRandom random;
   private final Kind kind;
   private final Access access;
   private long snapshotMillis;
 
-  Operator(Deployment deployment, Workload workload, Story story, SplittableRandom random) {
+  Operator(Deployment deployment, Workload workload, Story trace, SplittableRandom random) {
     this.deployment = deployment;
     this.workload = workload;
-    this.story = story;
+    this.trace = trace;
     this.random = random;
     kind = deployment.site.plan.kind();
     access = deployment.site.access;
@@ -31,7 +31,7 @@ final class Operator {
 
   /** Takes the snapshots that {@link Operation#RESTORE_VOLUME} will use. */
   void snapshotVolumes() throws Exception {
-    story.add("snapshots of the volumes");
+    trace.add("snapshots of the volumes");
     snapshotMillis = System.currentTimeMillis();
     for (Server node : deployment.nodes()) {
       if (!node.hasSnapshot()) {
@@ -42,7 +42,7 @@ final class Operator {
 
   /** Performs the operation and waits until every process is ready again. */
   void perform(Operation operation) throws Exception {
-    story.add(operation.toString());
+    trace.add(operation.toString());
     switch (operation) {
       case RESTART_NODE, KILL_NODE, LOSE_VOLUME, RESTORE_VOLUME -> takeDown(operation);
       case REPLACE_NODE -> replaceNode(any(deployment.shards));
@@ -67,7 +67,7 @@ final class Operator {
     Server master = shard.master();
     boolean wantsMaster = random.nextInt(4) > 0 || shard.nodes().size() == 1;
     Server node = wantsMaster ? master : shard.others(master).getFirst();
-    story.add("  of " + (wantsMaster ? "the master " : "the replica ") + node);
+    trace.add("  of " + (wantsMaster ? "the master " : "the replica ") + node);
     return node;
   }
 
@@ -95,7 +95,7 @@ final class Operator {
       // Wait for the backup again. It may have had to start over with a new base snapshot, and
       // newer writes cannot be restored until that snapshot is complete.
       workload.awaitBackup();
-      story.skipRestores();
+      trace.skipRestores();
       if (mayLoseWrites(operation, shard.master() != node)) {
         long fromMillis =
             kind == Kind.SINGLE && operation == Operation.RESTORE_VOLUME
@@ -124,7 +124,7 @@ final class Operator {
     // master's volume, we keep the master down until the failover is complete.
     boolean mustWait = kind == Kind.SENTINEL && operation == Operation.RESTORE_VOLUME;
     if ((random.nextInt(3) == 0 || mustWait) && wasMaster && kind != Kind.SINGLE) {
-      story.add("  which stays down until it has a successor");
+      trace.add("  which stays down until it has a successor");
       deployment.awaitSuccessor(shard, node);
     }
     if (operation == Operation.LOSE_VOLUME) {
@@ -156,7 +156,7 @@ final class Operator {
 
   void failOver(Shard shard) throws Exception {
     Server former = shard.master();
-    story.add("  away from " + former);
+    trace.add("  away from " + former);
     deployment.failOver(shard);
     deployment.awaitSuccessor(shard, former);
     deployment.awaitReady();
@@ -166,20 +166,20 @@ final class Operator {
     int slot = JedisClusterCRC16.getSlot(any(Workload.TAGS));
     Shard source = cluster.ownerOf(slot);
     Shard target = any(cluster.shards.stream().filter(shard -> !shard.equals(source)).toList());
-    story.add("  slot " + slot + " from " + source.master() + " to " + target.master());
+    trace.add("  slot " + slot + " from " + source.master() + " to " + target.master());
     if (operation == Operation.IMPORT_SLOT) {
-      cluster.importSlot(slot, target, story::restoreThisSecond);
+      cluster.importSlot(slot, target, trace::restoreThisSecond);
     } else {
-      cluster.migrateSlot(slot, target, story::restoreThisSecond);
+      cluster.migrateSlot(slot, target, trace::restoreThisSecond);
     }
   }
 
   private void restartMonitor(Server monitor) throws IOException {
     if (random.nextBoolean()) {
-      story.add("  " + monitor + " by SIGTERM");
+      trace.add("  " + monitor + " by SIGTERM");
       monitor.stop();
     } else {
-      story.add("  " + monitor + " by SIGKILL");
+      trace.add("  " + monitor + " by SIGKILL");
       monitor.kill();
     }
     monitor.start();
@@ -187,7 +187,7 @@ final class Operator {
 
   private void replaceMonitor(Server monitor) throws Exception {
     boolean atSameAddress = random.nextBoolean();
-    story.add("  " + monitor + (atSameAddress ? " at the same address" : " at another address"));
+    trace.add("  " + monitor + (atSameAddress ? " at the same address" : " at another address"));
     monitor.kill();
     deployment.replaceMonitor(monitor, atSameAddress);
   }
@@ -198,7 +198,7 @@ final class Operator {
     for (Server server : deployment.servers()) {
       Waits.until(
           server + " has the new certificate",
-          () -> access.assertShowsCurrentCertificate(server.port));
+          () -> access.assertServesCurrentCertificate(server.port));
     }
   }
 

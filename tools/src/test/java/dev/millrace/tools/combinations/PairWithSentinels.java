@@ -91,7 +91,7 @@ final class PairWithSentinels extends Deployment {
   @Override
   void assertAgreement() {
     Shard shard = shards.getFirst();
-    assertMonitorsName(shard);
+    assertMonitorsReportMaster(shard);
     for (Server sentinel : monitors) {
       assertThat(sentinel.run("SENTINEL", "MASTER", NAME))
           .contains("flags, master, ")

@@ -33,7 +33,7 @@ class RollingUpgradeTest {
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path root;
 
-  private final Story story = new Story();
+  private final Story trace = new Story();
 
   @ParameterizedTest
   @EnumSource(names = {"SENTINEL", "CLUSTER", "VOTERS"})
@@ -46,7 +46,7 @@ class RollingUpgradeTest {
       try {
         run(site, scratch.port());
       } catch (Exception | AssertionError e) {
-        throw new AssertionError(story + "\n" + e + site.logs(), e);
+        throw new AssertionError(trace + "\n" + e + site.logs(), e);
       }
     }
   }
@@ -59,7 +59,7 @@ class RollingUpgradeTest {
     deployment.start();
     deployment.awaitReady();
     try (Workload workload = new Workload(deployment, scratchPort, random.split())) {
-      Operator operator = new Operator(deployment, workload, story, random.split());
+      Operator operator = new Operator(deployment, workload, trace, random.split());
       workload.start();
 
       site.install(site.jvm);
@@ -70,7 +70,7 @@ class RollingUpgradeTest {
       restartAll(deployment, operator, workload);
       assertThat(deployment.nodes()).allMatch(RollingUpgradeTest::runsPreviousRelease);
 
-      workload.check(story.secondsToRestore());
+      workload.check(trace.secondsToRestore());
     }
   }
 
@@ -109,7 +109,7 @@ class RollingUpgradeTest {
   }
 
   private void restart(Server server, Deployment deployment) throws IOException {
-    story.add("restart of " + server);
+    trace.add("restart of " + server);
     server.stop();
     server.start();
     deployment.awaitReady();

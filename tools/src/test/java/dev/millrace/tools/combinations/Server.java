@@ -65,10 +65,10 @@ final class Server implements AutoCloseable {
 
   /** Writes the configuration file from scratch. */
   void configure(List<String> directives) throws IOException {
-    List<String> lines = new ArrayList<>(access.listening(port));
+    List<String> lines = new ArrayList<>(access.portDirectives(port));
     lines.addAll(List.of("bind 127.0.0.1", "http-port " + httpPort, "dir " + volume()));
     lines.addAll(
-        role == Role.SENTINEL ? List.of("requirepass " + SENTINEL_PASSWORD) : access.logins(role));
+        role == Role.SENTINEL ? List.of("requirepass " + SENTINEL_PASSWORD) : access.authDirectives(role));
     lines.addAll(directives);
     Files.write(directory.resolve("conf"), lines);
   }
@@ -96,7 +96,7 @@ final class Server implements AutoCloseable {
   /** Sends SIGTERM, and requires a clean exit. */
   void stop() {
     process().process().destroy();
-    assertThat(process().awaitEnd()).as("%s ends", this).isTrue();
+    assertThat(process().awaitExit()).as("%s ends", this).isTrue();
     assertThat(process().exitStatus()).as("the exit status of %s", this).isZero();
   }
 

@@ -22,7 +22,7 @@ final class Story {
   }
 
   /**
-   * Makes {@link #drawSecond} pick only times after now. Call this after a master was down, because
+   * Makes {@link #pickRestoreSecond} pick only times after now. Call this after a master was down, because
    * the manual does not guarantee that a backup can be restored to a time during the outage.
    */
   void skipRestores() {
@@ -33,7 +33,7 @@ final class Story {
    * Picks a random second between the previous call and now. The test later restores the backup to
    * that second and checks the data.
    */
-  void drawSecond(SplittableRandom random) {
+  void pickRestoreSecond(SplittableRandom random) {
     long now = Instant.now().getEpochSecond();
     secondsToRestore.add(
         random.nextLong(restorableFromSecond, Math.max(now, restorableFromSecond) + 1));

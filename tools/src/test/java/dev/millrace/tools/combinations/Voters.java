@@ -102,7 +102,7 @@ final class Voters {
 
   void assertAgreement() {
     for (Deployment.Shard shard : deployment.shards) {
-      deployment.assertMonitorsName(shard);
+      deployment.assertMonitorsReportMaster(shard);
       for (Server node : shard.nodes()) {
         String state = node.run("MILLRACE", "CONSENSUS");
         String members = state.replaceAll(".*members, \\[(.*?)].*", "$1");

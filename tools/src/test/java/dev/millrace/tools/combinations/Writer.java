@@ -129,11 +129,11 @@ final class Writer implements AutoCloseable {
 
   private Server discover() throws IOException {
     List<Server> entryPoints = List.copyOf(deployment.entryPoints());
-    Server asked = entryPoints.get(random.nextInt(entryPoints.size()));
-    if (asked.role == Server.Role.NODE) {
-      return asked;
+    Server entryPoint = entryPoints.get(random.nextInt(entryPoints.size()));
+    if (entryPoint.role == Server.Role.NODE) {
+      return entryPoint;
     }
-    try (RespClient monitor = asked.connect(Access.User.ADMIN)) {
+    try (RespClient monitor = entryPoint.connect(Access.User.ADMIN)) {
       List<?> address = Replies.list(monitor.call("SENTINEL", "GET-MASTER-ADDR-BY-NAME", "main"));
       return deployment.site.at(
           RespClient.render(address.get(0)) + ":" + RespClient.render(address.get(1)));

@@ -31,18 +31,18 @@ class CompareCommandTest {
         Thread.sleep(20);
       }
 
-      AtomicBoolean over = new AtomicBoolean();
+      AtomicBoolean stopped = new AtomicBoolean();
       Thread writer =
           Thread.ofPlatform()
               .start(() -> {
                 try (Jedis client = master.connect()) {
-                  for (int i = 0; !over.get(); i++) {
+                  for (int i = 0; !stopped.get(); i++) {
                     client.set("moving:" + i % 50, "value " + i);
                   }
                 }
               });
       CommandLineRun equal = compare(master, replica);
-      over.set(true);
+      stopped.set(true);
       writer.join();
       assertThat(equal.err()).isEmpty();
       assertThat(equal.out()).startsWith("equal at offset ");

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("long")
 class ClusterDemoCommandTest {
   @BeforeAll
-  static void startServersSoon(@TempDir Path directory) throws IOException {
+  static void useAotCache(@TempDir Path directory) throws IOException {
     KeptServers.use(directory);
   }
 

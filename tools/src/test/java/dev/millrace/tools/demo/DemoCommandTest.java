@@ -24,7 +24,7 @@ import picocli.CommandLine;
 @Tag("long")
 class DemoCommandTest {
   @BeforeAll
-  static void startServersSoon(@TempDir Path directory) throws IOException {
+  static void useAotCache(@TempDir Path directory) throws IOException {
     KeptServers.use(directory);
   }
 
@@ -64,8 +64,8 @@ class DemoCommandTest {
 
   @Test
   void shouldUseAMillraceReplicaWhenRedisIsNotInstalled(@TempDir Path parent, @TempDir Path empty) {
-    StringWriter said = new StringWriter();
-    DemoCommand demo = new DemoCommand(new PrintWriter(said, true), false, List.of(empty));
+    StringWriter output = new StringWriter();
+    DemoCommand demo = new DemoCommand(new PrintWriter(output, true), false, List.of(empty));
     int status =
         new CommandLine(demo)
             .execute(
@@ -75,8 +75,8 @@ class DemoCommandTest {
                 "--calm-seconds", "1",
                 "--transfer-rate-mb", "0",
                 "--dir", parent.toString());
-    assertThat(status).as(said.toString()).isZero();
-    assertThat(said.toString())
+    assertThat(status).as(output.toString()).isZero();
+    assertThat(output.toString())
         .contains("replica  Millrace, because redis-server was not found")
         .contains("repl-transfer-max-rate 0 (none)")
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")

@@ -23,7 +23,7 @@ class ProcessorsTest {
   @Test
   void shouldNotPinProcessesWithOnlyOneCore() {
     Processors one = new Processors(List.of(3));
-    assertThat(one.areDealtOut()).isFalse();
+    assertThat(one.hasReplicaCore()).isFalse();
     assertThat(one.ofReplica()).isEmpty();
     assertThat(one.ofMaster()).isEmpty();
   }

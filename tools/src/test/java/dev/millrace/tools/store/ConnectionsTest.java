@@ -130,12 +130,12 @@ class ConnectionsTest {
     tls.init(keys.getKeyManagers(), null, null);
     HttpsServer server = HttpsServer.create();
     server.setHttpsConfigurator(new HttpsConfigurator(tls));
-    String authority = home.resolve("cert.pem").toString();
+    String caFile = home.resolve("cert.pem").toString();
 
     try (FakeS3 secure = new FakeS3(new MemoryStore(), server)) {
       String url = "https://127.0.0.1:" + secure.port();
-      probe(url, Map.of(), "--s3-cacert", authority);
-      probe(url, Map.of("AWS_CA_BUNDLE", authority));
+      probe(url, Map.of(), "--s3-cacert", caFile);
+      probe(url, Map.of("AWS_CA_BUNDLE", caFile));
       assertThat(failure(PERMANENT, () -> probe(url, Map.of()))).contains("--s3-cacert");
       assertThat(
               failure(
@@ -145,7 +145,7 @@ class ConnectionsTest {
                           "https://localhost:" + secure.port(),
                           Map.of(),
                           "--s3-cacert",
-                          authority)))
+                          caFile)))
           .contains("must name its host");
     }
   }

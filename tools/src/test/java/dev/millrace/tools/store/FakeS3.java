@@ -108,7 +108,7 @@ public final class FakeS3 implements AutoCloseable {
     storageClass = name;
   }
 
-  void takeBareETagsOnly() {
+  void requireUnquotedETags() {
     quote = "\"";
   }
 

@@ -192,7 +192,7 @@ class S3StoreTest extends ObjectStoreSpec {
 
   @Test
   void shouldSupportStoresThatRequireUnquotedETags() throws StoreException {
-    s3.takeBareETagsOnly();
+    s3.requireUnquotedETags();
     ConditionProbe.require(store);
 
     Condition first = new Condition.Version(store.put("a", bytes("1"), Condition.ABSENT));

@@ -57,16 +57,16 @@ class SeaweedFsTest extends ObjectStoreSpec {
   void aChainOfConditionalWritesShouldSurviveEveryFault() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
     SplittableRandom faults = random.split();
-    try (ObjectStore hasty = open("--s3-timeout", "4")) {
+    try (ObjectStore shortTimeout = open("--s3-timeout", "4")) {
       Condition condition =
-          new Condition.Version(hasty.put("catalog", bytes("first"), Condition.ABSENT));
+          new Condition.Version(shortTimeout.put("catalog", bytes("first"), Condition.ABSENT));
       for (Fault fault : Fault.values()) {
         byte[] bytes = new byte[1 << 20];
         random.nextBytes(bytes);
         proxy.next(fault);
-        condition = new Condition.Version(hasty.put("catalog", bytes, condition));
+        condition = new Condition.Version(shortTimeout.put("catalog", bytes, condition));
         proxy.next(fault);
-        assertThat(hasty.get("catalog").bytes()).as("%s", fault).isEqualTo(bytes);
+        assertThat(shortTimeout.get("catalog").bytes()).as("%s", fault).isEqualTo(bytes);
       }
       assertThat(proxy.injected()).isEqualTo(2 * (Fault.values().length - 1));
 
@@ -81,13 +81,13 @@ class SeaweedFsTest extends ObjectStoreSpec {
   @Test
   void stalledUploadsAndSlowDownloadsShouldTimeOut() throws IOException {
     store.put("a", new byte[100_000], Condition.NONE);
-    try (ObjectStore hasty = open("--s3-timeout", "1")) {
+    try (ObjectStore shortTimeout = open("--s3-timeout", "1")) {
       long start = System.nanoTime();
       proxy.otherwise(() -> Fault.STALL);
-      assertThat(failure(UNAVAILABLE, () -> hasty.put("b", new byte[32 << 20], Condition.NONE)))
+      assertThat(failure(UNAVAILABLE, () -> shortTimeout.put("b", new byte[32 << 20], Condition.NONE)))
           .contains("timed out");
       proxy.otherwise(() -> Fault.TRICKLE);
-      assertThat(failure(UNAVAILABLE, () -> hasty.get("a"))).contains("timed out");
+      assertThat(failure(UNAVAILABLE, () -> shortTimeout.get("a"))).contains("timed out");
 
       assertThat(Duration.ofNanos(System.nanoTime() - start)).isLessThan(Duration.ofSeconds(15));
     }

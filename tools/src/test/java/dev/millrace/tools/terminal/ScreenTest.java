@@ -20,7 +20,7 @@ class ScreenTest {
       screen.progress(i, 1000, "at " + i);
     }
     screen.progressDone();
-    screen.say("done");
+    screen.println("done");
     assertThat(out.toString().lines())
         .hasSize(6)
         .contains("   [######........................]  20 %  at 200", "done")
@@ -35,7 +35,7 @@ class ScreenTest {
     screen.progress(1001, 2000, "not a percent further");
     screen.progress(2, 2, "short");
     screen.progressDone();
-    screen.say("done");
+    screen.println("done");
     assertThat(out.toString())
         .isEqualTo(
             "\r   [###############...............]  50 %  a longer text"

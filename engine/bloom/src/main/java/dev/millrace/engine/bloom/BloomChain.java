@@ -305,7 +305,7 @@ final class BloomChain {
   }
 
   /** Whether a filter's parameters are ones that {@link #extend} could have produced. */
-  static boolean isSound(
+  static boolean isValid(
       long capacity, double error, double bitsPerItem, long hashes, long bits, long bytes) {
     return capacity > 0
         && error > 0

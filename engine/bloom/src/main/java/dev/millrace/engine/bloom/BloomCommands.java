@@ -27,12 +27,12 @@ import java.nio.charset.StandardCharsets;
 public final class BloomCommands implements CommandGroup {
   static final String GROUP = "bf";
 
-  private static final byte[] ERROR = word("error");
-  private static final byte[] CAPACITY = word("capacity");
-  private static final byte[] EXPANSION = word("expansion");
-  private static final byte[] NONSCALING = word("nonscaling");
-  private static final byte[] NOCREATE = word("nocreate");
-  private static final byte[] ITEMS = word("items");
+  private static final byte[] ERROR = ascii("error");
+  private static final byte[] CAPACITY = ascii("capacity");
+  private static final byte[] EXPANSION = ascii("expansion");
+  private static final byte[] NONSCALING = ascii("nonscaling");
+  private static final byte[] NOCREATE = ascii("nocreate");
+  private static final byte[] ITEMS = ascii("items");
 
   private static final CommandError EXISTS = CommandError.ofData("ERR item exists");
   private static final CommandError NOT_CREATED = new CommandError("ERR could not create filter");
@@ -76,7 +76,7 @@ public final class BloomCommands implements CommandGroup {
     this.scratch = scratch;
   }
 
-  private static byte[] word(String text) {
+  private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -238,7 +238,7 @@ public final class BloomCommands implements CommandGroup {
    * <p>If the command comes from a client, it is allowed. A BF.RESERVE is propagated before it, so
    * that the key exists when the command is replayed.
    */
-  private long createBesideSkipped(Call call) {
+  private long createAfterSkippedLoad(Call call) {
     if (call.isReplayed()) {
       SkippedKeys.refuseMissing(call);
       return create(call);
@@ -321,7 +321,7 @@ public final class BloomCommands implements CommandGroup {
         throw BloomInspection.NOT_FOUND;
       }
       if (call.keyspace().skipped().lacksKeysOf(blooms.name())) {
-        entry = createBesideSkipped(call);
+        entry = createAfterSkippedLoad(call);
       } else {
         entry = create(call);
       }
@@ -331,9 +331,9 @@ public final class BloomCommands implements CommandGroup {
     if (many) {
       reply.begin();
     }
-    int answers = 0;
-    boolean goesOn = true;
-    for (int i = firstItem; i < call.argc() && goesOn; i++) {
+    int replies = 0;
+    boolean canAdd = true;
+    for (int i = firstItem; i < call.argc() && canAdd; i++) {
       switch (blooms.add(database, entry, hash, call.address(i), call.length(i))) {
         case YES -> {
           changes++;
@@ -342,17 +342,17 @@ public final class BloomCommands implements CommandGroup {
         case NO -> reply.bool(false);
         case FULL -> {
           reply.error(FULL);
-          goesOn = false;
+          canAdd = false;
         }
         case TOO_LARGE -> {
           reply.error(TOO_LARGE);
-          goesOn = false;
+          canAdd = false;
         }
       }
-      answers++;
+      replies++;
     }
     if (many) {
-      reply.endArray(answers);
+      reply.endArray(replies);
     }
     if (changes > 0) {
       call.changed(changes);

@@ -99,8 +99,8 @@ final class BloomDump {
       double error = Double.longBitsToDouble(Memory.getLong(at + 24));
       double bitsPerItem = Double.longBitsToDouble(Memory.getLong(at + 32));
       long own = Memory.getLong(at + 16);
-      boolean isSound =
-          BloomChain.isSound(
+      boolean isValid =
+          BloomChain.isValid(
                   Memory.getLong(at + 44),
                   error,
                   bitsPerItem,
@@ -111,7 +111,7 @@ final class BloomDump {
               && own >= 0;
       bytes += Memory.getLong(at);
       items += own;
-      if (!isSound || items < 0 || bytes > BloomChain.BITS_BYTES_MAX) {
+      if (!isValid || items < 0 || bytes > BloomChain.BITS_BYTES_MAX) {
         return false;
       }
     }

@@ -32,7 +32,7 @@ final class BloomInspection implements CommandGroup {
    * The maximum BF.SCANDUMP chunk size. Smaller than RedisBloom's 16 MiB, so that each call blocks
    * the executor for less time.
    */
-  private static final long PIECE_BYTES_MAX = 1024 * 1024;
+  private static final long CHUNK_BYTES_MAX = 1024 * 1024;
 
   private static final byte[] EMPTY = {};
 
@@ -104,7 +104,7 @@ final class BloomInspection implements CommandGroup {
       String field = call.text(2).toLowerCase(Locale.ROOT);
       switch (field) {
         case "capacity" -> one(reply, blooms.capacity(entry));
-        case "size" -> one(reply, blooms.toldBytes(entry));
+        case "size" -> one(reply, blooms.reportedBytes(entry));
         case "filters" -> one(reply, blooms.filters(entry));
         case "items" -> one(reply, blooms.items(entry));
         case "expansion" -> {
@@ -119,7 +119,7 @@ final class BloomInspection implements CommandGroup {
     reply.simple("Capacity");
     reply.integer(blooms.capacity(entry));
     reply.simple("Size");
-    reply.integer(blooms.toldBytes(entry));
+    reply.integer(blooms.reportedBytes(entry));
     reply.simple("Number of filters");
     reply.integer(blooms.filters(entry));
     reply.simple("Number of items inserted");
@@ -159,7 +159,7 @@ final class BloomInspection implements CommandGroup {
     reply.array(2);
     if (iterator == 0) {
       int bytes = blooms.headerBytes(entry);
-      long header = scratch.room(bytes);
+      long header = scratch.reserve(bytes);
       blooms.writeHeader(entry, header);
       reply.integer(1);
       reply.bulk(header, bytes);
@@ -171,7 +171,7 @@ final class BloomInspection implements CommandGroup {
       reply.bulk(EMPTY);
       return;
     }
-    long bytes = Math.min(PIECE_BYTES_MAX, blooms.bytesFrom(entry, filter, iterator - 1));
+    long bytes = Math.min(CHUNK_BYTES_MAX, blooms.bytesFrom(entry, filter, iterator - 1));
     reply.integer(iterator + bytes);
     reply.bulk(blooms.addressAt(entry, filter, iterator - 1), bytes);
   }

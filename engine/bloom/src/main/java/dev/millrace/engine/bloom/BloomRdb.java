@@ -120,7 +120,7 @@ final class BloomRdb {
     long powerOfTwo = ModuleRdb.readUnsigned(from);
     ModuleRdb.readString(from);
     long bytes = from.bytes();
-    if (powerOfTwo != 0 || !BloomChain.isSound(capacity, error, bitsPerItem, hashes, bits, bytes)) {
+    if (powerOfTwo != 0 || !BloomChain.isValid(capacity, error, bitsPerItem, hashes, bits, bytes)) {
       throw new ValueFormatException("a Bloom filter with unsupported dimensions");
     }
     loading = BloomChain.extend(memory, loading, capacity, error, bitsPerItem, (int) hashes, bits);

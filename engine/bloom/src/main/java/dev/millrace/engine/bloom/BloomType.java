@@ -44,7 +44,7 @@ final class BloomType implements ModuleType {
    * Lazy freeing releases bit arrays in chunks of this size. Each chunk counts as 1 in {@link
    * #freeEffort}.
    */
-  private static final long PIECE_BYTES = 256 * 1024;
+  private static final long CHUNK_BYTES = 256 * 1024;
 
   // The sizes of RedisBloom's structs, which BF.INFO includes in the reported size.
   private static final int REPORTED_CHAIN_BYTES = 32;
@@ -182,7 +182,7 @@ final class BloomType implements ModuleType {
   }
 
   /** The size in bytes as RedisBloom would report it. */
-  long toldBytes(long entry) {
+  long reportedBytes(long entry) {
     long chain = chain(entry);
     long bytes = REPORTED_CHAIN_BYTES;
     for (int i = 0; i < BloomChain.filters(chain); i++) {
@@ -321,7 +321,7 @@ final class BloomType implements ModuleType {
     long chain = chain(entry);
     long effort = 1;
     for (int i = 0; i < BloomChain.filters(chain); i++) {
-      effort += 1 + BloomChain.arrayBytes(chain, i) / PIECE_BYTES;
+      effort += 1 + BloomChain.arrayBytes(chain, i) / CHUNK_BYTES;
     }
     return effort;
   }
@@ -334,8 +334,8 @@ final class BloomType implements ModuleType {
       int last = BloomChain.filters(chain) - 1;
       long bytes = BloomChain.arrayBytes(chain, last);
       long array = BloomChain.array(chain, last);
-      if (bytes > PIECE_BYTES) {
-        long rest = (bytes - 1) / PIECE_BYTES * PIECE_BYTES;
+      if (bytes > CHUNK_BYTES) {
+        long rest = (bytes - 1) / CHUNK_BYTES * CHUNK_BYTES;
         memory.discard(array, rest, bytes - rest);
         BloomChain.shorten(chain, last, rest);
       } else {

@@ -123,10 +123,10 @@ class BloomCommandsTest {
   void loadchunkShouldRejectInvalidChunks() {
     fill("f", 300);
     String header = runner.wire("BF.SCANDUMP", "f", "0");
-    byte[] sound = bulk(header.substring(header.indexOf('$')));
+    byte[] valid = bulk(header.substring(header.indexOf('$')));
     SplittableRandom random = new SplittableRandom(5);
     for (int i = 0; i < 2_000; i++) {
-      byte[] damaged = sound.clone();
+      byte[] damaged = valid.clone();
       for (int j = random.nextInt(3); j >= 0; j--) {
         damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
       }
@@ -139,12 +139,12 @@ class BloomCommandsTest {
         assertThat(reply).isEqualTo("-ERR received bad data\r\n");
       }
     }
-    assertThat(runner.wire("BF.LOADCHUNK", "g", "2", sound)).isEqualTo("-ERR not found\r\n");
-    assertThat(runner.wire("BF.LOADCHUNK", "f", "1000000", sound))
+    assertThat(runner.wire("BF.LOADCHUNK", "g", "2", valid)).isEqualTo("-ERR not found\r\n");
+    assertThat(runner.wire("BF.LOADCHUNK", "f", "1000000", valid))
         .isEqualTo("-ERR invalid offset - no link found\r\n");
-    assertThat(runner.wire("BF.LOADCHUNK", "f", "5", sound))
+    assertThat(runner.wire("BF.LOADCHUNK", "f", "5", valid))
         .isEqualTo("-ERR received bad data\r\n");
-    assertThat(runner.wire("BF.LOADCHUNK", "f", "x", sound))
+    assertThat(runner.wire("BF.LOADCHUNK", "f", "x", valid))
         .isEqualTo("-ERR Second argument must be numeric\r\n");
   }
 

@@ -88,17 +88,17 @@ final class ChangeFields implements StreamFields, AutoCloseable {
    *
    * @param millis an upper bound on the time of the write; -1 if unknown
    */
-  void set(long millis, int database, long ofTransaction, Request request) {
+  void set(long millis, int database, long transactionOffset, Request request) {
     parts = 0;
     number(time, millis);
     number(db, database);
-    nameOf(request);
+    addCommandName(request);
     int first = keyOf(request);
     if (first > 0) {
       add(key, request.address(first), request.length(first));
     }
-    if (ofTransaction != ChangeLog.NO_TRANSACTION) {
-      number(transaction, ofTransaction);
+    if (transactionOffset != ChangeLog.NO_TRANSACTION) {
+      number(transaction, transactionOffset);
     }
     int before = parts;
     nameArguments(request.argc());
@@ -144,7 +144,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   }
 
   /** Adds the command name in upper case. */
-  private void nameOf(Request request) {
+  private void addCommandName(Request request) {
     long at = command.value();
     int length = Math.min(request.length(0), TEXT_BYTES);
     for (int i = 0; i < length; i++) {
@@ -159,7 +159,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
     if (!(request.command() instanceof Command named)) {
       return 0;
     }
-    Command called = named.called(request);
+    Command called = named.resolveSubcommand(request);
     if (called.firstKey() > 0) {
       return called.firstKey() < request.argc() ? called.firstKey() : 0;
     }

@@ -28,13 +28,13 @@ import org.jspecify.annotations.Nullable;
  * Reads changes from the AOF, starting at any offset. A change is a command that modifies keys,
  * together with its database.
  *
- * <p>Caches at most {@value #PLACES_MAX} seek positions (law L7).
+ * <p>Caches at most {@value #SEEK_POINTS_MAX} seek positions (law L7).
  *
  * <p>Owned by: the thread {@code changes}.
  */
 final class ChangeLog implements AutoCloseable {
   /** The database number of a change whose preceding SELECT is no longer in the AOF. */
-  static final int NOT_SAID = -1;
+  static final int NO_SELECT = -1;
 
   static final long NO_TRANSACTION = -1;
 
@@ -44,11 +44,11 @@ final class ChangeLog implements AutoCloseable {
    */
   private static final int UNKNOWN = -2;
 
-  private static final int PLACES_MAX = 4096;
+  private static final int SEEK_POINTS_MAX = 4096;
   private static final int CHUNK_BYTES = 32 << 10;
 
   /** Commands that modify no key and are omitted from the change stream. */
-  private static final List<String> UNSHOWN =
+  private static final List<String> OMITTED =
       List.of("multi", "exec", "select", "ping", "replconf", "publish", "spublish");
 
   /** A callback that receives changes. */
@@ -58,7 +58,7 @@ final class ChangeLog implements AutoCloseable {
      * Called once per change.
      *
      * @param offset where the change starts in the replication stream
-     * @param database the database that was changed. On a replica this is {@link #NOT_SAID} if the
+     * @param database the database that was changed. On a replica this is {@link #NO_SELECT} if the
      *     preceding SELECT is not in the AOF.
      * @param transaction the start offset of the enclosing transaction, or {@link #NO_TRANSACTION}
      * @param migration null unless a slot migration made the change
@@ -73,9 +73,9 @@ final class ChangeLog implements AutoCloseable {
   }
 
   /** The parser state needed to resume reading at an offset. */
-  private record Place(int database, long transaction, @Nullable MigrationLabel migration) {
+  private record SeekPoint(int database, long transaction, @Nullable MigrationLabel migration) {
     /** Creates the parser state for the start of a segment, where no transaction is ever open. */
-    Place(int database) {
+    SeekPoint(int database) {
       this(database, NO_TRANSACTION, null);
     }
   }
@@ -87,11 +87,11 @@ final class ChangeLog implements AutoCloseable {
   private final KnownCommand exec;
   private final KnownCommand select;
   private final KnownCommand ping;
-  private final Set<KnownCommand> unshown = new HashSet<>();
-  private final NavigableMap<Long, Place> places;
+  private final Set<KnownCommand> omitted = new HashSet<>();
+  private final NavigableMap<Long, SeekPoint> seekPoints;
 
-  /** The keys of {@link #places}, oldest entry first. */
-  private final Queue<Long> placesByAge;
+  /** The keys of {@link #seekPoints}, oldest entry first. */
+  private final Queue<Long> seekPointsByAge;
 
   private final ByteBuffer chunk = ByteBuffer.allocate(CHUNK_BYTES);
 
@@ -109,16 +109,16 @@ final class ChangeLog implements AutoCloseable {
 
   /** Creates a second cursor over the same AOF that shares the cached seek positions. */
   ChangeLog(ChangeLog other) {
-    this(other.log, other.commands, other.places, other.placesByAge);
+    this(other.log, other.commands, other.seekPoints, other.seekPointsByAge);
   }
 
   private ChangeLog(
       SegmentedLog log,
       CommandTable commands,
-      NavigableMap<Long, Place> places,
-      Queue<Long> placesByAge) {
-    this.places = places;
-    this.placesByAge = placesByAge;
+      NavigableMap<Long, SeekPoint> seekPoints,
+      Queue<Long> seekPointsByAge) {
+    this.seekPoints = seekPoints;
+    this.seekPointsByAge = seekPointsByAge;
     this.log = log;
     this.commands = commands;
     decoder = new StreamDecoder(commands);
@@ -126,7 +126,7 @@ final class ChangeLog implements AutoCloseable {
     exec = named("exec");
     select = named("select");
     ping = named("ping");
-    UNSHOWN.forEach(name -> unshown.add(named(name)));
+    OMITTED.forEach(name -> omitted.add(named(name)));
   }
 
   private KnownCommand named(String name) {
@@ -150,22 +150,22 @@ final class ChangeLog implements AutoCloseable {
       index--;
     }
     long start = segments.get(index).range().start();
-    Map.Entry<Long, Place> known = places.floorEntry(offset);
+    Map.Entry<Long, SeekPoint> known = seekPoints.floorEntry(offset);
     if (known == null || known.getKey() < start) {
-      begin(start, new Place(start == 0 ? 0 : UNKNOWN));
+      begin(start, new SeekPoint(start == 0 ? 0 : UNKNOWN));
     } else {
       begin(known.getKey(), known.getValue());
     }
   }
 
-  private void begin(long at, Place place) throws IOException {
+  private void begin(long at, SeekPoint point) throws IOException {
     pause();
     decoder.restart();
     next = at;
     fed = at;
-    database = place.database();
-    transaction = place.transaction();
-    migration = place.migration();
+    database = point.database();
+    transaction = point.transaction();
+    migration = point.migration();
   }
 
   /**
@@ -195,12 +195,12 @@ final class ChangeLog implements AutoCloseable {
     }
     open.advance(length);
     fed += length;
-    decoder.take(chunk.array(), 0, length, request -> take(request, target));
-    if (places.put(next, new Place(database, transaction, migration)) == null) {
-      placesByAge.add(next);
+    decoder.decode(chunk.array(), 0, length, request -> take(request, target));
+    if (seekPoints.put(next, new SeekPoint(database, transaction, migration)) == null) {
+      seekPointsByAge.add(next);
     }
-    if (places.size() > PLACES_MAX) {
-      places.remove(placesByAge.remove());
+    if (seekPoints.size() > SEEK_POINTS_MAX) {
+      seekPoints.remove(seekPointsByAge.remove());
     }
     return true;
   }
@@ -216,7 +216,7 @@ final class ChangeLog implements AutoCloseable {
     return scan(from, end, Long.MAX_VALUE).getCount();
   }
 
-  private LongSummaryStatistics scan(long from, long end, long enough) throws IOException {
+  private LongSummaryStatistics scan(long from, long end, long limit) throws IOException {
     LongSummaryStatistics found = new LongSummaryStatistics();
     Target collect =
         (offset, _, _, _, _) -> {
@@ -227,7 +227,7 @@ final class ChangeLog implements AutoCloseable {
     try {
       seek(from);
       boolean more = true;
-      while (more && found.getCount() < enough) {
+      while (more && found.getCount() < limit) {
         more = read(end, collect);
       }
     } finally {
@@ -250,7 +250,7 @@ final class ChangeLog implements AutoCloseable {
     } else if (ping.equals(command) && transaction != NO_TRANSACTION && migration == null) {
       takeLabel(request);
     }
-    if (!unshown.contains(command) && !CopyMarks.areChangedBy(request)) {
+    if (!omitted.contains(command) && !CopyMarks.areChangedBy(request)) {
       if (database == UNKNOWN) {
         database = selectedBefore(offset);
       }
@@ -260,7 +260,7 @@ final class ChangeLog implements AutoCloseable {
 
   private void takeLabel(Request request) {
     migration = MigrationLabel.of(request);
-    if (migration != null && !migration.isOfTransaction(request)) {
+    if (migration != null && !migration.isTransaction(request)) {
       // A slot migration wraps its commands in MULTI/EXEC just to label them. Do not report that
       // wrapper as a transaction.
       transaction = NO_TRANSACTION;
@@ -278,17 +278,17 @@ final class ChangeLog implements AutoCloseable {
         OffsetRange range = segment.range();
         if (range.end() <= offset) {
           int found = earlier.selectedLast(range);
-          if (found != NOT_SAID) {
+          if (found != NO_SELECT) {
             return found;
           }
         }
       }
     }
-    return NOT_SAID;
+    return NO_SELECT;
   }
 
   private int selectedLast(OffsetRange range) throws IOException {
-    begin(range.start(), new Place(range.start() == 0 ? 0 : NOT_SAID));
+    begin(range.start(), new SeekPoint(range.start() == 0 ? 0 : NO_SELECT));
     boolean more = true;
     while (more) {
       more = read(range.end(), (offset, _, _, _, _) -> {});

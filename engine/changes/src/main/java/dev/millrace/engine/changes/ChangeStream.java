@@ -67,7 +67,7 @@ final class ChangeStream implements AutoCloseable {
         new Layout(
             log,
             server.config().cluster.enabled.value(),
-            server.replication()::committedOf,
+            server.replication()::capAtCommit,
             changes,
             times,
             type,
@@ -86,7 +86,7 @@ final class ChangeStream implements AutoCloseable {
    * moves the stream.
    */
   private long stream() {
-    return StreamType.of(database().glance(key.address(), name.length, hash));
+    return StreamType.of(database().findQuietly(key.address(), name.length, hash));
   }
 
   SegmentedLog log() {
@@ -115,13 +115,13 @@ final class ChangeStream implements AutoCloseable {
    * Records the AOF's end offset together with the current time. An entry's {@code time} field
    * comes from these records, so it is an upper bound on the time of the write.
    */
-  void noteTime() {
-    times.note(log.writtenOffset(), System.currentTimeMillis());
+  void recordTime() {
+    times.add(log.writtenOffset(), System.currentTimeMillis());
   }
 
   StreamState state() {
     layout.clear();
-    byte[] reply = bytes(dataset.answer(2, List.of(Words.bytes("DUMP"), name)));
+    byte[] reply = bytes(dataset.execute(2, List.of(Words.bytes("DUMP"), name)));
     int begin = Words.text(reply).indexOf('\n') + 1;
     byte[] dump = Arrays.copyOfRange(reply, begin, reply.length - 2);
     return new StreamState(tags.history().id().toString(), snapshots.origin(), quiet.all(), dump);
@@ -173,19 +173,19 @@ final class ChangeStream implements AutoCloseable {
     List<byte[]> command =
         List.of(
             Words.bytes("RESTORE"), name, Words.bytes(0), state.groups(), Words.bytes("REPLACE"));
-    String reply = Words.text(bytes(dataset.answer(2, command))).strip();
+    String reply = Words.text(bytes(dataset.execute(2, command))).strip();
     if (reply.startsWith("-")) {
       throw new IOException(reply.substring(1));
     }
     quiet.addAll(state.quiet(), valid);
-    if (valid < 0 && groups.setBack(0, ChangeId.BEGINNING)) {
+    if (valid < 0 && groups.rewind(0, ChangeId.BEGINNING)) {
       LOG.warn(
           "The replication history has changed: the change stream's consumer groups of"
               + " history {} restart from the beginning",
           state.history());
     } else if (valid >= 0
         && valid != Long.MAX_VALUE
-        && groups.setBack(Math.max(2, valid), tags.before(valid))) {
+        && groups.rewind(Math.max(2, valid), tags.before(valid))) {
       LOG.warn(
           "Consumer groups had read changes that the AOF has since lost; they continue from"
               + " offset {}",
@@ -196,7 +196,7 @@ final class ChangeStream implements AutoCloseable {
   /** Applies an XACK command from before a restart. */
   void replay(List<byte[]> command) throws IOException {
     try {
-      answer(2, command, tags, 0).discardChain();
+      execute(2, command, tags, 0).discardChain();
     } catch (RefusedException | NotReadyException e) {
       LOG.warn("Cannot repeat an XACK from before the restart, so its entries stay pending", e);
     }
@@ -216,22 +216,22 @@ final class ChangeStream implements AutoCloseable {
   /**
    * Runs a stream command against the change stream.
    *
-   * @param words the command's name and arguments, with the ID {@code $} already resolved by {@link
-   *     Words#since}
+   * @param arguments the command's name and arguments, with the ID {@code $} already resolved by {@link
+   *     Words#resolveDollar}
    * @param history the replication history that the command's IDs must belong to
    * @param offset the replication offset when the command arrived
    */
-  ReplyBuffer answer(int protocol, List<byte[]> words, HistoryTags history, long offset)
+  ReplyBuffer execute(int protocol, List<byte[]> arguments, HistoryTags history, long offset)
       throws IOException, RefusedException, NotReadyException {
     boolean done = false;
     try {
       ReplyBuffer reply;
-      if (Words.at(words, 0).equals("xinfo") && Words.at(words, 1).equals("groups")) {
+      if (Words.at(arguments, 0).equals("xinfo") && Words.at(arguments, 1).equals("groups")) {
         reply = describeGroups(protocol);
       } else {
         Preparation.Parts parts = new Preparation.Parts(log, layout, groups, quiet, snapshots);
         long end = Math.max(offset, log.writtenOffset());
-        reply = dataset.answer(protocol, new Preparation(parts, history, end, words).run());
+        reply = dataset.execute(protocol, new Preparation(parts, history, end, arguments).run());
       }
       done = true;
       return reply;
@@ -289,7 +289,7 @@ final class ChangeStream implements AutoCloseable {
    */
   List<Groups.Progress> refresh() throws IOException {
     snapshots.inspectOrigin();
-    snapshots.yieldToVolume();
+    snapshots.deleteIfLowOnSpace();
     List<Groups.Group> all = groups.all();
     NavigableSet<Long> positions = new TreeSet<>();
     all.forEach(group -> positions.add(position(group)));
@@ -317,8 +317,8 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /** The offset from which the AOF must be retained for consumers. */
-  long keepsFrom() {
-    long first = Math.min(snapshots.keepsFrom(), quiet.keepsFrom());
+  long retainFrom() {
+    long first = Math.min(snapshots.retainFrom(), quiet.retainFrom());
     for (Groups.Group group : groups.all()) {
       first = Math.min(first, group.oldest().offset());
     }

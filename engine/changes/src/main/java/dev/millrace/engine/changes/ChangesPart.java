@@ -50,7 +50,7 @@ public final class ChangesPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext server) {
+  public void initialize(PartContext server) {
     if (interceptor != null && key != null && retention != null) {
       reader = new Reader(server, key.bytes(), retention::value);
       interceptor.serve(server, reader);
@@ -66,8 +66,8 @@ public final class ChangesPart implements ServerPart {
 
   @Override
   public List<InfoSection> sections() {
-    Reader shown = reader;
-    return shown == null ? List.of() : List.of(InfoSection.of("Changes", shown.groups()::write));
+    Reader current = reader;
+    return current == null ? List.of() : List.of(InfoSection.of("Changes", current.groups()::write));
   }
 
   @Override

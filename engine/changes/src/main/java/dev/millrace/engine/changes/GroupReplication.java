@@ -96,7 +96,7 @@ final class GroupReplication {
    * master's.
    */
   private boolean isReplicating() {
-    return server.role().link() == null && server.replication().replicas().haveComeBefore();
+    return server.role().link() == null && server.replication().replicas().anyEverAttached();
   }
 
   /** Appends the encoded state to the replication stream, or schedules a retry. Executor thread. */

@@ -43,10 +43,10 @@ final class Groups implements AutoCloseable {
 
   List<Group> all() {
     List<Group> all = new ArrayList<>();
-    long of = stream.getAsLong();
-    for (long group = groups.first(of); group != 0; group = groups.after(of, group)) {
+    long streamAddress = stream.getAsLong();
+    for (long group = groups.first(streamAddress); group != 0; group = groups.after(streamAddress, group)) {
       ChangeId last = lastOf(group);
-      long pending = groups.pendingFrom(of, group, 0, 0);
+      long pending = groups.pendingFrom(streamAddress, group, 0, 0);
       all.add(
           new Group(
               name(group),
@@ -108,10 +108,10 @@ final class Groups implements AutoCloseable {
    * @param to the new last delivered ID for each group that had read such a change
    * @return whether any group was rewound
    */
-  boolean setBack(long end, ChangeId to) {
+  boolean rewind(long end, ChangeId to) {
     boolean any = false;
-    long of = stream.getAsLong();
-    for (long group = groups.first(of); group != 0; group = groups.after(of, group)) {
+    long streamAddress = stream.getAsLong();
+    for (long group = groups.first(streamAddress); group != 0; group = groups.after(streamAddress, group)) {
       if (Long.compareUnsigned(StreamGroup.lastMillis(group), end) >= 0) {
         StreamGroup.last(group, to.offset(), to.sequence());
         any = true;
@@ -130,11 +130,11 @@ final class Groups implements AutoCloseable {
   }
 
   private void dropPending(long group, long from, long end) {
-    long of = stream.getAsLong();
-    long pending = groups.pendingFrom(of, group, from, 0);
+    long streamAddress = stream.getAsLong();
+    long pending = groups.pendingFrom(streamAddress, group, from, 0);
     while (pending != 0 && StreamPending.millis(pending) < end) {
-      groups.deletePending(of, group, pending);
-      pending = groups.pendingFrom(of, group, from, 0);
+      groups.deletePending(streamAddress, group, pending);
+      pending = groups.pendingFrom(streamAddress, group, from, 0);
     }
   }
 
@@ -150,27 +150,27 @@ final class Groups implements AutoCloseable {
     return found.isEmpty() || found.first().offset() != offset ? null : found.first();
   }
 
-  /** Up to {@code most} pending IDs of a group, starting at {@code from}. */
-  NavigableSet<ChangeId> pending(byte[] name, ChangeId from, long most) {
-    long of = stream.getAsLong();
+  /** Up to {@code limit} pending IDs of a group, starting at {@code from}. */
+  NavigableSet<ChangeId> pending(byte[] name, ChangeId from, long limit) {
+    long streamAddress = stream.getAsLong();
     long group = find(name);
     return collect(
-        group == 0 ? 0 : groups.pendingFrom(of, group, from.offset(), from.sequence()), most);
+        group == 0 ? 0 : groups.pendingFrom(streamAddress, group, from.offset(), from.sequence()), limit);
   }
 
-  /** Up to {@code most} pending IDs of one consumer that are greater than {@code after}. */
-  NavigableSet<ChangeId> pending(byte[] name, byte[] consumer, ChangeId after, long most) {
-    long of = stream.getAsLong();
+  /** Up to {@code limit} pending IDs of one consumer that are greater than {@code after}. */
+  NavigableSet<ChangeId> pending(byte[] name, byte[] consumer, ChangeId after, long limit) {
+    long streamAddress = stream.getAsLong();
     long group = find(name);
-    long owner = group == 0 ? 0 : groups.findConsumer(of, group, put(consumer), consumer.length);
+    long owner = group == 0 ? 0 : groups.findConsumer(streamAddress, group, put(consumer), consumer.length);
     long sequence = after.sequence() + 1;
     return collect(
-        owner == 0 ? 0 : groups.consumersPendingFrom(of, owner, after.offset(), sequence), most);
+        owner == 0 ? 0 : groups.consumersPendingFrom(streamAddress, owner, after.offset(), sequence), limit);
   }
 
-  private NavigableSet<ChangeId> collect(long first, long most) {
+  private NavigableSet<ChangeId> collect(long first, long limit) {
     NavigableSet<ChangeId> found = new TreeSet<>();
-    for (long pending = first; pending != 0 && found.size() < most; ) {
+    for (long pending = first; pending != 0 && found.size() < limit; ) {
       found.add(idOf(pending));
       pending = groups.nextPending();
     }

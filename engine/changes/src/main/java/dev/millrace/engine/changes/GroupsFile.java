@@ -26,7 +26,7 @@ final class GroupsFile {
   private static final long JOURNAL_BYTES_MAX = 16 << 20;
 
   private final Path file;
-  private final Path fresh;
+  private final Path temporary;
   private final GroupsJournal journal;
 
   /**
@@ -39,7 +39,7 @@ final class GroupsFile {
   /** Uses the file in the given data directory. */
   GroupsFile(Path directory) {
     file = directory.resolve(NAME);
-    fresh = directory.resolve("temp-" + NAME);
+    temporary = directory.resolve("temp-" + NAME);
     journal = new GroupsJournal(directory.resolve(NAME + ".journal"));
   }
 
@@ -71,7 +71,7 @@ final class GroupsFile {
   /** Replaces the file and fsyncs it. */
   void save(StreamState state) throws IOException {
     byte[] content = state.encode();
-    WholeFile.write(file, fresh, content);
+    WholeFile.write(file, temporary, content);
     journal.restart(content);
     lacksDeliveries = false;
   }

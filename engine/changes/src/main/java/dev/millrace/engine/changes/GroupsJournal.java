@@ -63,20 +63,20 @@ final class GroupsJournal {
       if ((checksum(body.duplicate()) ^ seed) != expected) {
         break;
       }
-      records.add(words(body));
+      records.add(arguments(body));
       rest.position(rest.position() + length);
     }
     return records;
   }
 
-  private static List<byte[]> words(ByteBuffer body) {
-    List<byte[]> words = new ArrayList<>();
+  private static List<byte[]> arguments(ByteBuffer body) {
+    List<byte[]> arguments = new ArrayList<>();
     while (body.hasRemaining()) {
-      byte[] word = new byte[body.getInt()];
-      body.get(word);
-      words.add(word);
+      byte[] argument = new byte[body.getInt()];
+      body.get(argument);
+      arguments.add(argument);
     }
-    return words;
+    return arguments;
   }
 
   /** Empties the journal after the state file was rewritten with the content {@code saved}. */
@@ -88,10 +88,10 @@ final class GroupsJournal {
   }
 
   /** Appends a record. If the write fails partway, the next call overwrites the partial record. */
-  void append(List<byte[]> words) throws IOException {
-    int length = words.stream().mapToInt(word -> Integer.BYTES + word.length).sum();
+  void append(List<byte[]> arguments) throws IOException {
+    int length = arguments.stream().mapToInt(argument -> Integer.BYTES + argument.length).sum();
     ByteBuffer record = ByteBuffer.allocate(HEADER_BYTES + length).position(HEADER_BYTES);
-    words.forEach(word -> record.putInt(word.length).put(word));
+    arguments.forEach(argument -> record.putInt(argument.length).put(argument));
     record.putInt(0, length);
     record.putInt(Integer.BYTES, checksum(record.slice(HEADER_BYTES, length)) ^ savedChecksum);
     record.flip();

@@ -23,18 +23,18 @@ final class GroupsShown {
   /**
    * Publishes the groups' current progress.
    *
-   * @param shownEnd supplies the offset up to which changes are visible
+   * @param visibleEnd supplies the offset up to which changes are visible
    */
-  void set(List<Groups.Progress> groups, LongSupplier shownEnd) {
+  void set(List<Groups.Progress> groups, LongSupplier visibleEnd) {
     last = groups;
-    end = shownEnd;
+    end = visibleEnd;
   }
 
   /** Writes the Changes section of INFO. */
   void write(InfoWriter out) {
     List<Groups.Progress> groups = last;
     long now = end.getAsLong();
-    out.field("change_stream_key", plain(Words.text(name)));
+    out.field("change_stream_key", percentEncode(Words.text(name)));
     out.field("change_stream_offset", now);
     out.field("change_stream_groups", groups.size());
     for (int i = 0; i < groups.size(); i++) {
@@ -42,7 +42,7 @@ final class GroupsShown {
       out.field(
           "change_stream_group" + i,
           "name="
-              + plain(group.name())
+              + percentEncode(group.name())
               + ",consumers="
               + group.consumers()
               + ",pending="
@@ -57,7 +57,7 @@ final class GroupsShown {
   /**
    * Percent-encodes a name, so that it cannot break an INFO line and different names stay distinct.
    */
-  private static String plain(String text) {
+  private static String percentEncode(String text) {
     return UNSAFE
         .matcher(text)
         .replaceAll(unsafe -> "%%%02X".formatted((int) unsafe.group().charAt(0)));

@@ -41,8 +41,8 @@ final class Interceptor {
 
   /** A handler for a command that targets the change stream. */
   @FunctionalInterface
-  private interface Use {
-    void of(Call call);
+  private interface Handler {
+    void handle(Call call);
   }
 
   Interceptor(byte[] name) {
@@ -50,11 +50,11 @@ final class Interceptor {
   }
 
   /** Sets the reader that serves requests. Called before any client is served. */
-  void serve(PartContext context, Reader answering) {
+  void serve(PartContext context, Reader changeReader) {
     server = context;
-    reader = answering;
+    reader = changeReader;
     // Exempt the change stream from cluster redirects, because each shard has its own.
-    context.commands().answerLocally(this::isNamedBy);
+    context.commands().serveLocally(this::isNamedBy);
   }
 
   /** Wraps a command's handler to intercept uses of the change stream. */
@@ -62,7 +62,7 @@ final class Interceptor {
     return switch (command) {
       case "xread", "xreadgroup" ->
           call -> {
-            int key = amongStreams(call);
+            int key = streamKeyIndex(call);
             if (key == 0) {
               handler.run(call);
             } else {
@@ -70,8 +70,8 @@ final class Interceptor {
             }
           };
       case "xrange", "xrevrange", "xclaim", "xautoclaim" ->
-          where(1, call -> read(call, 1), handler);
-      case "xack", "xpending" -> where(1, this::ask, handler);
+          interceptAt(1, call -> read(call, 1), handler);
+      case "xack", "xpending" -> interceptAt(1, this::submit, handler);
       case "xgroup|create",
           "xgroup|createconsumer",
           "xgroup|delconsumer",
@@ -79,12 +79,12 @@ final class Interceptor {
           "xgroup|setid",
           "xinfo|consumers",
           "xinfo|groups" ->
-          where(2, this::ask, handler);
-      case "xlen" -> where(1, this::refuseToCount, handler);
-      case "xinfo|stream" -> where(2, this::refuseToCount, handler);
+          interceptAt(2, this::submit, handler);
+      case "xlen" -> interceptAt(1, this::refuseToCount, handler);
+      case "xinfo|stream" -> interceptAt(2, this::refuseToCount, handler);
       case "xadd", "xdel", "xsetid", "xtrim", "xdelex", "xackdel", "xcfgset", "xidmprecord" ->
-          where(1, this::refuseToWrite, handler);
-      case "xnack" -> where(1, this::refuseToRelease, handler);
+          interceptAt(1, this::refuseToWrite, handler);
+      case "xnack" -> interceptAt(1, this::refuseToRelease, handler);
       case "ping" -> new TaggedPing(StreamState.MARKER).around(handler, this::receiveGroups);
       case "cluster|reset" ->
           call -> {
@@ -130,10 +130,10 @@ final class Interceptor {
     }
   }
 
-  private CommandHandler where(int key, Use use, CommandHandler otherwise) {
+  private CommandHandler interceptAt(int key, Handler action, CommandHandler otherwise) {
     return call -> {
-      if (namesChanges(call, key)) {
-        use.of(call);
+      if (isChangeStreamKey(call, key)) {
+        action.handle(call);
       } else {
         otherwise.run(call);
       }
@@ -144,14 +144,14 @@ final class Interceptor {
    * Whether a key argument refers to the change stream. Never true for commands from a master or
    * the AOF.
    */
-  private boolean namesChanges(Call call, int key) {
+  private boolean isChangeStreamKey(Call call, int key) {
     return Memory.equalAscii(call.address(key), call.length(key), name)
         && !call.client().isMasterOrInternal()
         && !isRealStream(call, key);
   }
 
   private boolean isRealStream(Call call, int key) {
-    long entry = call.database().glance(call.address(key), call.length(key), call.keyHash(key));
+    long entry = call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
     if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
       return false;
     }
@@ -162,7 +162,7 @@ final class Interceptor {
           "Database {} has a real stream named {}: stream commands there act on that key, not on"
               + " the change stream. Rename the key or set another change-stream-key",
           database,
-          shown());
+          displayName());
     }
     return true;
   }
@@ -171,7 +171,7 @@ final class Interceptor {
    * Returns the index of the XREAD or XREADGROUP argument that names the change stream, or 0 if
    * there is none.
    */
-  private int amongStreams(Call call) {
+  private int streamKeyIndex(Call call) {
     int first = 1;
     while (first < call.argc() && !call.is(first, STREAMS)) {
       first += call.is(first, GROUP) ? 3 : 1;
@@ -179,9 +179,9 @@ final class Interceptor {
     first++;
     int streams = (call.argc() - first) / 2;
     for (int i = first; i < first + streams; i++) {
-      if (namesChanges(call, i)) {
+      if (isChangeStreamKey(call, i)) {
         if (streams > 1) {
-          throw new CommandError("ERR " + shown() + " cannot be read together with other streams");
+          throw new CommandError("ERR " + displayName() + " cannot be read together with other streams");
         }
         return i;
       }
@@ -189,23 +189,23 @@ final class Interceptor {
     return 0;
   }
 
-  private String shown() {
+  private String displayName() {
     return "'" + new String(name, StandardCharsets.ISO_8859_1) + "' (change-stream-key)";
   }
 
   private void refuseToWrite(Call call) {
-    throw new CommandError("ERR " + shown() + " is a view of the AOF and is read-only");
+    throw new CommandError("ERR " + displayName() + " is a view of the AOF and is read-only");
   }
 
   private void refuseToCount(Call call) {
     throw new CommandError(
         "ERR "
-            + shown()
+            + displayName()
             + " is generated from the AOF on demand, so its length is unknown; see INFO changes");
   }
 
   private void refuseToRelease(Call call) {
-    throw new CommandError("ERR " + shown() + " does not support XNACK: use XCLAIM");
+    throw new CommandError("ERR " + displayName() + " does not support XNACK: use XCLAIM");
   }
 
   private void read(Call call, int key) {
@@ -215,11 +215,11 @@ final class Interceptor {
     if (denied != null) {
       throw new CommandError(denied);
     }
-    Question question = ask(call);
+    Question pending = submit(call);
     if (command.has(CommandFlag.BLOCKING)) {
       // Check the permission again before replying, because it may be revoked while the client
       // waits.
-      question.checkBeforeAnswer(() -> {
+      pending.checkBeforeAnswer(() -> {
         client.selectBlocked(blocked);
         return denial(client, command, blocked, key);
       });
@@ -230,35 +230,35 @@ final class Interceptor {
     return client.user().mayReadView(command, request, key)
         ? null
         : "NOPERM "
-            + shown()
+            + displayName()
             + " exposes all keys: the user needs read permission on all keys, or a read pattern"
             + " that is exactly this name";
   }
 
-  private Question ask(Call call) {
+  private Question submit(Call call) {
     Client client = call.client();
     if (client.mayNotBlock()) {
       throw new CommandError(
-          "ERR " + shown() + " is read from disk and cannot be used in a transaction or a script");
+          "ERR " + displayName() + " is read from disk and cannot be used in a transaction or a script");
     }
-    List<byte[]> words = new ArrayList<>(call.argc());
+    List<byte[]> arguments = new ArrayList<>(call.argc());
     // Use the canonical name, because the command may have been renamed.
-    words.add(Words.bytes(call.command().fullName().split("\\|")[0]));
+    arguments.add(Words.bytes(call.command().fullName().split("\\|")[0]));
     for (int i = 1; i < call.argc(); i++) {
-      words.add(call.request().bytes(i));
+      arguments.add(call.request().bytes(i));
     }
     PartContext context = Objects.requireNonNull(server);
     if (context.role().link() == null && !context.role().mayBePromoted()) {
-      throw new CommandError("TRYAGAIN " + shown() + " is starting over in a new AOF");
+      throw new CommandError("TRYAGAIN " + displayName() + " is starting over in a new AOF");
     }
     Replication replication = context.replication();
     List<byte[]> resolved =
-        Words.since(
-            () -> new HistoryTags(replication.history()).before(replication.offset()), words);
-    Question question =
+        Words.resolveDollar(
+            () -> new HistoryTags(replication.history()).before(replication.offset()), arguments);
+    Question pending =
         new Question(context.clients(), client, resolved, call.command().isWrite(), replication);
-    question.begin();
-    Objects.requireNonNull(reader).ask(question);
-    return question;
+    pending.begin();
+    Objects.requireNonNull(reader).submit(pending);
+    return pending;
   }
 }

@@ -57,8 +57,8 @@ final class Layout implements AutoCloseable {
    */
   private long from = Long.MAX_VALUE;
 
-  private long laidBytes;
-  private long lastLaid;
+  private long loadedBytes;
+  private long lastLoaded;
   private HistoryTags tags;
 
   /**
@@ -101,8 +101,8 @@ final class Layout implements AutoCloseable {
   }
 
   /** The offset of the last loaded change; 0 if there is none. */
-  long lastLaid() {
-    return lastLaid;
+  long lastLoaded() {
+    return lastLoaded;
   }
 
   /**
@@ -120,8 +120,8 @@ final class Layout implements AutoCloseable {
 
   /** Removes all entries. */
   void clear() {
-    lastLaid = 0;
-    laidBytes = 0;
+    lastLoaded = 0;
+    loadedBytes = 0;
     long _ = type.trimToLength(stream.getAsLong(), 0, false, 0);
     StreamHead.last(stream.getAsLong(), 0, 0);
     StreamHead.deleted(stream.getAsLong(), 0, 0);
@@ -140,7 +140,7 @@ final class Layout implements AutoCloseable {
    * @param count the number of changes requested; 0 for all
    * @return false if loading stopped early at {@link #ENTRIES_MAX} or {@link #BYTES_MAX}
    */
-  boolean layFrom(long wanted, long last, long count) throws IOException {
+  boolean loadFrom(long wanted, long last, long count) throws IOException {
     // Clamp to the AOF's start, so that cached entries from a deleted segment are not served.
     long first = Math.max(wanted, log.held().start());
     if (first < from || first > changes.next()) {
@@ -154,17 +154,17 @@ final class Layout implements AutoCloseable {
     return fill(last, count);
   }
 
-  private static long enough(long count) {
+  private static long entryLimit(long count) {
     return count == 0 ? ENTRIES_MAX : Math.min(count, ENTRIES_MAX);
   }
 
   private boolean fill(long last, long count) throws IOException {
-    long enough = enough(count);
+    long entryLimit = entryLimit(count);
     // Count only the loaded changes toward BYTES_MAX. The AOF also holds commands that consumers
     // never see, such as PUBLISH, and those must not shorten the reply.
-    laidBytes = 0;
+    loadedBytes = 0;
     long end = end();
-    while (length() < enough && changes.next() <= last && laidBytes < BYTES_MAX) {
+    while (length() < entryLimit && changes.next() <= last && loadedBytes < BYTES_MAX) {
       if (!changes.read(end, this::addFollowing)) {
         return true;
       }
@@ -191,8 +191,8 @@ final class Layout implements AutoCloseable {
       Request request) {
     setFields(offset, database, transaction, migration, request);
     type.append(stream.getAsLong(), offset, tags().tagAt(offset), fields);
-    laidBytes += request.wireLength();
-    lastLaid = offset;
+    loadedBytes += request.wireLength();
+    lastLoaded = offset;
   }
 
   private void setFields(
@@ -216,10 +216,10 @@ final class Layout implements AutoCloseable {
    *
    * @param count the number of entries requested; 0 for all
    */
-  void laySnapshot(Snapshot snapshot, long sequence, long count) throws IOException {
+  void loadSnapshot(Snapshot snapshot, long sequence, long count) throws IOException {
     clear();
     long next = sequence;
-    while (next < snapshot.end() && length() < enough(count) && laidBytes < BYTES_MAX) {
+    while (next < snapshot.end() && length() < entryLimit(count) && loadedBytes < BYTES_MAX) {
       next = addFromSnapshot(snapshot, next);
     }
     // Return no entries until all writes in the snapshot are durable and committed.
@@ -247,7 +247,7 @@ final class Layout implements AutoCloseable {
             fields.markAsMigration(MigrationLabel.IN);
           }
           type.append(stream.getAsLong(), 0, at, fields);
-          laidBytes += request.wireLength();
+          loadedBytes += request.wireLength();
         });
   }
 
@@ -262,8 +262,8 @@ final class Layout implements AutoCloseable {
    * @param count the number of changes requested; 0 for all
    * @return false if the result was cut off at {@link #ENTRIES_MAX} entries
    */
-  boolean layLast(long first, long last, long count) throws IOException {
-    long enough = enough(count);
+  boolean loadLast(long first, long last, long count) throws IOException {
+    long entryLimit = entryLimit(count);
     long end = Math.min(end(), last == Long.MAX_VALUE ? last : last + 1);
     long begin = Math.max(first, log.held().start());
     long back = LOOK_BACK_BYTES;
@@ -284,12 +284,12 @@ final class Layout implements AutoCloseable {
                     add(offset, database, transaction, migration, request);
                   }
                 });
-        if (length() > enough) {
-          long _ = type.trimToLength(stream.getAsLong(), enough, false, 0);
+        if (length() > entryLimit) {
+          long _ = type.trimToLength(stream.getAsLong(), entryLimit, false, 0);
           isAll = false;
         }
       }
-    } while (!isAll && length() < enough);
+    } while (!isAll && length() < entryLimit);
     from = Long.MAX_VALUE;
     return isAll || (count != 0 && length() >= count);
   }
@@ -301,12 +301,12 @@ final class Layout implements AutoCloseable {
    * @param snapshot supplies the entries whose IDs belong to the snapshot
    * @return the number of IDs that were loaded or skipped
    */
-  int layOnly(NavigableSet<ChangeId> ids, @Nullable Snapshot snapshot) throws IOException {
+  int loadOnly(NavigableSet<ChangeId> ids, @Nullable Snapshot snapshot) throws IOException {
     clear();
     int handled = 0;
     long readTo = 0;
     for (ChangeId id : ids) {
-      if (handled == ENTRIES_MAX || laidBytes > BYTES_MAX) {
+      if (handled == ENTRIES_MAX || loadedBytes > BYTES_MAX) {
         break;
       }
       handled++;
@@ -338,7 +338,7 @@ final class Layout implements AutoCloseable {
           for (ChangeId id : at < offset ? Set.<ChangeId>of() : idsAt(ids, at)) {
             setFields(at, database, transaction, migration, request);
             type.append(stream.getAsLong(), at, id.sequence(), fields);
-            laidBytes += request.wireLength();
+            loadedBytes += request.wireLength();
           }
         };
     changes.seek(offset);

@@ -70,12 +70,12 @@ final class Preparation {
     switch (options.name()) {
       case "xread" -> read();
       case "xreadgroup" -> readGroup();
-      case "xrange" -> requireAll(layout.layFrom(lowerBound(2), upperBound(3), options.count()));
-      case "xrevrange" -> requireAll(layout.layLast(lowerBound(3), upperBound(2), options.count()));
+      case "xrange" -> requireAll(layout.loadFrom(lowerBound(2), upperBound(3), options.count()));
+      case "xrevrange" -> requireAll(layout.loadLast(lowerBound(3), upperBound(2), options.count()));
       case "xack" -> {
         NavigableSet<ChangeId> _ = resolve(FIRST_ACKNOWLEDGED);
       }
-      case "xclaim" -> layAll(resolve(FIRST_CLAIMED));
+      case "xclaim" -> loadAll(resolve(FIRST_CLAIMED));
       case "xautoclaim" -> autoClaim();
       case "xgroup" -> positionGroup();
       default -> {
@@ -85,7 +85,7 @@ final class Preparation {
     return arguments;
   }
 
-  private byte[] word(int index) {
+  private byte[] argument(int index) {
     return index < arguments.size() ? arguments.get(index) : new byte[0];
   }
 
@@ -94,40 +94,40 @@ final class Preparation {
     ChangeId id = ChangeId.parse(Words.at(arguments, index));
     if (id != null) {
       tags.requireReached(id, end);
-      layAfter(id, "the ID");
+      loadAfter(id, "the ID");
       // Only the entries after the requested ID were loaded into the in-memory stream. So change
       // the ID to 0-0, which makes XREAD read that stream from its start.
       arguments.set(index, Words.bytes(ChangeId.BEGINNING));
     } else if (Words.at(arguments, index).equals("+")) {
-      boolean _ = layout.layLast(0, Long.MAX_VALUE, 1);
+      boolean _ = layout.loadLast(0, Long.MAX_VALUE, 1);
     }
   }
 
-  private void layAfter(ChangeId id, String subject)
+  private void loadAfter(ChangeId id, String subject)
       throws IOException, RefusedException, NotReadyException {
     if (id.isInSnapshot()) {
       Snapshot snapshot = snapshots.of(id);
-      requireHeld(snapshot.offset(), "the snapshot");
-      layout.laySnapshot(snapshot, snapshot.after(id.sequence()), options.count());
+      requireRetained(snapshot.offset(), "the snapshot");
+      layout.loadSnapshot(snapshot, snapshot.after(id.sequence()), options.count());
       return;
     }
     Snapshot snapshot = id.isBeginning() ? snapshots.forNewReader() : null;
     if (snapshot != null) {
-      layout.laySnapshot(snapshot, snapshot.first(), options.count());
+      layout.loadSnapshot(snapshot, snapshot.first(), options.count());
       return;
     }
     long first = id.firstAfter();
     if (first < log.held().start()) {
       first = quiet.next(first - 1);
-      requireHeld(first, subject);
+      requireRetained(first, subject);
     }
-    boolean _ = layout.layFrom(first, Long.MAX_VALUE, options.count());
+    boolean _ = layout.loadFrom(first, Long.MAX_VALUE, options.count());
     if (layout.end() - layout.readTo() <= NEAR_END_BYTES) {
-      quiet.add(Math.max(first - 1, layout.lastLaid()), layout.readTo());
+      quiet.add(Math.max(first - 1, layout.lastLoaded()), layout.readTo());
     }
   }
 
-  private void requireHeld(long first, String subject) throws RefusedException {
+  private void requireRetained(long first, String subject) throws RefusedException {
     long held = log.held().start();
     if (first < held) {
       throw new RefusedException(
@@ -146,7 +146,7 @@ final class Preparation {
     if (options.claims()) {
       throw new RefusedException("the change stream does not support CLAIM: use XAUTOCLAIM");
     }
-    byte[] group = word(options.group());
+    byte[] group = argument(options.group());
     String text = Words.at(arguments, options.streams() + 2);
     ChangeId last = groups.last(group);
     ChangeId id = ChangeId.parse(text);
@@ -157,15 +157,15 @@ final class Preparation {
                 + PENDING_MAX
                 + " unacknowledged changes: XACK them, or read with NOACK");
       }
-      layAfter(last, "the group's last delivered ID");
+      loadAfter(last, "the group's last delivered ID");
     } else if (last != null && id != null) {
-      long most = options.count() == 0 ? Layout.ENTRIES_MAX : options.count();
-      NavigableSet<ChangeId> pending = groups.pending(group, word(options.group() + 1), id, most);
-      int laid = layOnly(pending);
-      if (laid < pending.size() || laid == Layout.ENTRIES_MAX) {
+      long limit = options.count() == 0 ? Layout.ENTRIES_MAX : options.count();
+      NavigableSet<ChangeId> pending = groups.pending(group, argument(options.group() + 1), id, limit);
+      int loaded = loadOnly(pending);
+      if (loaded < pending.size() || loaded == Layout.ENTRIES_MAX) {
         // Some pending entries may not have been loaded, and XREADGROUP would report them as
         // deleted. Add a COUNT that stops the command before it reaches them.
-        arguments.addAll(options.streams(), List.of(Words.bytes("COUNT"), Words.bytes(laid)));
+        arguments.addAll(options.streams(), List.of(Words.bytes("COUNT"), Words.bytes(loaded)));
       }
     }
   }
@@ -176,8 +176,8 @@ final class Preparation {
     if (id != null) {
       long count = options.count() == 0 ? DEFAULT_CLAIMS : options.count();
       ChangeId from = text.startsWith("(") ? new ChangeId(id.offset(), id.sequence() + 1) : id;
-      long most = ATTEMPTS_PER_CLAIM * Math.min(count, Layout.ENTRIES_MAX);
-      layAll(groups.pending(word(GROUP), from, most));
+      long limit = ATTEMPTS_PER_CLAIM * Math.min(count, Layout.ENTRIES_MAX);
+      loadAll(groups.pending(argument(GROUP), from, limit));
     }
   }
 
@@ -191,7 +191,7 @@ final class Preparation {
       Snapshot _ = snapshots.of(id);
     }
     if (Words.at(arguments, 1).equals("setid")) {
-      byte[] group = word(Words.GROUP_POSITION - 1);
+      byte[] group = argument(Words.GROUP_POSITION - 1);
       ChangeId oldest = groups.pendingAt(group, 0);
       if (oldest != null && oldest.isInSnapshot() && !snapshots.contains(oldest)) {
         groups.dropPendingSnapshot(group);
@@ -206,7 +206,7 @@ final class Preparation {
    */
   private NavigableSet<ChangeId> resolve(int first) throws IOException {
     NavigableSet<ChangeId> found = new TreeSet<>();
-    byte[] group = word(GROUP);
+    byte[] group = argument(GROUP);
     for (int i = first; i < arguments.size(); i++) {
       ChangeId id = ChangeId.parse(Words.at(arguments, i));
       if (id == null) {
@@ -253,17 +253,17 @@ final class Preparation {
     return last;
   }
 
-  private int layOnly(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
+  private int loadOnly(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
     for (ChangeId id : ids) {
       if (id.isInSnapshot()) {
         Snapshot _ = snapshots.of(id);
       }
     }
-    return layout.layOnly(ids, snapshots.current());
+    return layout.loadOnly(ids, snapshots.current());
   }
 
-  private void layAll(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
-    if (layOnly(ids) < ids.size()) {
+  private void loadAll(NavigableSet<ChangeId> ids) throws IOException, RefusedException {
+    if (loadOnly(ids) < ids.size()) {
       throw new RefusedException("too many changes in one request: request fewer");
     }
   }

@@ -20,32 +20,32 @@ import org.jspecify.annotations.Nullable;
 final class Question implements Client.Blocker {
   private final Clients clients;
   private final Client client;
-  private final List<byte[]> words;
+  private final List<byte[]> arguments;
   private final boolean changesGroups;
   private final int protocol;
   private final ReplicationHistory history;
   private final long offset;
   private Supplier<@Nullable String> denial = () -> null;
-  private volatile boolean over;
+  private volatile boolean done;
 
   /**
    * Creates a request.
    *
-   * @param words the command name and arguments
+   * @param arguments the command name and arguments
    * @param changesGroups whether the command modifies consumer groups
    * @param replication supplies the history and the offset, which may be ahead of the AOF's
    */
   Question(
       Clients clients,
       Client client,
-      List<byte[]> words,
+      List<byte[]> arguments,
       boolean changesGroups,
       Replication replication) {
     history = replication.history();
     offset = replication.offset();
     this.clients = clients;
     this.client = client;
-    this.words = words;
+    this.arguments = arguments;
     this.changesGroups = changesGroups;
     this.protocol = client.reply().protocol();
   }
@@ -65,11 +65,11 @@ final class Question implements Client.Blocker {
 
   /** Sends the reply if the client is still waiting. */
   void answer(ReplyBuffer reply) {
-    String denied = over ? null : denial.get();
+    String denied = done ? null : denial.get();
     if (denied != null) {
       refuse(denied);
     }
-    if (over) {
+    if (done) {
       reply.discardChain();
     } else if (Memory.getByte(reply.address()) == '-') {
       String error = Words.text(reply.chainToArray()).substring(1).stripTrailing();
@@ -87,13 +87,13 @@ final class Question implements Client.Blocker {
 
   /** Sends an error if the client is still waiting. */
   void refuse(String error) {
-    if (!over) {
+    if (!done) {
       end(to -> to.error(error));
     }
   }
 
   private void end(Consumer<ReplyWriter> reply) {
-    over = true;
+    done = true;
     long mark = client.reply().bytesPending();
     reply.accept(client.reply());
     clients.unblock(client, mark);
@@ -101,7 +101,7 @@ final class Question implements Client.Blocker {
 
   /** Makes the client's next WAIT cover the replication stream up to an offset. */
   void wroteUpTo(long end) {
-    if (!over) {
+    if (!done) {
       client.wroteUpTo(end);
     }
   }
@@ -114,16 +114,16 @@ final class Question implements Client.Blocker {
     return offset;
   }
 
-  List<byte[]> words() {
-    return words;
+  List<byte[]> arguments() {
+    return arguments;
   }
 
   boolean changesGroups() {
     return changesGroups;
   }
 
-  boolean isAboutGroupsAlone() {
-    return Words.at(words, 0).equals("xgroup");
+  boolean isXgroup() {
+    return Words.at(arguments, 0).equals("xgroup");
   }
 
   int protocol() {
@@ -131,23 +131,23 @@ final class Question implements Client.Blocker {
   }
 
   /** Whether the request has been answered or abandoned. */
-  boolean isOver() {
-    return over;
+  boolean isDone() {
+    return done;
   }
 
   /** Whether the request may wait indefinitely. Without BLOCK, it waits only for disk reads. */
   @Override
   public boolean isOpenEnded() {
-    return Words.of(words).blockMillis() >= 0;
+    return Words.of(arguments).blockMillis() >= 0;
   }
 
   @Override
-  public void timedOut(Client who) {
-    who.reply().nullArray();
+  public void timedOut(Client blocked) {
+    blocked.reply().nullArray();
   }
 
   @Override
-  public void abandoned(Client who) {
-    over = true;
+  public void abandoned(Client blocked) {
+    done = true;
   }
 }

@@ -130,7 +130,7 @@ final class QuietRanges {
    * The offset from which the AOF must be retained, because the next {@link #refresh} reads from
    * there.
    */
-  long keepsFrom() {
+  long retainFrom() {
     return ranges.entrySet().stream()
         .filter(range -> !finished.contains(range.getKey()))
         .mapToLong(Map.Entry::getValue)

@@ -52,7 +52,7 @@ final class Reader implements AutoCloseable {
    * Limits the time spent on saving or refreshing the consumer groups. The pause before the next
    * run is at least the last run's duration multiplied by this factor.
    */
-  private static final int SAVING_PARTS = 10;
+  private static final int PAUSE_FACTOR = 10;
 
   /** The minimum interval between two updates of the consumers' positions and lag. */
   private static final long REFRESH_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -70,7 +70,7 @@ final class Reader implements AutoCloseable {
   private final byte[] name;
   private final LongSupplier retentionBytes;
   private final GroupsFile file;
-  private final GroupsShown shown;
+  private final GroupsShown groupStats;
   private final Queue<Question> requests = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private final Thread thread = Thread.ofPlatform().daemon().name("changes").unstarted(this::run);
@@ -94,18 +94,18 @@ final class Reader implements AutoCloseable {
 
   /**
    * The time spent reading since the last throttling pause. {@link WritersFirst} computes the next
-   * pause from this time and from {@link #keptBytes}, the AOF retention limit of the consumer
+   * pause from this time and from {@link #retainedBytes}, the AOF retention limit of the consumer
    * served last.
    */
   private long readNanos;
 
-  private long keptBytes;
+  private long retainedBytes;
   private final WritersFirst writersFirst =
       new WritersFirst(Reader::load, Runtime.getRuntime().availableProcessors(), System.nanoTime());
   private long saveDueNanos = System.nanoTime();
 
   /** A blocked request; {@code untilNanos} is 0 for no timeout. */
-  private record Waiting(Question question, long untilNanos, Outcome awaited) {}
+  private record Waiting(Question request, long untilNanos, Outcome awaited) {}
 
   /**
    * Serves no requests until {@link #start}.
@@ -119,7 +119,7 @@ final class Reader implements AutoCloseable {
     this.retentionBytes = retentionBytes;
     file = new GroupsFile(server.config().persistence.directory());
     replication = new GroupReplication(server);
-    shown = new GroupsShown(name);
+    groupStats = new GroupsShown(name);
   }
 
   private static double load() {
@@ -135,19 +135,19 @@ final class Reader implements AutoCloseable {
   void start() {
     SegmentedLog log = server.replication().log().log();
     if (log != null) {
-      keepFrom(log, 0);
+      retainFrom(log, 0);
     }
     thread.start();
   }
 
   /** The group statistics for INFO. Any thread. */
   GroupsShown groups() {
-    return shown;
+    return groupStats;
   }
 
   /** Queues a request, which is answered asynchronously. Any thread. */
-  void ask(Question question) {
-    requests.add(question);
+  void submit(Question request) {
+    requests.add(request);
     LockSupport.unpark(thread);
   }
 
@@ -184,7 +184,7 @@ final class Reader implements AutoCloseable {
       long behind = written - session.readTo();
       RateLimit.sleep(
           Environment.SYSTEM,
-          writersFirst.pauseNanos(readNanos, now, written, behind, keptBytes),
+          writersFirst.pauseNanos(readNanos, now, written, behind, retainedBytes),
           () -> closed);
       readNanos = 0;
     }
@@ -201,12 +201,12 @@ final class Reader implements AutoCloseable {
     if (now == null) {
       return;
     }
-    now.noteTime();
+    now.recordTime();
     followMaster(now);
     for (Question next = requests.peek(); next != null && isCurrent(now); next = requests.peek()) {
       followMaster(now);
       requests.remove();
-      long block = Words.of(next.words()).blockMillis();
+      long block = Words.of(next.arguments()).blockMillis();
       long until = block == 0 ? 0 : System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(block);
       Outcome outcome = answer(now, next, block >= 0);
       if (outcome != Outcome.ANSWERED) {
@@ -218,7 +218,7 @@ final class Reader implements AutoCloseable {
       return;
     }
     serveWaiting(now);
-    keepWhatReadersNeed(now);
+    updateRetention(now);
     if (System.nanoTime() - refreshDueNanos >= 0) {
       refresh(now);
     }
@@ -303,12 +303,12 @@ final class Reader implements AutoCloseable {
    * AOF's history. But the executor may have a new replication ID that has not reached the AOF yet.
    * In that case the executor's history is used.
    */
-  private HistoryTags historyFor(ChangeStream now, Question question) {
-    ReplicationId id = question.history().id();
+  private HistoryTags historyFor(ChangeStream now, Question request) {
+    ReplicationId id = request.history().id();
     boolean aofHasSeenIt =
         now.tags().history().validUpTo(id) >= 0
             || (formerHistory != null && formerHistory.validUpTo(id) >= 0);
-    return aofHasSeenIt ? now.tags() : new HistoryTags(question.history());
+    return aofHasSeenIt ? now.tags() : new HistoryTags(request.history());
   }
 
   /**
@@ -316,27 +316,27 @@ final class Reader implements AutoCloseable {
    *
    * @param waits whether the request blocks when there is nothing to read
    */
-  private Outcome answer(ChangeStream now, Question question, boolean waits) throws IOException {
-    if (question.isOver()) {
+  private Outcome answer(ChangeStream now, Question request, boolean waits) throws IOException {
+    if (request.isDone()) {
       return Outcome.ANSWERED;
     }
     ReplyBuffer reply;
     long begin = System.nanoTime();
     try {
       reply =
-          now.answer(
-              question.protocol(), question.words(), historyFor(now, question), question.offset());
+          now.execute(
+              request.protocol(), request.arguments(), historyFor(now, request), request.offset());
     } catch (Snapshots.NotReadyException e) {
       return Outcome.AWAITS_SNAPSHOT;
     } catch (RefusedException e) {
-      refuse(question, "ERR " + e.getMessage());
+      refuse(request, "ERR " + e.getMessage());
       return Outcome.ANSWERED;
     } catch (IOException e) {
       LOG.error("Cannot read the AOF for the change stream: {}", FileTrouble.of(e));
-      refuse(question, "ERR cannot read the AOF: " + FileTrouble.of(e));
+      refuse(request, "ERR cannot read the AOF: " + FileTrouble.of(e));
       return Outcome.ANSWERED;
     } catch (RuntimeException e) {
-      refuse(question, "ERR cannot serve the change stream: see the server log");
+      refuse(request, "ERR cannot serve the change stream: see the server log");
       throw e;
     }
     if (waits && isNullReply(reply)) {
@@ -344,39 +344,39 @@ final class Reader implements AutoCloseable {
       return Outcome.AWAITS_CHANGES;
     }
     readNanos += System.nanoTime() - begin;
-    keptBytes =
-        question.changesGroups()
+    retainedBytes =
+        request.changesGroups()
             ? retentionBytes.getAsLong()
             : now.log().retention().retentionBytes();
-    if (question.changesGroups()) {
+    if (request.changesGroups()) {
       try {
-        groupsChanged(now, question, reply);
+        groupsChanged(now, request, reply);
       } catch (IOException e) {
         reply.discardChain();
-        refuse(question, "ERR cannot save the consumer groups: " + FileTrouble.of(e));
+        refuse(request, "ERR cannot save the consumer groups: " + FileTrouble.of(e));
         return Outcome.ANSWERED;
       }
     }
-    server.executor().execute(() -> question.answer(reply));
+    server.executor().execute(() -> request.answer(reply));
     return Outcome.ANSWERED;
   }
 
-  private void groupsChanged(ChangeStream now, Question question, ReplyBuffer reply)
+  private void groupsChanged(ChangeStream now, Question request, ReplyBuffer reply)
       throws IOException {
     unsaved = true;
-    if (question.isAboutGroupsAlone()) {
+    if (request.isXgroup()) {
       // After an XGROUP command, save and replicate the consumer groups at once. A new group's
       // start position must survive a crash or failover.
-      keepWhatReadersNeed(now);
-      shown.set(now.refresh(), now::end);
+      updateRetention(now);
+      groupStats.set(now.refresh(), now::end);
       save(now);
       replication.send(now.state());
     } else if (!isNullReply(reply)) {
       replication.changed();
       replication.sendIfDue(now::state);
-      journal(now, question.words());
+      journal(now, request.arguments());
     }
-    server.executor().execute(() -> question.wroteUpTo(server.replication().offset()));
+    server.executor().execute(() -> request.wroteUpTo(server.replication().offset()));
   }
 
   private void journal(ChangeStream now, List<byte[]> command) throws IOException {
@@ -393,8 +393,8 @@ final class Reader implements AutoCloseable {
     }
   }
 
-  private void refuse(Question question, String error) {
-    server.executor().execute(() -> question.refuse(error));
+  private void refuse(Question request, String error) {
+    server.executor().execute(() -> request.refuse(error));
   }
 
   /** Whether this is the null reply of XREAD and related commands when there is no data. */
@@ -411,21 +411,21 @@ final class Reader implements AutoCloseable {
     while (each.hasNext()) {
       Waiting one = each.next();
       boolean late = one.untilNanos() != 0 && System.nanoTime() - one.untilNanos() >= 0;
-      if (more || late || one.awaited() == Outcome.AWAITS_SNAPSHOT || one.question().isOver()) {
-        Outcome outcome = answer(now, one.question(), !late);
+      if (more || late || one.awaited() == Outcome.AWAITS_SNAPSHOT || one.request().isDone()) {
+        Outcome outcome = answer(now, one.request(), !late);
         if (outcome == Outcome.ANSWERED) {
           each.remove();
         } else {
-          each.set(new Waiting(one.question(), one.untilNanos(), outcome));
+          each.set(new Waiting(one.request(), one.untilNanos(), outcome));
         }
       }
     }
     if (!waiting.isEmpty()) {
-      force(now.log());
+      requestFsync(now.log());
     }
   }
 
-  private void force(SegmentedLog log) {
+  private void requestFsync(SegmentedLog log) {
     long written = log.writtenOffset();
     if (log.options().fsync() == FsyncPolicy.EVERYSEC
         && written > Math.max(fsyncRequestedTo, log.durableOffset())
@@ -435,31 +435,31 @@ final class Reader implements AutoCloseable {
           .executor()
           .execute(() -> {
             if (server.replication().hasRoom()) {
-              server.replication().force();
+              server.replication().requestFsync();
             }
           });
     }
   }
 
-  private void keepWhatReadersNeed(ChangeStream now) {
-    keepFrom(now.log(), now.keepsFrom());
+  private void updateRetention(ChangeStream now) {
+    retainFrom(now.log(), now.retainFrom());
   }
 
-  private void keepFrom(SegmentedLog log, long offset) {
+  private void retainFrom(SegmentedLog log, long offset) {
     log.retention().keepFor(Math.max(offset, log.writtenOffset() - retentionBytes.getAsLong()));
   }
 
   private void refresh(ChangeStream now) throws IOException {
     long begin = System.nanoTime();
-    shown.set(now.refresh(), now::end);
-    keepWhatReadersNeed(now);
+    groupStats.set(now.refresh(), now::end);
+    updateRetention(now);
     unsaved |= now.positionsHash() != savedPositions;
     if (now.hasGroups()) {
       replication.checkReplicas();
     }
     replication.sendIfDue(now::state);
     long end = System.nanoTime();
-    refreshDueNanos = end + Math.max(REFRESH_NANOS, SAVING_PARTS * (end - begin));
+    refreshDueNanos = end + Math.max(REFRESH_NANOS, PAUSE_FACTOR * (end - begin));
   }
 
   private void save(ChangeStream now) throws IOException {
@@ -468,7 +468,7 @@ final class Reader implements AutoCloseable {
     savedPositions = now.positionsHash();
     unsaved = false;
     long end = System.nanoTime();
-    saveDueNanos = end + Math.max(IDLE_NANOS, SAVING_PARTS * (end - begin));
+    saveDueNanos = end + Math.max(IDLE_NANOS, PAUSE_FACTOR * (end - begin));
   }
 
   private void end() throws IOException {

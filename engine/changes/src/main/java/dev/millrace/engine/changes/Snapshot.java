@@ -113,7 +113,7 @@ final class Snapshot implements AutoCloseable {
     decoder.restart();
     for (long at = sequence + HEADER_BYTES; at < next; at += chunk.limit()) {
       fill(chunk.clear().limit((int) Math.min(CHUNK_BYTES, next - at)), at - first);
-      decoder.take(
+      decoder.decode(
           chunk.array(), 0, chunk.limit(), request -> target.entry(sequence, database, request));
     }
     return next;

@@ -72,7 +72,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
 
   @Override
   public void integer(RdbEntry key, long value) {
-    if (CopyMarks.isMark(key.keyAddress(), key.keyLength())) {
+    if (CopyMarks.isMarker(key.keyAddress(), key.keyLength())) {
       copies.or(CopyMarks.slots(key.keyAddress(), value));
       return;
     }
@@ -92,7 +92,7 @@ final class SnapshotWriter implements RdbVisitor, AutoCloseable {
     if (entry == 0) {
       return;
     }
-    if (parts.divides(entry)) {
+    if (parts.isSplittable(entry)) {
       select(key);
       parts.write(entry);
     } else {

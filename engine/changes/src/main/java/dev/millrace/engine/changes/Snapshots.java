@@ -116,7 +116,7 @@ final class Snapshots implements AutoCloseable {
       return null;
     }
     usedNanos = System.nanoTime();
-    if (keepsFrom() < log.held().start()) {
+    if (retainFrom() < log.held().start()) {
       close();
     }
     if (current != null) {
@@ -153,7 +153,7 @@ final class Snapshots implements AutoCloseable {
     FileChannel file = temporaryFile();
     FutureTask<BitSet> task = new FutureTask<>(() -> convert(base, file));
     Thread thread =
-        ThreadPriority.threadGivingWay(Environment.SYSTEM, "changes-snapshot", NICE, task);
+        ThreadPriority.newLowPriorityThread(Environment.SYSTEM, "changes-snapshot", NICE, task);
     build = new Build(base, file, task, thread);
     thread.start();
     return build;
@@ -217,7 +217,7 @@ final class Snapshots implements AutoCloseable {
   }
 
   /** The offset from which the AOF must be retained for consumers of the snapshot. */
-  long keepsFrom() {
+  long retainFrom() {
     if (current != null) {
       return current.offset();
     }
@@ -236,7 +236,7 @@ final class Snapshots implements AutoCloseable {
    * Frees disk space for the AOF: deletes the snapshot if it is larger than the remaining free
    * space. This happens even while consumers are reading the snapshot.
    */
-  void yieldToVolume() throws IOException {
+  void deleteIfLowOnSpace() throws IOException {
     if (current != null && current.bytes() > Files.getFileStore(directory()).getUsableSpace()) {
       LOG.warn(
           "Deleting the change stream's snapshot, which takes more than half of the volume's free space. Its readers must start again.");

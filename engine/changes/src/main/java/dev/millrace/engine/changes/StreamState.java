@@ -50,20 +50,20 @@ record StreamState(String history, Origin origin, List<Range> quiet, byte[] grou
   static StreamState decode(byte[] content) throws IOException {
     int lineEnd = Words.text(content).indexOf('\n');
     String line = Words.text(Arrays.copyOf(content, Math.max(0, lineEnd)));
-    List<String> words = List.of(line.split(" "));
+    List<String> fields = List.of(line.split(" "));
     byte[] groups = Arrays.copyOfRange(content, lineEnd + 1, content.length);
-    if (line.startsWith(MARKER + "1 ") && words.size() == 3) {
-      return new StreamState(words.get(2), Origin.UNKNOWN, List.of(), groups);
+    if (line.startsWith(MARKER + "1 ") && fields.size() == 3) {
+      return new StreamState(fields.get(2), Origin.UNKNOWN, List.of(), groups);
     }
-    if (!line.startsWith(MARKER + "2 ") || words.size() % 2 != 0) {
+    if (!line.startsWith(MARKER + "2 ") || fields.size() % 2 != 0) {
       throw new IOException("the format is not one that this version supports");
     }
     try {
       List<Range> quiet = new ArrayList<>();
-      for (int i = FIRST_RANGE; i < words.size(); i += 2) {
-        quiet.add(new Range(Long.parseLong(words.get(i)), Long.parseLong(words.get(i + 1))));
+      for (int i = FIRST_RANGE; i < fields.size(); i += 2) {
+        quiet.add(new Range(Long.parseLong(fields.get(i)), Long.parseLong(fields.get(i + 1))));
       }
-      return new StreamState(words.get(2), Origin.valueOf(words.get(3)), quiet, groups);
+      return new StreamState(fields.get(2), Origin.valueOf(fields.get(3)), quiet, groups);
     } catch (IllegalArgumentException | IndexOutOfBoundsException e) {
       throw new IOException("the first line is corrupt", e);
     }

@@ -66,11 +66,11 @@ record Words(String name, int streams, int group, long count, long blockMillis, 
    * Resolves the special ID {@code $}, which stands for the current end of the stream. Returns the
    * request with {@code $} replaced by the ID that {@code now} supplies.
    */
-  static List<byte[]> since(Supplier<ChangeId> now, List<byte[]> all) {
-    Words about = of(all);
+  static List<byte[]> resolveDollar(Supplier<ChangeId> now, List<byte[]> all) {
+    Words options = of(all);
     int id =
-        about.name().equals("xread")
-            ? about.streams() + 2
+        options.name().equals("xread")
+            ? options.streams() + 2
             : positionsGroup(all) ? GROUP_POSITION : 0;
     if (!at(all, id).equals("$")) {
       return all;

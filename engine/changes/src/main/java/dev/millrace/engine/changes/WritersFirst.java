@@ -16,7 +16,7 @@ final class WritersFirst {
    * value. The share is this small because the consumers also need CPU time to process what they
    * read.
    */
-  private static final int PART = 128;
+  private static final int CPU_SHARE_DIVISOR = 128;
 
   /** The threshold for heavy writes: about 25 commands per millisecond. */
   private static final long BUSY_BYTES_PER_MILLI = 1024;
@@ -27,7 +27,7 @@ final class WritersFirst {
    * Throttling ends only below this CPU load. The hysteresis prevents flapping, because throttling
    * itself lowers the load.
    */
-  private static final double RELIEVED_LOAD = 0.7;
+  private static final double UNTHROTTLE_LOAD = 0.7;
 
   private static final long SAMPLE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long PAUSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
@@ -55,19 +55,19 @@ final class WritersFirst {
    * @param workedNanos the duration of the read
    * @param offset the current replication offset
    * @param behindBytes the consumer's lag
-   * @param keptBytes how much of the AOF may be retained for that consumer
+   * @param retainedBytes how much of the AOF may be retained for that consumer
    */
-  long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long keptBytes) {
+  long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long retainedBytes) {
     if (nowNanos - sampledNanos >= SAMPLE_NANOS) {
       long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - sampledNanos);
-      double threshold = busy ? RELIEVED_LOAD : BUSY_LOAD;
+      double threshold = busy ? UNTHROTTLE_LOAD : BUSY_LOAD;
       busy =
           offset - sampledOffset > BUSY_BYTES_PER_MILLI * millis && load.getAsDouble() > threshold;
       sampledNanos = nowNanos;
       sampledOffset = offset;
     }
-    return busy && behindBytes < keptBytes / 2
-        ? Math.min(PAUSE_NANOS_MAX, workedNanos * PART / cores)
+    return busy && behindBytes < retainedBytes / 2
+        ? Math.min(PAUSE_NANOS_MAX, workedNanos * CPU_SHARE_DIVISOR / cores)
         : 0;
   }
 }

@@ -285,44 +285,44 @@ class ChangeStreamTest {
 
   @Test
   void aConsumerGroupShouldGetEachChangeExactlyOnceAcrossCleanRestarts() {
-    Runnable nextLife =
+    Runnable restart =
         () -> {
           server.stop();
           server.restart();
           client = server.client();
         };
-    assertThat(readAcrossThreeRestarts(nextLife)).doesNotHaveDuplicates().hasSize(150);
+    assertThat(readAcrossThreeRestarts(restart)).doesNotHaveDuplicates().hasSize(150);
   }
 
   @Test
   @Tag("long")
   void aConsumerGroupShouldGetEachChangeAtLeastOnceAcrossCrashes() {
-    try (LiveServer mortal = LiveServer.start(SERVER_ARGUMENTS)) {
-      client = mortal.client();
-      Runnable nextLife =
+    try (LiveServer killable = LiveServer.start(SERVER_ARGUMENTS)) {
+      client = killable.client();
+      Runnable restart =
           () -> {
-            mortal.kill();
-            mortal.restart();
-            client = mortal.client();
+            killable.kill();
+            killable.restart();
+            client = killable.client();
           };
       // Entries acknowledged in the last second before a crash may be redelivered.
-      assertThat(readAcrossThreeRestarts(nextLife)).hasSizeGreaterThanOrEqualTo(150);
+      assertThat(readAcrossThreeRestarts(restart)).hasSizeGreaterThanOrEqualTo(150);
     }
   }
 
-  private List<String> readAcrossThreeRestarts(Runnable nextLife) {
+  private List<String> readAcrossThreeRestarts(Runnable restart) {
     client.text("XGROUP", "CREATE", KEY, "g", 0);
     List<String> read = new ArrayList<>();
-    for (int life = 0; life < 3; life++) {
+    for (int run = 0; run < 3; run++) {
       for (int i = 0; i < 50; i++) {
-        client.text("SET", "key", life * 50 + i);
+        client.text("SET", "key", run * 50 + i);
       }
       awaitVisible();
       for (List<Object> change : readGroup(40)) {
         read.add(RespClient.render(((List<?>) change.get(1)).getLast()));
         client.text("XACK", KEY, "g", change.get(0));
       }
-      nextLife.run();
+      restart.run();
     }
     for (List<Object> change : readGroup(200)) {
       read.add(RespClient.render(((List<?>) change.get(1)).getLast()));

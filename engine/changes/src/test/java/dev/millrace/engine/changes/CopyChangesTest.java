@@ -25,7 +25,7 @@ class CopyChangesTest {
 
   @TempDir private Path directory;
 
-  private Process follower(LiveServer server) throws IOException {
+  private Process consumer(LiveServer server) throws IOException {
     File output = directory.resolve("follower.log").toFile();
     return new ProcessBuilder(
             PYTHON,
@@ -59,14 +59,14 @@ class CopyChangesTest {
   void shouldCopyEachChangeExactlyOnceDespiteCrashesOnBothSides() throws Exception {
     try (LiveServer server =
         LiveServer.start("--change-stream-key", "changes", "--appendfsync", "always")) {
-      Process follower = follower(server);
+      Process consumer = consumer(server);
       try {
         for (int i = 1; i <= WRITES; i++) {
           RespClient client = server.client();
           client.text("SET", "key", i);
           if (i % 1000 == 300) {
-            follower.destroyForcibly().waitFor();
-            follower = follower(server);
+            consumer.destroyForcibly().waitFor();
+            consumer = consumer(server);
           } else if (i % 1000 == 700) {
             server.kill();
             server.restart();
@@ -77,7 +77,7 @@ class CopyChangesTest {
             .atMost(Duration.ofSeconds(60))
             .untilAsserted(() -> assertThat(copied()).isEqualTo(all));
       } finally {
-        follower.destroyForcibly().waitFor();
+        consumer.destroyForcibly().waitFor();
       }
     }
   }

@@ -28,9 +28,9 @@ class GroupsAfterCrashTest {
       // The server records each delivered entry in the consumer group journal. Read so many entries
       // that it cannot record them all at once.
       List<String> ids = read(client, CHANGES - 10);
-      List<Object> most = new ArrayList<>(List.of("XACK", KEY, "g"));
-      most.addAll(ids.subList(3, ids.size()));
-      client.text(most.toArray());
+      List<Object> ack = new ArrayList<>(List.of("XACK", KEY, "g"));
+      ack.addAll(ids.subList(3, ids.size()));
+      client.text(ack.toArray());
       assertThat(afterKill(server)).startsWith("[3,");
 
       client = server.client();

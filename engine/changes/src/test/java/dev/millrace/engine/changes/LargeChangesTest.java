@@ -42,7 +42,7 @@ class LargeChangesTest {
   void shouldNotReturnEntriesFromADeletedAofSegment() {
     try (Node node = new Node()) {
       node.text("SET", "pruned", 1);
-      node.awaitShown();
+      node.awaitVisible();
       assertThat(node.text("XRANGE", Node.KEY, "-", "+", "COUNT", 1)).contains("pruned");
       node.prune();
       assertThat(node.text("XRANGE", Node.KEY, "-", "+", "COUNT", 1)).isEqualTo("[]");

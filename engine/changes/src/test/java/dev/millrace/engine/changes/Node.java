@@ -59,7 +59,7 @@ final class Node implements AutoCloseable {
     return Long.parseLong(info("master_repl_offset"));
   }
 
-  void awaitShown() {
+  void awaitVisible() {
     long end = offset();
     until(() -> Long.parseLong(info("change_stream_offset")) >= end);
   }
@@ -69,12 +69,12 @@ final class Node implements AutoCloseable {
   }
 
   @Nullable Object replyToRead(String after, int count) {
-    awaitShown();
+    awaitVisible();
     return server.client().call("XREAD", "COUNT", count, "STREAMS", KEY, after);
   }
 
   List<Change> readGroup(String id, int count) {
-    awaitShown();
+    awaitVisible();
     return changes(
         server.client().call("XREADGROUP", "GROUP", "g", "c", "COUNT", count, "STREAMS", KEY, id));
   }

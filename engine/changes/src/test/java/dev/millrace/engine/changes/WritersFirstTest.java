@@ -15,8 +15,8 @@ class WritersFirstTest {
    * Returns how long a reader must pause after 1 ms of reading. Tests call this once per simulated
    * second.
    */
-  private long pause(int second, long offset, long behind) {
-    return writersFirst.pauseNanos(1_000_000, second * SECOND, offset, behind, RETENTION_BYTES);
+  private long pause(int second, long offset, long lagBytes) {
+    return writersFirst.pauseNanos(1_000_000, second * SECOND, offset, lagBytes, RETENTION_BYTES);
   }
 
   @Test

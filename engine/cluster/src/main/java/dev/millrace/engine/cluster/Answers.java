@@ -53,8 +53,8 @@ final class Answers {
   }
 
   /** The handler of a read-only subcommand; null for any other subcommand. */
-  @Nullable CommandHandler to(String question) {
-    return switch (question) {
+  @Nullable CommandHandler handlerFor(String subcommand) {
+    return switch (subcommand) {
       case "info" -> call -> text(call, info());
       case "nodes" ->
           call -> text(call, cluster.text().all(node -> endpoints.ipAndPort(node, call.client())));
@@ -69,7 +69,7 @@ final class Answers {
           call -> call.reply().integer(SlotHashing.slot(call.address(2), call.length(2)));
       case "countkeysinslot" -> this::countKeys;
       case "getkeysinslot" -> this::keysInSlot;
-      case "count-failure-reports" -> call -> call.reply().integer(cluster.accusers(node(call, 2)));
+      case "count-failure-reports" -> call -> call.reply().integer(cluster.failureReports(node(call, 2)));
       case "help" -> help();
       default -> null;
     };
@@ -128,7 +128,7 @@ final class Answers {
   private static void traffic(StringBuilder out, String which, Map<PacketType, Long> packets) {
     long all = 0;
     for (Map.Entry<PacketType, Long> type : packets.entrySet()) {
-      field(out, "cluster_stats_messages_" + type.getKey().word() + "_" + which, type.getValue());
+      field(out, "cluster_stats_messages_" + type.getKey().label() + "_" + which, type.getValue());
       all += type.getValue();
     }
     field(out, "cluster_stats_messages_" + which, all);
@@ -252,7 +252,7 @@ final class Answers {
     reply.begin();
     int count = 0;
     for (Node node : cluster.nodes().all()) {
-      count += link(reply, node, node.to()) + link(reply, node, node.from());
+      count += link(reply, node, node.outbound()) + link(reply, node, node.inbound());
     }
     reply.endArray(count);
   }
@@ -264,7 +264,7 @@ final class Answers {
     long unsent = link.unsentBytes();
     reply.map(6);
     reply.bulk("direction");
-    reply.bulk(link.direction().word());
+    reply.bulk(link.direction().label());
     reply.bulk("node");
     reply.bulk(node.id());
     reply.bulk("create-time");
@@ -307,7 +307,7 @@ final class Answers {
     long shown = Math.min(wanted, host.keys((int) slot));
     call.reply().array(shown);
     keys.get()
-        .some(
+        .forEachUpTo(
             (int) slot,
             shown,
             entry -> call.reply().bulk(Entry.keyAddress(entry), Entry.keyLength(entry)));

@@ -31,7 +31,7 @@ import org.slf4j.LoggerFactory;
  */
 final class Bus implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Bus.class);
-  private static final long REST_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long ACCEPT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Config config;
   private final NodeLayers layers;
@@ -71,24 +71,24 @@ final class Bus implements AutoCloseable {
 
   /** Starts accepting connections. */
   void open() {
-    for (ServerSocket entrance : serverSockets) {
-      Thread.ofVirtual().name("bus entrance").start(() -> accept(entrance));
+    for (ServerSocket serverSocket : serverSockets) {
+      Thread.ofVirtual().name("bus entrance").start(() -> accept(serverSocket));
     }
   }
 
-  private void accept(ServerSocket entrance) {
-    while (!entrance.isClosed()) {
+  private void accept(ServerSocket serverSocket) {
+    while (!serverSocket.isClosed()) {
       try {
-        Ends ends = new Ends(null);
-        Socket socket = entrance.accept();
-        ends.connection = BusConnection.accepted(socket, layers.from(), ends);
-        open.add(ends.connection);
-        ends.connection.start();
+        LinkListener listener = new LinkListener(null);
+        Socket socket = serverSocket.accept();
+        listener.connection = BusConnection.accepted(socket, layers.from(), listener);
+        open.add(listener.connection);
+        listener.connection.start();
       } catch (IOException e) {
-        if (!entrance.isClosed()) {
+        if (!serverSocket.isClosed()) {
           LOG.warn("Error accepting cluster node: {}", e.getMessage());
           // Back off before retrying; the usual cause is a lack of file descriptors.
-          LockSupport.parkNanos(REST_NANOS);
+          LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
         }
       }
     }
@@ -96,15 +96,15 @@ final class Bus implements AutoCloseable {
 
   /** Begins to connect to a node. */
   Connection connect(String ip, int port, Link link) {
-    Ends ends = new Ends(link);
+    LinkListener listener = new LinkListener(link);
     int timeout = Math.clamp(config.cluster.nodeTimeout.value(), 1, Integer.MAX_VALUE);
     Endpoint node =
         new Endpoint(
             InetSocketAddress.createUnresolved(ip, port),
             config.network.bindSourceAddr.value(),
             timeout);
-    BusConnection connection = BusConnection.to(node, layers.to(), ends);
-    ends.connection = connection;
+    BusConnection connection = BusConnection.to(node, layers.to(), listener);
+    listener.connection = connection;
     open.add(connection);
     connection.start();
     return connection;
@@ -125,7 +125,7 @@ final class Bus implements AutoCloseable {
   }
 
   /** Forwards one connection's events to the cluster. */
-  private final class Ends implements BusConnection.Listener {
+  private final class LinkListener implements BusConnection.Listener {
     // Set before the connection is started.
     private @Nullable BusConnection connection;
 
@@ -135,7 +135,7 @@ final class Bus implements AutoCloseable {
      */
     private @Nullable Link link;
 
-    Ends(@Nullable Link link) {
+    LinkListener(@Nullable Link link) {
       this.link = link;
     }
 
@@ -158,10 +158,10 @@ final class Bus implements AutoCloseable {
     }
 
     @Override
-    public void received(Packet packet, Runnable taken) {
+    public void received(Packet packet, Runnable onHandled) {
       inbox.add(
           () -> {
-            taken.run();
+            onHandled.run();
             if (link != null) {
               cluster.received(link, packet);
             }
@@ -169,7 +169,7 @@ final class Bus implements AutoCloseable {
           () -> {
             boolean isDone = link == null || cluster.receivedDuringScript(link, packet);
             if (isDone) {
-              taken.run();
+              onHandled.run();
             }
             return isDone;
           });
@@ -193,9 +193,9 @@ final class Bus implements AutoCloseable {
 
   @Override
   public void close() {
-    for (ServerSocket entrance : serverSockets) {
+    for (ServerSocket serverSocket : serverSockets) {
       try {
-        entrance.close();
+        serverSocket.close();
       } catch (IOException e) {
         LOG.debug("Error closing the cluster bus port: {}", e.toString());
       }

@@ -32,10 +32,10 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
     /**
      * Called for each received packet.
      *
-     * @param taken a callback that the listener must run once it has handled the packet. The
+     * @param onHandled a callback that the listener must run once it has handled the packet. The
      *     connection stops reading while too many packets are unhandled.
      */
-    void received(Packet packet, Runnable taken);
+    void received(Packet packet, Runnable onHandled);
 
     /** The connection has closed. */
     void lost(String why);
@@ -46,14 +46,14 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
   private static final int WAITING_MAX = 64;
 
   /**
-   * Each queued packet takes one permit from {@link #room}, plus another for every block of this
+   * Each queued packet takes one permit from {@link #queuePermits}, plus another for every block of this
    * many bytes. The semaphore thus limits both the number and the total size of queued packets.
    */
   private static final int BYTES_PER_PERMIT = 64 << 10;
 
   private final DuplexSocket socket;
   private final Listener listener;
-  private final Semaphore room = new Semaphore(WAITING_MAX);
+  private final Semaphore queuePermits = new Semaphore(WAITING_MAX);
 
   private BusConnection(DuplexSocket socket, Listener listener) {
     this.socket = socket;
@@ -102,7 +102,7 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
         return;
       }
       long rest = length - 2 * Integer.BYTES;
-      if (!HeapShare.holds(length)) {
+      if (!HeapShare.fits(length)) {
         LOG.warn("Dropping a cluster bus packet of {} bytes from {}: too long", length, peerIp());
         in.skipNBytes(rest);
         continue;
@@ -116,8 +116,8 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
         continue;
       }
       int permits = Math.min(WAITING_MAX, 1 + bytes.length / BYTES_PER_PERMIT);
-      room.acquire(permits);
-      listener.received(packet, () -> room.release(permits));
+      queuePermits.acquire(permits);
+      listener.received(packet, () -> queuePermits.release(permits));
     }
   }
 

@@ -52,11 +52,11 @@ final class ClusterNode implements Membership, AutoCloseable {
   private final Answers answers;
   private final Orders orders;
   private final Request blockedRequest = new Request();
-  private @Nullable Joined joined;
+  private @Nullable Components components;
   private long ticks;
 
-  /** The components created by {@link #settle}, once the server exists. */
-  private record Joined(
+  /** The components created by {@link #attach}, once the server exists. */
+  private record Components(
       PartContext server,
       Copies copies,
       Imports imports,
@@ -74,7 +74,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     this.config = config;
     settings = new Directives(config);
     Path path = config.persistence.directory().resolve(config.cluster.configFile.value());
-    file = NodeFile.take(path, "process " + ProcessHandle.current().pid());
+    file = NodeFile.acquire(path, "process " + ProcessHandle.current().pid());
     world = new SystemWorld(file);
     cluster = new Cluster(world, host, settings);
     try {
@@ -88,9 +88,9 @@ final class ClusterNode implements Membership, AutoCloseable {
       throw new IOException(
           "Cannot read and write the cluster config file " + path + ": " + FileTrouble.of(unusable),
           unusable);
-    } catch (NodesFileException damaged) {
+    } catch (NodesFileException corrupt) {
       file.close();
-      throw new IOException(path + " cannot be used: " + damaged.getMessage(), damaged);
+      throw new IOException(path + " cannot be used: " + corrupt.getMessage(), corrupt);
     }
     Endpoints endpoints = new Endpoints(config);
     redirects =
@@ -108,16 +108,16 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
   }
 
-  private Joined joined() {
-    return Objects.requireNonNull(joined);
+  private Components components() {
+    return Objects.requireNonNull(components);
   }
 
   private PartContext server() {
-    return joined().server;
+    return components().server;
   }
 
   /** Connects the node to the server and binds the cluster bus port. */
-  void settle(PartContext server) throws IOException {
+  void attach(PartContext server) throws IOException {
     if (!settings.hasBusPort()) {
       throw new IOException(
           "Redis port number too high. Cluster communication port is 10,000 port numbers higher"
@@ -129,12 +129,12 @@ final class ClusterNode implements Membership, AutoCloseable {
     OpenSlotsFeed openSlots = new OpenSlotsFeed(cluster, server);
     Bus bus = new Bus(config, server.nodes(), server.executor(), cluster);
     BackgroundThread writer = new BackgroundThread(server.executor());
-    joined = new Joined(server, copies, imports, migration, openSlots, bus, writer);
-    host.settle(server, copies, _ -> slotsLeft());
+    components = new Components(server, copies, imports, migration, openSlots, bus, writer);
+    host.attach(server, copies, _ -> onSlotsLost());
     server.clients().pauses().handoffs(new HeldSlots(redirects, cluster.handoffs()));
     cluster.handoffs().onResume(server.clients().pauses()::retryWaiting);
-    redirects.settle(server.keyspace().database(0));
-    world.settle(bus, writer);
+    redirects.attach(server.keyspace().database(0));
+    world.attach(bus, writer);
     bus.listen(settings.busPort());
     config.cluster.announced().forEach(directive -> directive.onChange(this::settingsChanged));
     settingsChanged();
@@ -144,24 +144,24 @@ final class ClusterNode implements Membership, AutoCloseable {
   void tick() {
     // Run this first, because it finds out which local keys are only copies from a slot migration.
     // The steps below would otherwise mistake them for this node's own keys.
-    joined().imports.tick();
+    components().imports.tick();
     if (ticks == 0) {
       cluster.dataLoaded();
-      joined().bus.open();
+      components().bus.open();
     }
     ticks++;
     // Handle queued packets before checking for timeouts. After a long script, PONGs may be waiting
     // here, and their senders must not be suspected of failure.
-    joined().bus.inbox().drain();
+    components().bus.inbox().drain();
     cluster.tick();
-    joined().openSlots.tick();
+    components().openSlots.tick();
     if (ticks % TICKS_PER_REDIRECT_CHECK == 0 && server().clients().blockedCount() > 0) {
       redirectWaiting();
     }
   }
 
   /** Called when this node loses slots. Redirects paused and blocked clients to the new owner. */
-  private void slotsLeft() {
+  private void onSlotsLost() {
     server().clients().pauses().retryWaiting();
     if (server().clients().blockedCount() > 0) {
       redirectWaiting();
@@ -173,7 +173,7 @@ final class ClusterNode implements Membership, AutoCloseable {
    * argument.
    */
   CommandHandler aroundPing(CommandHandler ping) {
-    return OpenSlotsFeed.MESSAGES.around(ping, call -> joined().openSlots.ping(call));
+    return OpenSlotsFeed.MESSAGES.around(ping, call -> components().openSlots.ping(call));
   }
 
   /**
@@ -184,9 +184,9 @@ final class ClusterNode implements Membership, AutoCloseable {
     for (Client client : List.copyOf(server().clients().all())) {
       if (client.blocker() instanceof KeyWait wait) {
         client.selectBlocked(blockedRequest);
-        String elsewhere = redirects.whileWaiting(client, blockedRequest, wait.command());
-        if (elsewhere != null) {
-          server().clients().endWait(client, elsewhere);
+        String redirection = redirects.whileWaiting(client, blockedRequest, wait.command());
+        if (redirection != null) {
+          server().clients().endWait(client, redirection);
         }
       }
     }
@@ -194,7 +194,7 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   @Override
   public void serveDuringScript() {
-    joined().bus.inbox().drainDuringScript();
+    components().bus.inbox().drainDuringScript();
   }
 
   @Override
@@ -234,10 +234,10 @@ final class ClusterNode implements Membership, AutoCloseable {
 
   @Override
   public MessageRoute messages() {
-    return this::passOn;
+    return this::forward;
   }
 
-  private void passOn(Call call, boolean toShard) {
+  private void forward(Call call, boolean toShard) {
     Request request = call.request();
     cluster.publish(new Body.Message(request.bytes(1), request.bytes(2)), toShard);
   }
@@ -254,9 +254,9 @@ final class ClusterNode implements Membership, AutoCloseable {
             call.reply().ok();
           };
       case "cluster|setslot" ->
-          new SetSlotCommand(cluster.changes().slots(), orders::does, () -> joined().openSlots);
-      case "cluster|syncslots" -> call -> joined().openSlots.syncSlots(call);
-      case "cluster|migration" -> call -> joined().migration.run(call);
+          new SetSlotCommand(cluster.changes().slots(), orders::saveThenOk, () -> components().openSlots);
+      case "cluster|syncslots" -> call -> components().openSlots.syncSlots(call);
+      case "cluster|migration" -> call -> components().migration.run(call);
       default -> subcommand(command.substring(command.indexOf('|') + 1));
     };
   }
@@ -267,37 +267,37 @@ final class ClusterNode implements Membership, AutoCloseable {
   }
 
   private CommandHandler subcommand(String name) {
-    CommandHandler answer = answers.to(name);
+    CommandHandler answer = answers.handlerFor(name);
     return answer != null
         ? answer
-        : Objects.requireNonNull(orders.to(name), () -> "no work for CLUSTER " + name);
+        : Objects.requireNonNull(orders.handlerFor(name), () -> "no work for CLUSTER " + name);
   }
 
   @Override
   public int connections() {
-    return joined == null ? 0 : joined.bus.connections();
+    return components == null ? 0 : components.bus.connections();
   }
 
   @Override
   public long connectionBytes() {
-    return joined == null ? 0 : joined.bus.unsentBytes();
+    return components == null ? 0 : components.bus.unsentBytes();
   }
 
   /** Closes the cluster bus, so that other nodes can no longer change this node's role or slots. */
   void stop() {
-    if (joined != null) {
-      joined.bus.close();
+    if (components != null) {
+      components.bus.close();
     }
   }
 
   /** Called after the executor has stopped. */
   @Override
   public void close() throws IOException {
-    if (joined != null) {
+    if (components != null) {
       // Close the bus again, because a tick running during stop() may have opened a new connection.
-      joined.bus.close();
-      joined.writer.close();
-      joined.copies.close();
+      components.bus.close();
+      components.writer.close();
+      components.copies.close();
     }
     file.close();
   }

@@ -31,9 +31,9 @@ public final class ClusterPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext server) throws IOException {
+  public void initialize(PartContext server) throws IOException {
     if (node != null) {
-      node.settle(server);
+      node.attach(server);
     }
   }
 

@@ -21,7 +21,7 @@ record Debugging(Cluster cluster) implements CommandHandler {
   public void run(Call call) {
     if (call.argc() == 3) {
       long type = call.longArgument(2);
-      cluster.passOver(type < 0 ? null : PacketType.of((int) type));
+      cluster.dropPackets(type < 0 ? null : PacketType.of((int) type));
     } else {
       closeLinks(call);
     }
@@ -34,11 +34,11 @@ record Debugging(Cluster cluster) implements CommandHandler {
       throw new CommandError("ERR Unknown node " + call.text(4));
     }
     switch (call.text(3).toLowerCase(Locale.ROOT)) {
-      case "to" -> close(node.to());
-      case "from" -> close(node.from());
+      case "to" -> close(node.outbound());
+      case "from" -> close(node.inbound());
       case "all" -> {
-        close(node.to());
-        close(node.from());
+        close(node.outbound());
+        close(node.inbound());
       }
       default -> throw new CommandError("ERR Unknown direction " + call.text(3));
     }

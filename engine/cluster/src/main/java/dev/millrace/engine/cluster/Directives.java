@@ -95,30 +95,30 @@ record Directives(Config config) implements Settings {
     return config.tls.cluster.value() ? config.tls.port.value() : config.network.port.value();
   }
 
-  /** The cluster bus port; invalid if above {@link Address#PORT_MOST}. */
+  /** The cluster bus port; invalid if above {@link Address#PORT_MAX}. */
   int busPort() {
     long own = cluster().port.value();
-    return (int) (own != 0 ? own : port() + Address.BUS_PORT_ABOVE);
+    return (int) (own != 0 ? own : port() + Address.BUS_PORT_OFFSET);
   }
 
   boolean hasBusPort() {
-    return busPort() <= Address.PORT_MOST;
+    return busPort() <= Address.PORT_MAX;
   }
 
-  private static int set(NumberDirective announced, long otherwise) {
+  private static int announcedOr(NumberDirective announced, long otherwise) {
     return (int) (announced.value() != 0 ? announced.value() : otherwise);
   }
 
   @Override
   public Address announced() {
     boolean tls = config.tls.cluster.value();
-    int plain = set(cluster().announcePort, config.network.port.value());
-    int secure = set(cluster().announceTlsPort, config.tls.port.value());
+    int plain = announcedOr(cluster().announcePort, config.network.port.value());
+    int secure = announcedOr(cluster().announceTlsPort, config.tls.port.value());
     String host = cluster().announceIp.value();
     return new Address(
         NodeText.isHost(host) ? host : "",
         tls ? secure : plain,
         tls ? plain : secure,
-        set(cluster().announceBusPort, busPort()));
+        announcedOr(cluster().announceBusPort, busPort()));
   }
 }

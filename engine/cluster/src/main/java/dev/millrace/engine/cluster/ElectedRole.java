@@ -35,14 +35,14 @@ final class ElectedRole implements ShardRole {
   private static final int CALLS_BEFORE_WARNING = 100;
 
   private static final int CALLS_BETWEEN_WARNINGS = 6000;
-  private static final Pattern ALONE = Pattern.compile("\\w+,[^,]*,\\d{1,5},\\d{1,5}");
+  private static final Pattern ID_WITH_ADDRESS = Pattern.compile("\\w+,[^,]*,\\d{1,5},\\d{1,5}");
   private static final Pattern SLOT = Pattern.compile("\\d{1,5}");
 
   private final Cluster cluster;
   private final Config config;
   private final BitSet slotsRead;
   private long callsWithoutLeader;
-  private long callsWithStranger;
+  private long callsWithUnknownFollower;
 
   ElectedRole(Cluster cluster, Config config, BitSet slotsRead) {
     this.slotsRead = slotsRead;
@@ -61,7 +61,7 @@ final class ElectedRole implements ShardRole {
       // slots.
       for (Node node : cluster.nodes().all()) {
         if (node.hasSlots() && addressesOf(node).map(ReplicaOf::text).anyMatch(members::contains)) {
-          change(() -> cluster.changes().succeed(node));
+          change(() -> cluster.changes().takeOverFrom(node));
           return;
         }
       }
@@ -118,14 +118,14 @@ final class ElectedRole implements ShardRole {
     if (!isInCluster || cluster.nodes().find(parts[0]) != null) {
       return;
     }
-    if (ALONE.matcher(follower).matches()) {
+    if (ID_WITH_ADDRESS.matcher(follower).matches()) {
       Stream.concat(Stream.of(parts[1]), hosts.stream())
           .map(NetUtil::createByteArrayFromIpAddressString)
           .filter(Objects::nonNull)
           .findFirst()
           .ifPresent(ip -> meet(NetUtil.bytesToIpAddress(ip), parts));
     }
-    if (++callsWithStranger % CALLS_BETWEEN_WARNINGS == CALLS_BEFORE_WARNING) {
+    if (++callsWithUnknownFollower % CALLS_BETWEEN_WARNINGS == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The follower at {} (node {}) has not joined the cluster, so it cannot replace this leader."
               + " Check that its cluster bus port is reachable, or run CLUSTER MEET for it",
@@ -180,6 +180,6 @@ final class ElectedRole implements ShardRole {
       return;
     }
     cluster.changes().save(_ -> {});
-    cluster.settle();
+    cluster.updateAndSave();
   }
 }

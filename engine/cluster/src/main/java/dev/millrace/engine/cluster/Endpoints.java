@@ -38,7 +38,7 @@ record Endpoints(Config config) {
   }
 
   int port(Node node, Client client) {
-    boolean tls = speaksTls(client);
+    boolean tls = usesTls(client);
     int port = port(node, tls);
     return port != 0 ? port : port(node, !tls);
   }
@@ -53,7 +53,7 @@ record Endpoints(Config config) {
   }
 
   /** Whether the client connected to the TLS port. */
-  boolean speaksTls(Client client) {
+  boolean usesTls(Client client) {
     Connection connection = client.connection();
     long port = config.tls.port.value();
     return port != 0 && connection != null && connection.localAddress().endsWith(":" + port);

@@ -27,7 +27,7 @@ final class KeySlots implements SlotFinder {
   private int slot;
   private long firstAddress;
   private int firstLength;
-  private boolean differ;
+  private boolean hasDistinctKeys;
   private boolean writes;
   private boolean channels;
   private int present;
@@ -40,11 +40,11 @@ final class KeySlots implements SlotFinder {
    * @return the slot; {@link #NONE} if there are no keys, or {@link #SEVERAL} if they are in
    *     different slots
    */
-  int look(Client client, Request request, Command command, @Nullable Database keys) {
+  int findSlot(Client client, Request request, Command command, @Nullable Database keys) {
     database = keys;
     slot = NONE;
-    differ = false;
-    writes = command.judged(request).isWrite();
+    hasDistinctKeys = false;
+    writes = command.resolveFlags(request).isWrite();
     channels = false;
     present = 0;
     absent = 0;
@@ -72,7 +72,7 @@ final class KeySlots implements SlotFinder {
 
   private static @Nullable Command commandOf(Request request) {
     Command command = (Command) request.command();
-    return command == null ? null : command.called(request);
+    return command == null ? null : command.resolveSubcommand(request);
   }
 
   private void add(Request request, @Nullable Command command) {
@@ -111,7 +111,7 @@ final class KeySlots implements SlotFinder {
     } else if (own != slot) {
       slot = SEVERAL;
     } else if (length != firstLength || !Memory.equal(address, firstAddress, length)) {
-      differ = true;
+      hasDistinctKeys = true;
     }
     if (database != null) {
       if (database.exists(address, length, SlotHashing.KEYS.hash(address, length))) {
@@ -122,8 +122,8 @@ final class KeySlots implements SlotFinder {
     }
   }
 
-  boolean differ() {
-    return differ;
+  boolean hasDistinctKeys() {
+    return hasDistinctKeys;
   }
 
   /** Whether the request names a shard channel. */

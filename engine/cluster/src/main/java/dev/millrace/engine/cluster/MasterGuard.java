@@ -35,7 +35,7 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
    *
    * @param keys how many keys this replica has in the master's slots
    */
-  record Held(
+  record LocalData(
       String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
      * Determines whether the master has lost data. If the master and this replica share a
@@ -66,24 +66,24 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   public void verify(MasterConnection master) throws IOException {
     ExecutorCalls executor = new ExecutorCalls(server.executor());
     try {
-      Held held = executor.call(this::held).orElse(null);
-      if (held == null) {
+      LocalData local = executor.call(this::local).orElse(null);
+      if (local == null) {
         return;
       }
-      requireIdentity(master, held.masterId);
+      requireIdentity(master, local.masterId);
       if (!executor.call(this::isMasterConfirmed)) {
         throw new IOException(
             "on the cluster bus, another node has the address of the master "
-                + held.masterId
+                + local.masterId
                 + ", or it claims to be a replica");
       }
-      Finding found = held.hasSlots ? compare(master, held, executor) : Finding.INTACT;
-      if (executor.call(() -> cluster.masterData().checked(held.masterId, found))) {
+      Finding found = local.hasSlots ? compare(master, local, executor) : Finding.INTACT;
+      if (executor.call(() -> cluster.masterData().checked(local.masterId, found))) {
         throw new IOException(
             "the master has lost data in a restart; this replica keeps its "
-                + held.keys
+                + local.keys
                 + " keys. CLUSTER FAILOVER FORCE promotes it, CLUSTER REPLICATE "
-                + held.masterId
+                + local.masterId
                 + " discards them");
       }
     } catch (InterruptedException e) {
@@ -97,7 +97,7 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
     return master != null && master.hasAddress() && !cluster.masterData().isMasterInDoubt();
   }
 
-  private Optional<Held> held() {
+  private Optional<LocalData> local() {
     Node master = cluster.nodes().self().master();
     if (master == null) {
       return Optional.empty();
@@ -108,7 +108,7 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
             .mapToLong(slot -> server.keyspace().slots().keys(slot))
             .sum();
     return Optional.of(
-        new Held(
+        new LocalData(
             master.id(),
             master.hasSlots(),
             server.replication().history(),
@@ -117,7 +117,7 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
   }
 
   private static void requireIdentity(MasterConnection master, String expected) throws IOException {
-    String reply = master.ask("CLUSTER", "MYID");
+    String reply = master.request("CLUSTER", "MYID");
     if (reply.startsWith("-NOPERM") || reply.startsWith("-ERR unknown")) {
       return;
     }
@@ -131,24 +131,24 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
     }
   }
 
-  private Finding compare(MasterConnection master, Held held, ExecutorCalls executor)
+  private Finding compare(MasterConnection master, LocalData local, ExecutorCalls executor)
       throws IOException, InterruptedException {
-    MasterHistory history = MasterHistory.askedOf(master);
-    String keyspace = master.askForText(INFO_BYTES_MAX, "INFO", "keyspace");
+    MasterHistory history = MasterHistory.query(master);
+    String keyspace = master.requestText(INFO_BYTES_MAX, "INFO", "keyspace");
     if (history == null || keyspace == null) {
       return Finding.INTACT;
     }
-    ForkPoint fork = held.forkFrom(history);
-    if (fork == null && held.keys > 0 && executor.call(cluster.masterData()::mayHaveLeftShard)) {
+    ForkPoint fork = local.forkFrom(history);
+    if (fork == null && local.keys > 0 && executor.call(cluster.masterData()::mayHaveLeftShard)) {
       throw new IOException(
           "the master has an unrelated history, and has not claimed the slots of this replica's keys on the cluster bus; see cluster_fault in CLUSTER INFO");
     }
     if (fork != null
-        && fork.offset() < held.offset
-        && StreamTail.isIdle(server.replication().segments(), fork.offset(), held.offset)) {
+        && fork.offset() < local.offset
+        && StreamTail.isIdle(server.replication().segments(), fork.offset(), local.offset)) {
       return Finding.INTACT;
     }
     Matcher keys = KEYS.matcher(keyspace);
-    return held.compare(history, keys.find() ? Long.parseLong(keys.group(1)) : 0);
+    return local.compare(history, keys.find() ? Long.parseLong(keys.group(1)) : 0);
   }
 }

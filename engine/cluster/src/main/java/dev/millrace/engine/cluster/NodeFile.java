@@ -31,7 +31,7 @@ final class NodeFile implements AutoCloseable {
    * @param owner describes this node to others that try to take the lock
    * @throws IOException if another node holds the lock
    */
-  static NodeFile take(Path path, String owner) throws IOException {
+  static NodeFile acquire(Path path, String owner) throws IOException {
     try {
       return new NodeFile(path, DirectoryLock.take(Environment.SYSTEM, path, owner, Duration.ZERO));
     } catch (DirectoryInUseException used) {
@@ -57,8 +57,8 @@ final class NodeFile implements AutoCloseable {
 
   /** Replaces the content using {@link RewrittenFile}. */
   Path write(String content) throws IOException {
-    Path fresh = path.resolveSibling(path.getFileName() + ".tmp");
-    RewrittenFile.write(path, fresh, content.getBytes(StandardCharsets.UTF_8));
+    Path temporary = path.resolveSibling(path.getFileName() + ".tmp");
+    RewrittenFile.write(path, temporary, content.getBytes(StandardCharsets.UTF_8));
     return path;
   }
 

@@ -21,7 +21,7 @@ final class OneDatabase {
   private static final byte[] LIMIT = ascii("limit");
   private static final byte[] STORE = ascii("store");
 
-  private static final Set<String> JUDGED =
+  private static final Set<String> RESTRICTED =
       Set.of(
           "select",
           "move",
@@ -37,7 +37,7 @@ final class OneDatabase {
 
   /** Whether some forms of this command are rejected in cluster mode. */
   static boolean mayRefuse(Command command) {
-    return JUDGED.contains(command.name());
+    return RESTRICTED.contains(command.name());
   }
 
   private static byte[] ascii(String text) {
@@ -55,8 +55,8 @@ final class OneDatabase {
           command.fullName().equals("failover")
               ? "ERR FAILOVER not allowed in cluster mode."
               : null;
-      case "copy" -> ofCopy(request);
-      case "sort", "sort_ro" -> ofSort(request);
+      case "copy" -> copyRefusal(request);
+      case "sort", "sort_ro" -> sortRefusal(request);
       default -> null;
     };
   }
@@ -68,7 +68,7 @@ final class OneDatabase {
     return !Decimal.isLong(address, length) || Decimal.parse(address, length) == 0;
   }
 
-  private static @Nullable String ofCopy(Request request) {
+  private static @Nullable String copyRefusal(Request request) {
     for (int i = 3; i + 1 < request.argc(); i++) {
       if (request.is(i, DB) && !isZero(request, i + 1)) {
         return "ERR Copying to another database is not allowed in cluster mode";
@@ -77,7 +77,7 @@ final class OneDatabase {
     return null;
   }
 
-  private static @Nullable String ofSort(Request request) {
+  private static @Nullable String sortRefusal(Request request) {
     for (int i = 2; i + 1 < request.argc(); i++) {
       if (request.is(i, LIMIT)) {
         i += 2;

@@ -35,22 +35,22 @@ final class Orders {
   }
 
   /** Returns the handler of a mutating subcommand, or null for any other name. */
-  @Nullable CommandHandler to(String order) {
-    return switch (order) {
-      case "addslots" -> does(call -> changes.slots().addSlots(slots(call)));
-      case "delslots" -> does(call -> changes.slots().deleteSlots(slots(call)));
-      case "addslotsrange" -> does(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
+  @Nullable CommandHandler handlerFor(String subcommand) {
+    return switch (subcommand) {
+      case "addslots" -> saveThenOk(call -> changes.slots().addSlots(slots(call)));
+      case "delslots" -> saveThenOk(call -> changes.slots().deleteSlots(slots(call)));
+      case "addslotsrange" -> saveThenOk(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
       case "delslotsrange" ->
-          does(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
-      case "flushslots" -> does(call -> changes.slots().flushSlots());
+          saveThenOk(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
+      case "flushslots" -> saveThenOk(call -> changes.slots().flushSlots());
       case "bumpepoch" -> this::bumpEpoch;
-      case "set-config-epoch" -> does(call -> changes.slots().setEpoch(call.longArgument(2)));
-      case "meet" -> does(this::meet);
-      case "forget" -> does(call -> changes.forget(call.text(2)));
-      case "replicate" -> does(call -> changes.replicate(call.text(2)));
-      case "failover" -> does(this::failover);
-      case "reset" -> does(this::reset);
-      case "saveconfig" -> does(call -> {});
+      case "set-config-epoch" -> saveThenOk(call -> changes.slots().setEpoch(call.longArgument(2)));
+      case "meet" -> saveThenOk(this::meet);
+      case "forget" -> saveThenOk(call -> changes.forget(call.text(2)));
+      case "replicate" -> saveThenOk(call -> changes.replicate(call.text(2)));
+      case "failover" -> saveThenOk(this::failover);
+      case "reset" -> saveThenOk(this::reset);
+      case "saveconfig" -> saveThenOk(call -> {});
       default -> null;
     };
   }
@@ -59,10 +59,10 @@ final class Orders {
    * Wraps a handler that changes the cluster configuration. The wrapper replies OK once the change
    * is on disk.
    */
-  CommandHandler does(CommandHandler change) {
+  CommandHandler saveThenOk(CommandHandler change) {
     return call -> {
       change.run(call);
-      answer(call, ReplyWriter::ok);
+      replyWhenSaved(call, ReplyWriter::ok);
     };
   }
 
@@ -71,7 +71,7 @@ final class Orders {
    * slot to this node, waits for the reply, and then makes the old owner release the slot. If a
    * crash could still undo the assignment, the slot could end up with no owner.
    */
-  private void answer(Call call, Consumer<ReplyWriter> done) {
+  private void replyWhenSaved(Call call, Consumer<ReplyWriter> done) {
     if (call.client().connection() == null) {
       changes.save(failure -> {});
       done.accept(call.reply());
@@ -86,10 +86,10 @@ final class Orders {
             }
           }));
     }
-    cluster.settle();
+    cluster.updateAndSave();
   }
 
-  private static String word(Call call, int argument) {
+  private static String lowerCaseArgument(Call call, int argument) {
     return call.text(argument).toLowerCase(Locale.ROOT);
   }
 
@@ -100,7 +100,7 @@ final class Orders {
   private void bumpEpoch(Call call) {
     boolean bumped = changes.slots().bumpEpoch();
     long epoch = cluster.nodes().self().configEpoch();
-    answer(call, reply -> reply.simple((bumped ? "BUMPED " : "STILL ") + epoch));
+    replyWhenSaved(call, reply -> reply.simple((bumped ? "BUMPED " : "STILL ") + epoch));
   }
 
   private void meet(Call call) {
@@ -112,7 +112,7 @@ final class Orders {
         call.argc() > 4
             ? call.longArgument(
                 4, new CommandError("ERR Invalid TCP bus port specified: " + call.text(4)))
-            : port + Address.BUS_PORT_ABOVE;
+            : port + Address.BUS_PORT_OFFSET;
     byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
     String ip = address == null ? "" : NetUtil.bytesToIpAddress(address);
     changes.meet(ip, port, busPort, host + ":" + call.text(3));
@@ -120,7 +120,7 @@ final class Orders {
 
   private void failover(Call call) {
     changes.failover(
-        switch (call.argc() == 2 ? "" : word(call, 2) + (call.argc() > 3 ? " …" : "")) {
+        switch (call.argc() == 2 ? "" : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
           case "" -> Failover.AGREED;
           case "force" -> Failover.FORCED;
           case "takeover" -> Failover.TAKEN;
@@ -129,7 +129,7 @@ final class Orders {
   }
 
   private void reset(Call call) {
-    switch (call.argc() == 2 ? "soft" : word(call, 2) + (call.argc() > 3 ? " …" : "")) {
+    switch (call.argc() == 2 ? "soft" : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
       case "soft" -> changes.reset(false);
       case "hard" -> changes.reset(true);
       default -> throw CommandError.SYNTAX;

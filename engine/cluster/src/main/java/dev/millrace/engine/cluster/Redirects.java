@@ -83,8 +83,8 @@ final class Redirects implements SlotCheck {
   }
 
   /** Sets the database once the keyspace exists. */
-  void settle(Database only) {
-    database = only;
+  void attach(Database databaseZero) {
+    database = databaseZero;
   }
 
   @Override
@@ -105,14 +105,14 @@ final class Redirects implements SlotCheck {
     if (refusal != null) {
       return refusal;
     }
-    String elsewhere = redirection(client, request, command, asking);
-    if (elsewhere != null && !isAnsweredHere(client, request, command)) {
-      return elsewhere;
+    String redirect = redirection(client, request, command, asking);
+    if (redirect != null && !isAnsweredHere(client, request, command)) {
+      return redirect;
     }
-    if (cluster.masterData().isAwaited() && nodeLocal.test(request, command)) {
+    if (cluster.masterData().awaitsSync() && nodeLocal.test(request, command)) {
       return NOT_SYNCED;
     }
-    return elsewhere == null ? null : outage(command.isWrite());
+    return redirect == null ? null : outage(command.isWrite());
   }
 
   @Override
@@ -160,7 +160,7 @@ final class Redirects implements SlotCheck {
 
   private @Nullable String redirection(
       Client client, Request request, Command command, boolean asking) {
-    int slot = keys.look(client, request, command, null);
+    int slot = keys.findSlot(client, request, command, null);
     if (slot == KeySlots.NONE) {
       return null;
     }
@@ -171,37 +171,37 @@ final class Redirects implements SlotCheck {
     if (owner == null) {
       return UNSERVED;
     }
-    boolean forListeners = command.group().equals("pubsub");
+    boolean isPubSub = command.group().equals("pubsub");
     if (!cluster.isOk()) {
-      String refusal = forListeners ? pubSubOutage() : outage(keys.writes());
+      String refusal = isPubSub ? pubSubOutage() : outage(keys.writes());
       if (refusal != null) {
         return refusal;
       }
     }
     Node self = cluster.nodes().self();
-    Node successor = owner == self ? slots.movingTo(slot) : null;
-    boolean coming = successor == null && slots.comingFrom(slot) != null;
-    if (successor != null || coming) {
+    Node target = owner == self ? slots.migratingTo(slot) : null;
+    boolean importing = target == null && slots.importingFrom(slot) != null;
+    if (target != null || importing) {
       if (command.name().equals("migrate")) {
         return null;
       }
-      if (!forListeners) {
-        keys.look(client, request, command, Objects.requireNonNull(database));
+      if (!isPubSub) {
+        keys.findSlot(client, request, command, Objects.requireNonNull(database));
       }
-      if (successor != null && keys.absent() > 0) {
-        return keys.present() > 0 ? TRYAGAIN : ask(slot, successor, client);
+      if (target != null && keys.absent() > 0) {
+        return keys.present() > 0 ? TRYAGAIN : ask(slot, target, client);
       }
-      if (coming && asking) {
-        return keys.differ() && keys.absent() > 0 ? TRYAGAIN : null;
+      if (importing && asking) {
+        return keys.hasDistinctKeys() && keys.absent() > 0 ? TRYAGAIN : null;
       }
     }
     if (owner == self) {
       return null;
     }
-    if (!mayReadHere(client, owner, forListeners || publishesInExec())) {
+    if (!mayReadHere(client, owner, isPubSub || publishesInExec())) {
       return moved(slot, owner, client);
     }
-    if (forListeners || !readsAreLinearizable.getAsBoolean()) {
+    if (isPubSub || !readsAreLinearizable.getAsBoolean()) {
       return null;
     }
     if (cluster.openSlots().isMigratedByMaster(slot)) {
@@ -235,9 +235,9 @@ final class Redirects implements SlotCheck {
         : UNSERVED;
   }
 
-  private String ask(int slot, Node successor, Client client) {
-    return successor.hasAddress()
-        ? "ASK " + slot + " " + endpoints.of(successor, client)
+  private String ask(int slot, Node target, Client client) {
+    return target.hasAddress()
+        ? "ASK " + slot + " " + endpoints.of(target, client)
         : UNSERVED;
   }
 
@@ -257,26 +257,26 @@ final class Redirects implements SlotCheck {
   }
 
   /** Whether this replica may serve the read on behalf of its master. */
-  private boolean mayReadHere(Client client, Node owner, boolean forListeners) {
+  private boolean mayReadHere(Client client, Node owner, boolean isPubSub) {
     return cluster.nodes().self().master() == owner
         && !keys.writes()
-        && (client.options().readsFromReplica() || forListeners);
+        && (client.options().readsFromReplica() || isPubSub);
   }
 
   @Override
   public int slot(Client client, Request request, Command command) {
-    return keys.look(client, request, command, null);
+    return keys.findSlot(client, request, command, null);
   }
 
   @Override
-  public boolean isOfThisShard(int slot) {
+  public boolean isOwnedByShard(int slot) {
     Node self = cluster.nodes().self();
     return slots.owner(slot) == Objects.requireNonNullElse(self.master(), self);
   }
 
   @Override
   public boolean isMigrating(int slot) {
-    return slots.movingTo(slot) != null || slots.comingFrom(slot) != null;
+    return slots.migratingTo(slot) != null || slots.importingFrom(slot) != null;
   }
 
   @Override
@@ -285,15 +285,15 @@ final class Redirects implements SlotCheck {
     if (refusal != null) {
       return refusal;
     }
-    String elsewhere = redirection(caller, request, command, caller.options().wasAsking());
-    if (elsewhere == null) {
+    String redirect = redirection(caller, request, command, caller.options().wasAsking());
+    if (redirect == null) {
       return null;
     }
-    return switch (elsewhere) {
+    return switch (redirect) {
       case DOWN -> "ERR Script attempted to execute a command while the cluster is down";
       case READS_ONLY ->
           "ERR Script attempted to execute a write command while the cluster is down and readonly";
-      default -> version.isRedis70() ? NOT_LOCAL : whyNotLocal(elsewhere, command);
+      default -> version.isRedis70() ? NOT_LOCAL : whyNotLocal(redirect, command);
     };
   }
 
@@ -317,7 +317,7 @@ final class Redirects implements SlotCheck {
     if (!cluster.isOk()) {
       return DOWN;
     }
-    int slot = keys.look(client, request, command, null);
+    int slot = keys.findSlot(client, request, command, null);
     if (slot < 0) {
       return null;
     }
@@ -327,7 +327,7 @@ final class Redirects implements SlotCheck {
     }
     boolean here =
         owner == cluster.nodes().self()
-            || slots.comingFrom(slot) != null
+            || slots.importingFrom(slot) != null
             || mayReadHere(client, owner, false);
     return here ? null : moved(slot, owner, client);
   }
@@ -339,10 +339,10 @@ final class Redirects implements SlotCheck {
    */
   @Override
   public @Nullable String redirectionOfBlocked(Client client, Request request, Command command) {
-    String elsewhere = whileWaiting(client, request, command);
-    int slot = keys.look(client, request, command, null);
-    return elsewhere == null && slot >= 0 && slots.movingTo(slot) != null
+    String redirect = whileWaiting(client, request, command);
+    int slot = keys.findSlot(client, request, command, null);
+    return redirect == null && slot >= 0 && slots.migratingTo(slot) != null
         ? redirection(client, request, command, false)
-        : elsewhere;
+        : redirect;
   }
 }

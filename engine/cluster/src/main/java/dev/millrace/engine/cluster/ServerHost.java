@@ -35,18 +35,18 @@ final class ServerHost implements Host {
   private @Nullable PartContext context;
   private final BitSet lost = new BitSet();
   private @Nullable Copies copies;
-  private Consumer<BitSet> whenLeft = gone -> {};
+  private Consumer<BitSet> onSlotsLeft = gone -> {};
 
   /**
    * Connects this host to the server, once the server exists.
    *
-   * @param others tracks the keys that are stored on this node but belong to other masters
+   * @param slotCopies tracks the keys that are stored on this node but belong to other masters
    * @param left called with the slots that this shard no longer owns
    */
-  void settle(PartContext server, Copies others, Consumer<BitSet> left) {
+  void attach(PartContext server, Copies slotCopies, Consumer<BitSet> left) {
     context = server;
-    copies = others;
-    whenLeft = left;
+    copies = slotCopies;
+    onSlotsLeft = left;
   }
 
   private Copies copies() {
@@ -71,7 +71,7 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public long silenceOfMaster() {
+  public long masterIdleMillis() {
     LinkStatus link = server().role().link();
     if (link == null) {
       return 0;
@@ -172,12 +172,12 @@ final class ServerHost implements Host {
     }
     lost.clear();
     if (!copied.isEmpty()) {
-      copies().keep(copied);
+      copies().mark(copied);
     }
   }
 
   @Override
-  public void forgetCopies(int slot) {
+  public void deleteCopies(int slot) {
     copies().forget(slot);
   }
 
@@ -202,10 +202,10 @@ final class ServerHost implements Host {
   }
 
   private void notifyListeners() {
-    whenLeft.accept(left);
+    onSlotsLeft.accept(left);
     server()
         .channels()
-        .endShardChannels((name, length, isPattern) -> !left.get(SlotHashing.slot(name, length)));
+        .retainShardChannels((name, length, isPattern) -> !left.get(SlotHashing.slot(name, length)));
     left.clear();
   }
 

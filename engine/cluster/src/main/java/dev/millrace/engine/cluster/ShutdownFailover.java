@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 record ShutdownFailover(Cluster cluster, PartContext server) {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownFailover.class);
-  private static final Duration REPLY_TIME = Duration.ofSeconds(2);
+  private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
   /**
@@ -39,16 +39,16 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
   void run() throws InterruptedException {
     ExecutorCalls executor = new ExecutorCalls(server.executor());
     try {
-      if (!executor.ask(this::hasSlots, REPLY_TIME)) {
+      if (!executor.query(this::hasSlots, REPLY_TIMEOUT)) {
         return;
       }
       request(
           executor
-              .ask(this::successor, REPLY_TIME)
+              .query(this::successor, REPLY_TIMEOUT)
               .orElseThrow(() -> new IOException("no replica is available")));
       for (int i = 0; i < POLLS; i++) {
         Thread.sleep(POLL_INTERVAL);
-        if (!executor.ask(this::hasSlots, REPLY_TIME)) {
+        if (!executor.query(this::hasSlots, REPLY_TIMEOUT)) {
           return;
         }
       }
@@ -64,7 +64,7 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
 
   private Optional<ReplicaOf> successor() {
     return cluster.nodes().self().replicas().stream()
-        .filter(replica -> !replica.isOutOfOrder() && !replica.is(NodeFlag.NO_FAILOVER))
+        .filter(replica -> !replica.isFailing() && !replica.is(NodeFlag.NO_FAILOVER))
         .max(Comparator.comparingLong(Node::offset))
         .map(replica -> new Directives(server.config()).replicationAddress(replica.address()));
   }
@@ -76,12 +76,12 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
             Machine.SYSTEM,
             replica,
             config.network.bindSourceAddr.value(),
-            () -> (int) REPLY_TIME.toSeconds(),
+            () -> (int) REPLY_TIMEOUT.toSeconds(),
             server.toServers(),
             new ReplicationCounters())) {
       open.authenticate(
           config.replication.masteruser.value(), config.replication.masterauth.bytes());
-      String reply = open.ask("CLUSTER", "FAILOVER");
+      String reply = open.request("CLUSTER", "FAILOVER");
       if (!reply.startsWith("+")) {
         throw new IOException("the replica replied to CLUSTER FAILOVER with " + reply);
       }

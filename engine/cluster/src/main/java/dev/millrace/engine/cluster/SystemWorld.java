@@ -28,7 +28,7 @@ final class SystemWorld implements World {
   }
 
   /** Completes the wiring once the server exists. */
-  void settle(Bus sockets, OffExecutor writer) {
+  void attach(Bus sockets, OffExecutor writer) {
     bus = sockets;
     files = writer;
   }

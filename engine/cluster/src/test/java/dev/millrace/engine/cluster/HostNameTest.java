@@ -30,9 +30,9 @@ class HostNameTest {
       node.client().text("CONFIG", "SET", "cluster-announce-hostname", "second.example");
       assertThat(node.client().text("CLUSTER", "SLOTS")).contains("hostname, second.example");
 
-      Object answer =
+      Object reply =
           node.client().call("CONFIG", "SET", "cluster-announce-hostname", "x".repeat(256));
-      assertThat(String.valueOf(answer)).contains("Hostnames must be less than 256 characters");
+      assertThat(String.valueOf(reply)).contains("Hostnames must be less than 256 characters");
     }
   }
 }

@@ -15,7 +15,7 @@ class MasterGuardTest {
   private final ReplicationHistory other =
       ReplicationHistory.ofMaster(ReplicationId.random(random));
   private final ReplicationHistory restarted = ours.fork(ReplicationId.random(random), 900);
-  private final MasterGuard.Held held = new MasterGuard.Held("m", true, ours, 1_000, 100);
+  private final MasterGuard.LocalData held = new MasterGuard.LocalData("m", true, ours, 1_000, 100);
 
   private Finding compare(ReplicationHistory master, long offset, long keys) {
     return held.compare(new MasterHistory(master, 0, offset, false), keys);
@@ -41,10 +41,10 @@ class MasterGuardTest {
 
   @Test
   void shouldFollowAMasterThatHasRestartedWithAllOfItsData() {
-    ReplicationHistory whole = ours.fork(ReplicationId.random(random), 1_000);
+    ReplicationHistory intact = ours.fork(ReplicationId.random(random), 1_000);
 
-    assertThat(compare(whole, 1_000, 100)).isEqualTo(Finding.INTACT);
-    assertThat(compare(whole, 5_000, 1)).isEqualTo(Finding.INTACT);
+    assertThat(compare(intact, 1_000, 100)).isEqualTo(Finding.INTACT);
+    assertThat(compare(intact, 5_000, 1)).isEqualTo(Finding.INTACT);
   }
 
   @Test

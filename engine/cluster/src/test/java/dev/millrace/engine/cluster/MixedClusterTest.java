@@ -45,7 +45,7 @@ import redis.clients.jedis.exceptions.JedisException;
 @Tag("server")
 @Tag("long")
 class MixedClusterTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int WRITES = 200;
   private static final int MASTERS = 3;
 
@@ -84,7 +84,7 @@ class MixedClusterTest {
   /** Waits until all nodes report a healthy cluster, retrying on LOADING errors. */
   private void awaitOk() {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .untilAsserted(() ->
             assertThat(nodes)
@@ -112,7 +112,7 @@ class MixedClusterTest {
       ProcessPeer killed = nodes.get(master);
       killed.kill();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptionsInstanceOf(IllegalStateException.class)
           .untilAsserted(() ->
               assertThat(nodes.getLast().client().text("CLUSTER", "INFO"))
@@ -127,7 +127,7 @@ class MixedClusterTest {
         written.entrySet().stream()
             .collect(Collectors.toMap(Map.Entry::getKey, each -> each.getValue().get()));
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .untilAsserted(() ->
             assertThat(written)

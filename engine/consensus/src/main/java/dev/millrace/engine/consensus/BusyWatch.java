@@ -13,13 +13,13 @@ import java.util.function.LongSupplier;
  * busy-reply-threshold}, or if the process stops. They renew no lease, so safety does not depend on
  * them.
  *
- * <p>Threads: {@link #ticked} runs on the executor, {@link #look} on {@code consensus-busy}.
+ * <p>Threads: {@link #ticked} runs on the executor, {@link #check} on {@code consensus-busy}.
  */
 final class BusyWatch implements AutoCloseable {
   /** The executor counts as busy after this long without a tick: 1.5 × the tick interval. */
   private static final long BUSY_AFTER_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
 
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+  private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final long NOTICE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
@@ -65,8 +65,8 @@ final class BusyWatch implements AutoCloseable {
         .name("consensus-busy")
         .start(() -> {
           while (!isClosed) {
-            LockSupport.parkNanos(LOOK_NANOS);
-            look(clock.getAsLong());
+            LockSupport.parkNanos(CHECK_NANOS);
+            check(clock.getAsLong());
           }
         });
   }
@@ -84,11 +84,11 @@ final class BusyWatch implements AutoCloseable {
     last = new Tick(now, notices);
   }
 
-  void look(long now) {
-    long present = progress.getAsLong();
+  void check(long now) {
+    long current = progress.getAsLong();
     boolean isBusy = busyNanos(now) > 0;
-    if (present != seenProgress) {
-      seenProgress = present;
+    if (current != seenProgress) {
+      seenProgress = current;
       commandSince = now;
     }
     Tick tick = last;

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsensusCommand implements CommandHandler {
   private static final int FIELDS = 8;
-  private static final CommandError NOT_YET =
+  private static final CommandError LOADING =
       new CommandError("LOADING This node is loading its consensus group membership.");
   private static final CommandError UNKNOWN =
       new CommandError("ERR syntax error. Try MILLRACE HELP.");
@@ -38,14 +38,14 @@ final class ConsensusCommand implements CommandHandler {
   public void run(Call call) {
     Member member = node.get().member();
     if (member == null) {
-      throw NOT_YET;
+      throw LOADING;
     }
-    String word = word(call, 2);
-    if (word.isEmpty()) {
+    String keyword = keyword(call, 2);
+    if (keyword.isEmpty()) {
       show(call.reply(), member);
-    } else if (word.equals("TAKEOVER")) {
+    } else if (keyword.equals("TAKEOVER")) {
       takeOver(call, member);
-    } else if (word.equals("VOTERS")) {
+    } else if (keyword.equals("VOTERS")) {
       voters(call);
     } else {
       throw UNKNOWN;
@@ -53,7 +53,7 @@ final class ConsensusCommand implements CommandHandler {
   }
 
   private void takeOver(Call call, Member member) {
-    boolean isForced = call.argc() == 4 && word(call, 3).equals("FORCE");
+    boolean isForced = call.argc() == 4 && keyword(call, 3).equals("FORCE");
     if (!isForced && call.argc() != 3) {
       throw UNKNOWN;
     }
@@ -72,36 +72,36 @@ final class ConsensusCommand implements CommandHandler {
                     })));
   }
 
-  private static String word(Call call, int at) {
+  private static String keyword(Call call, int at) {
     return call.argc() > at ? call.text(at).toUpperCase(Locale.ROOT) : "";
   }
 
   private void voters(Call call) {
-    String change = word(call, 3);
+    String change = keyword(call, 3);
     boolean isChange = List.of("ADD", "REMOVE").contains(change) && call.argc() == 5;
     if (!isChange && call.argc() != 3) {
       throw UNKNOWN;
     }
-    List<String> question =
+    List<String> request =
         isChange ? List.of("VOTER", change, call.text(4)) : List.of("VOTER", "STATUS");
     Waiting waiting = Waiting.begin(clients.get(), call);
     node.get()
         .voters()
         .ask(
-            question,
-            (words, failure) ->
+            request,
+            (response, failure) ->
                 waiting.end(client -> {
-                  if (words == null) {
+                  if (response == null) {
                     client
                         .reply()
                         .error("TRYAGAIN " + (failure == null ? "" : failure.getMessage()));
-                  } else if (isChange && words.getFirst().startsWith("-")) {
-                    client.reply().error(words.getFirst().substring(1));
+                  } else if (isChange && response.getFirst().startsWith("-")) {
+                    client.reply().error(response.getFirst().substring(1));
                   } else if (isChange) {
                     client.reply().ok();
                   } else {
-                    client.reply().array(words.size());
-                    words.forEach(client.reply()::bulk);
+                    client.reply().array(response.size());
+                    response.forEach(client.reply()::bulk);
                   }
                 }));
   }
@@ -121,7 +121,7 @@ final class ConsensusCommand implements CommandHandler {
       group.members().values().forEach(reply::bulk);
     }
     reply.bulk("copies");
-    reply.integer(member.copies());
+    reply.integer(member.replicas());
     reply.bulk("agreed-offset");
     reply.integer(member.committed());
   }

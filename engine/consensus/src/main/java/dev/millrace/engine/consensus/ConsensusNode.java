@@ -56,7 +56,7 @@ final class ConsensusNode
   private final ReplicaAbilities abilities;
   private @Nullable Member member;
   private long ticks;
-  private long againAtTick = -1;
+  private long retryAtTick = -1;
 
   ConsensusNode(PartContext server) {
     this.server = server;
@@ -83,7 +83,7 @@ final class ConsensusNode
     SentinelDirectives.watch(config, LOG::warn);
     config.consensus.followerReads.onChange(this::followerReadsChanged);
     server.replication().consensus(this);
-    server.replication().commit().synchronizeBy(this);
+    server.replication().commit().enableSynchronous(this);
     server.executor().execute(this::begin);
   }
 
@@ -92,7 +92,7 @@ final class ConsensusNode
    * reads would later resume without being confirmed by the leader.
    */
   private void followerReadsChanged() {
-    if (!leads() && !config.consensus.followerReads.value()) {
+    if (!isLeader() && !config.consensus.followerReads.value()) {
       clients.disconnectBlocked();
     }
   }
@@ -103,14 +103,14 @@ final class ConsensusNode
 
   private void begin() {
     SegmentedLog log = server.replication().log().log();
-    boolean isWhole = log != null && !log.recovery().fresh() && !log.recovery().lacksEnd();
+    boolean isAofComplete = log != null && !log.recovery().fresh() && !log.recovery().tailLost();
     files.run(
-        () -> file.begin(isWhole, config.consensus.timeout.value()),
+        () -> file.begin(isAofComplete, config.consensus.timeout.value()),
         (identity, failure) -> {
           if (identity == null) {
             String why = failure == null ? "" : String.valueOf(failure.getMessage());
             LOG.error("Cannot read or write consensus.node, retrying in 5 s: {}", why);
-            againAtTick = ticks + TICKS_BETWEEN_TRIES;
+            retryAtTick = ticks + TICKS_BETWEEN_TRIES;
           } else {
             begin(identity);
           }
@@ -135,8 +135,8 @@ final class ConsensusNode
    */
   void tick() {
     ticks++;
-    Member present = member;
-    if (present == null && ticks == againAtTick) {
+    Member current = member;
+    if (current == null && ticks == retryAtTick) {
       begin();
     }
     betweenRounds(this::advance);
@@ -147,40 +147,40 @@ final class ConsensusNode
   }
 
   private void advance() {
-    Member present = member;
-    if (present == null) {
+    Member current = member;
+    if (current == null) {
       return;
     }
     long now = host.nanos();
     long busyNanos = busy.busyNanos(now);
     if (busyNanos > 0) {
-      present.peers().wasBusy(busyNanos);
+      current.peers().wasBusy(busyNanos);
     }
-    present.tick();
-    busy.ticked(now, present.peers().busyNotices());
-    abilities.update(present.peers().awaited());
+    current.tick();
+    busy.ticked(now, current.peers().busyNotices());
+    abilities.update(current.peers().awaited());
     clients.update(
-        named(present.group()),
-        present.availability().isServing() || present.availability().hearsLeader());
+        reportedLeader(current.group()),
+        current.availability().isServing() || current.availability().hearsLeader());
     // Refresh the commit offset even if no reply is waiting for it. Redis and Valkey replicas are
     // sent the stream only up to that offset. If it stood still, they would not receive the
     // leader's PINGs.
     long _ = server.replication().commit().refresh();
-    Group group = present.group();
-    if (group != null && present.state() == Member.State.LEADING) {
+    Group group = current.group();
+    if (group != null && current.state() == Member.State.LEADING) {
       host.leadShard(group);
-    } else if (present.state() == Member.State.FOLLOWING) {
+    } else if (current.state() == Member.State.FOLLOWING) {
       host.followInShard();
     }
   }
 
-  private LeaderClients.Named named(@Nullable Group group) {
+  private LeaderClients.ReportedLeader reportedLeader(@Nullable Group group) {
     if (group == null) {
-      return LeaderClients.Named.UNKNOWN;
+      return LeaderClients.ReportedLeader.UNKNOWN;
     }
     return group.leader().node().equals(nodeName())
-        ? LeaderClients.Named.THIS_NODE
-        : LeaderClients.Named.ANOTHER;
+        ? LeaderClients.ReportedLeader.THIS_NODE
+        : LeaderClients.ReportedLeader.ANOTHER;
   }
 
   /** Whether this node is in any state other than LEADING. */
@@ -195,7 +195,7 @@ final class ConsensusNode
   @Override
   public void verify(MasterConnection master) throws IOException {
     Message.Hello hello = host.hello();
-    Verdict verdict = hello == null ? Verdict.NOT_LEADER : PeerLine.greet(master, hello);
+    Verdict verdict = hello == null ? Verdict.NOT_LEADER : PeerLine.handshake(master, hello);
     if (verdict != Verdict.OK) {
       betweenRounds(() -> {
         if (member != null && hello != null) {
@@ -212,18 +212,18 @@ final class ConsensusNode
     if (message == null) {
       throw new CommandError(PeerLine.INVALID_MESSAGE);
     }
-    Member present = member;
-    if (present == null) {
+    Member current = member;
+    if (current == null) {
       return Verdict.NOT_LEADER.name();
     }
-    Verdict verdict = present.peers().receive(message);
+    Verdict verdict = current.peers().receive(message);
     if (verdict == Verdict.OK && message instanceof Message.Hello hello) {
-      host.greetedBy(from, hello);
+      host.onHello(from, hello);
       if (hello.profile().abilities().isEmpty()) {
-        learnRelease(present, hello, VERSION_TRIES);
+        learnRelease(current, hello, VERSION_TRIES);
       }
     } else if (message instanceof Message.Reads reads
-        && present.peers().mustCommitFirst(reads, verdict)) {
+        && current.peers().mustCommitFirst(reads, verdict)) {
       // Delay the reply to the follower until the current writes are committed. Committing requires
       // valid leases, so the wait also proves that this node is still the leader.
       from.client().sawData(true);
@@ -235,8 +235,8 @@ final class ConsensusNode
    * Asks a follower for its version, and looks up which commands that release supports. This is
    * needed for older releases, whose handshake does not list their commands.
    */
-  private void learnRelease(Member present, Message.Hello hello, int tries) {
-    Profiles profiles = present.peers().profiles();
+  private void learnRelease(Member current, Message.Hello hello, int tries) {
+    Profiles profiles = current.peers().profiles();
     host.peers()
         .askVersion(
             hello.address(),
@@ -247,7 +247,7 @@ final class ConsensusNode
                 return;
               }
               if (version.isEmpty() && tries > 1) {
-                host.after(VERSION_RETRY_NANOS, () -> learnRelease(present, hello, tries - 1));
+                host.after(VERSION_RETRY_NANOS, () -> learnRelease(current, hello, tries - 1));
               } else {
                 profiles.put(
                     hello.node(),
@@ -277,15 +277,15 @@ final class ConsensusNode
    * Rejects a PUBLISH from a client that may mistake this node for the leader, because the message
    * might never reach its subscribers. Other clients may publish on any node.
    */
-  void requireAudience(Client client) {
-    Member present = member;
-    if (present == null || present.availability().isServing() || config.cluster.enabled.value()) {
+  void checkPublishAllowed(Client client) {
+    Member current = member;
+    if (current == null || current.availability().isServing() || config.cluster.enabled.value()) {
       return;
     }
     if (client.connection() != null && clients.mayBeMisled(client)) {
       client.closeAfterReply();
       throw new CommandError(
-          Objects.requireNonNull(present.availability().refusal(true, 0, false)));
+          Objects.requireNonNull(current.availability().refusal(true, 0, false)));
     }
   }
 
@@ -309,9 +309,9 @@ final class ConsensusNode
   }
 
   @Override
-  public void stay() {
+  public void cancelLeave() {
     if (member != null) {
-      member.stay();
+      member.cancelLeave();
     }
   }
 
@@ -321,8 +321,8 @@ final class ConsensusNode
   }
 
   @Override
-  public boolean leads() {
-    return member != null && member.leads();
+  public boolean isLeader() {
+    return member != null && member.isLeader();
   }
 
   @Override
@@ -345,25 +345,25 @@ final class ConsensusNode
   }
 
   @Override
-  public @Nullable String refusal(Command command, Asked asked) {
-    Member present = member;
+  public @Nullable String refusal(Command command, Context asked) {
+    Member current = member;
     if (!command.touchesData()) {
       return null;
     }
     if (command.has(CommandFlag.PUBSUB)) {
       // Followers always accept Pub/Sub commands. A leader must commit a message before it replies,
       // so it refuses these commands while it is unable to commit.
-      return present != null && present.leads()
-          ? present.availability().refusal(false, 0, false)
+      return current != null && current.isLeader()
+          ? current.availability().refusal(false, 0, false)
           : null;
     }
-    if (present == null) {
+    if (current == null) {
       return "LOADING This node is loading its consensus group membership.";
     }
     String refusal =
-        present
+        current
             .availability()
-            .refusal(command.isWrite(), host.copiesWanted(), config.consensus.staleReads.value());
+            .refusal(command.isWrite(), host.minReplicas(), config.consensus.staleReads.value());
     return refusal != null || abilities.areComplete()
         ? refusal
         : abilities.refusal(command.fullName());
@@ -371,14 +371,14 @@ final class ConsensusNode
 
   /** Writes the Consensus section of INFO. */
   void write(InfoWriter out) {
-    Member present = member;
-    Group group = present == null ? null : present.group();
+    Member current = member;
+    Group group = current == null ? null : current.group();
     out.field("consensus_group", config.consensus.group.value());
     out.field("consensus_node", nodeName());
     out.field(
         "consensus_state",
-        present == null ? "starting" : present.state().name().toLowerCase(Locale.ROOT));
-    out.field("consensus_in_sync", present != null && present.availability().isInSync());
+        current == null ? "starting" : current.state().name().toLowerCase(Locale.ROOT));
+    out.field("consensus_in_sync", current != null && current.availability().isInSync());
     if (group != null) {
       out.field("consensus_epoch", group.epoch());
       out.field("consensus_leader", group.leader().address());

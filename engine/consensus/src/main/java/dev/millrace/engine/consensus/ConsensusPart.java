@@ -36,10 +36,10 @@ public final class ConsensusPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext around) {
+  public void initialize(PartContext context) {
     if (isOn) {
-      server = around;
-      node = new ConsensusNode(around);
+      server = context;
+      node = new ConsensusNode(context);
     }
   }
 
@@ -76,13 +76,13 @@ public final class ConsensusPart implements ServerPart {
     }
     if (command.equals("publish") || command.equals("spublish")) {
       return call -> {
-        node().requireAudience(call.client());
+        node().checkPublishAllowed(call.client());
         handler.run(call);
       };
     }
     return command.equals("millrace|consensus")
         ? new ConsensusCommand(this::node, () -> Objects.requireNonNull(server).clients())
-        : applicable(command, handler);
+        : requiringReplicaSupport(command, handler);
   }
 
   /**
@@ -90,12 +90,12 @@ public final class ConsensusPart implements ServerPart {
    * repeats the {@link Gatekeeper}'s check to cover the cases that it misses: RESTORE payloads,
    * imports, and the commands that a script runs after its first write.
    */
-  private CommandHandler applicable(String command, CommandHandler handler) {
+  private CommandHandler requiringReplicaSupport(String command, CommandHandler handler) {
     if (EarlierReleases.OLDEST.contains(command) && !command.startsWith("restore")) {
       return handler;
     }
     return call -> {
-      if (node != null && !node.abilities().areComplete() && node.leads()) {
+      if (node != null && !node.abilities().areComplete() && node.isLeader()) {
         node.abilities().require(command, call);
       }
       handler.run(call);
@@ -113,7 +113,7 @@ public final class ConsensusPart implements ServerPart {
    */
   private final class Guard implements Gatekeeper {
     @Override
-    public @Nullable String refusal(Command command, Asked asked) {
+    public @Nullable String refusal(Command command, Context asked) {
       return node().refusal(command, asked);
     }
 

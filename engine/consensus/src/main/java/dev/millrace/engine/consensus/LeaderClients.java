@@ -21,7 +21,7 @@ final class LeaderClients {
   private static final long LAGGING_VOTER_MILLIS = 5000;
 
   /** Which node the voters report as the leader. */
-  enum Named {
+  enum ReportedLeader {
     UNKNOWN,
     THIS_NODE,
     ANOTHER
@@ -31,11 +31,11 @@ final class LeaderClients {
   private final LongSupplier clockMillis;
   private final long timeoutMillis;
   private final boolean isInCluster;
-  private Named named = Named.UNKNOWN;
+  private ReportedLeader reportedLeader = ReportedLeader.UNKNOWN;
   private long nextSweep = Long.MAX_VALUE;
 
   /** Until this time, the voters may have told clients that this node is the leader. */
-  private long namedUntil = Long.MAX_VALUE;
+  private long reportedUntil = Long.MAX_VALUE;
 
   LeaderClients(
       Clients clients, LongSupplier clockMillis, long timeoutMillis, boolean isInCluster) {
@@ -51,17 +51,17 @@ final class LeaderClients {
    * <p>Also disconnects blocked clients and subscribers once this node has been without a working
    * leader for 2 × {@code consensus-timeout}.
    *
-   * @param isSettled whether this node is a confirmed leader or is in contact with the leader
+   * @param hasLeader whether this node is a confirmed leader or is in contact with the leader
    */
-  void update(Named next, boolean isSettled) {
+  void update(ReportedLeader next, boolean hasLeader) {
     long now = clockMillis.getAsLong();
-    if (next != Named.ANOTHER) {
-      namedUntil = Long.MAX_VALUE;
-    } else if (named != Named.ANOTHER) {
-      namedUntil = now + (named == Named.THIS_NODE ? LAGGING_VOTER_MILLIS : 0);
+    if (next != ReportedLeader.ANOTHER) {
+      reportedUntil = Long.MAX_VALUE;
+    } else if (reportedLeader != ReportedLeader.ANOTHER) {
+      reportedUntil = now + (reportedLeader == ReportedLeader.THIS_NODE ? LAGGING_VOTER_MILLIS : 0);
     }
-    named = next;
-    nextSweep = isSettled ? Long.MAX_VALUE : Math.min(nextSweep, now + 2 * timeoutMillis);
+    reportedLeader = next;
+    nextSweep = hasLeader ? Long.MAX_VALUE : Math.min(nextSweep, now + 2 * timeoutMillis);
     if (now >= nextSweep) {
       nextSweep = now + timeoutMillis;
       // Disconnect blocked clients and subscribers. They send no commands, so no error reply would
@@ -77,7 +77,7 @@ final class LeaderClients {
    * the voters could still have been directing clients to this node.
    */
   boolean mayBeMisled(Client client) {
-    return client.createdMillis() <= namedUntil;
+    return client.createdMillis() <= reportedUntil;
   }
 
   void disconnectBlocked() {

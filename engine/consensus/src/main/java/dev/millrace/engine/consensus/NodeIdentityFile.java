@@ -35,14 +35,14 @@ final class NodeIdentityFile {
   /**
    * Starts a new incarnation and returns its identity once that is on disk.
    *
-   * @param isWhole whether the AOF has everything that was ever fsynced to this disk
+   * @param isAofComplete whether the AOF has everything that was ever fsynced to this disk
    * @param leaseMillis the lease that this incarnation will grant
    */
-  NodeIdentity begin(boolean isWhole, long leaseMillis) throws IOException {
-    NodeIdentity before = isWhole ? read() : null;
+  NodeIdentity begin(boolean isAofComplete, long leaseMillis) throws IOException {
+    NodeIdentity before = isAofComplete ? read() : null;
     NodeIdentity now =
         (before == null ? new NodeIdentity(newName(), 0, "", 0) : before)
-            .startedAgain(new SecureRandom().nextLong(1, INCARNATION_STEP_MAX), leaseMillis);
+            .restarted(new SecureRandom().nextLong(1, INCARNATION_STEP_MAX), leaseMillis);
     write(now);
     return now;
   }
@@ -64,14 +64,14 @@ final class NodeIdentityFile {
               + " does not contain a valid node identity; if it is removed, the node joins its"
               + " group as a new node");
     }
-    String[] words = (line + " 0 0 0").split(" ", -1);
+    String[] fields = (line + " 0 0 0").split(" ", -1);
     return new NodeIdentity(
-        words[0],
-        Long.parseLong(words[1]),
-        words[2].equals(NO_GROUP) ? "" : words[2],
-        Long.parseLong(words[3]),
-        Long.parseLong(words[4]),
-        new Committed(Long.parseLong(words[5]), Long.parseLong(words[6])));
+        fields[0],
+        Long.parseLong(fields[1]),
+        fields[2].equals(NO_GROUP) ? "" : fields[2],
+        Long.parseLong(fields[3]),
+        Long.parseLong(fields[4]),
+        new Committed(Long.parseLong(fields[5]), Long.parseLong(fields[6])));
   }
 
   /** Replaces the stored identity. */
@@ -87,7 +87,7 @@ final class NodeIdentityFile {
             Long.toString(identity.leaseMillis()),
             Long.toString(identity.committed().epoch()),
             identity.committed().offset() + "\n");
-    Path fresh = path.resolveSibling(NAME + ".tmp");
-    WholeFile.write(path, fresh, line.getBytes(StandardCharsets.UTF_8));
+    Path temporary = path.resolveSibling(NAME + ".tmp");
+    WholeFile.write(path, temporary, line.getBytes(StandardCharsets.UTF_8));
   }
 }

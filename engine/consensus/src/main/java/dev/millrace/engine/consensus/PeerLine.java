@@ -27,7 +27,7 @@ final class PeerLine {
   /** The reply to an unknown message, such as one from a later release. */
   static final String INVALID_MESSAGE = "ERR invalid consensus message";
 
-  private interface Errand<T> {
+  private interface Exchange<T> {
     T run(VoterConnection to) throws IOException;
   }
 
@@ -39,12 +39,12 @@ final class PeerLine {
 
   /** Sends a message; {@code then} is called on the executor thread. */
   void send(String address, Message message, Consumer<Verdict> then) {
-    visit(address, to -> ask(to, message), Verdict.UNREACHABLE, then);
+    runAsync(address, to -> ask(to, message), Verdict.UNREACHABLE, then);
   }
 
   /** Asks a node for its version; the result is empty if it reports none. */
   void askVersion(String address, Consumer<String> then) {
-    visit(address, PeerLine::version, "", then);
+    runAsync(address, PeerLine::version, "", then);
   }
 
   private static String version(VoterConnection to) throws IOException {
@@ -53,23 +53,23 @@ final class PeerLine {
     return version.find() ? version.group(1) : "";
   }
 
-  private <T> void visit(String address, Errand<T> errand, T unreachable, Consumer<T> then) {
+  private <T> void runAsync(String address, Exchange<T> exchange, T unreachable, Consumer<T> then) {
     Thread.ofPlatform()
         .daemon()
         .name("to-node")
         .start(() -> {
-          T result = run(address, errand, unreachable);
+          T result = run(address, exchange, unreachable);
           server.executor().execute(() -> then.accept(result));
         });
   }
 
-  private <T> T run(String address, Errand<T> errand, T unreachable) {
+  private <T> T run(String address, Exchange<T> exchange, T unreachable) {
     ReplicaOf node = ReplicaOf.parse(address);
     if (node == null) {
       return unreachable;
     }
     try (VoterConnection to = VoterConnection.to(node, server)) {
-      return errand.run(to);
+      return exchange.run(to);
     } catch (IOException e) {
       LOG.debug("Cannot send a message to node {}: {}", address, e.toString());
       return unreachable;
@@ -87,14 +87,14 @@ final class PeerLine {
   }
 
   /** Sends the consensus handshake on a new replication link. Runs on the link's thread. */
-  static Verdict greet(MasterConnection master, Message.Hello hello) throws IOException {
-    String reply = master.ask(command(hello));
+  static Verdict handshake(MasterConnection master, Message.Hello hello) throws IOException {
+    String reply = master.request(command(hello));
     if (!reply.startsWith(UNKNOWN_OPTION)) {
       return reply.startsWith("+") ? Verdict.of(reply) : Verdict.NOT_LEADER;
     }
     // During a rolling upgrade the leader may not support the handshake, so check its identity with
     // INFO.
-    String info = master.askForText(INFO_BYTES_MAX, "INFO", "consensus");
+    String info = master.requestText(INFO_BYTES_MAX, "INFO", "consensus");
     List<String> expected =
         List.of(
             "consensus_node:" + hello.leader(),

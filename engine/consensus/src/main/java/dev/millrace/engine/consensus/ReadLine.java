@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
 final class ReadLine implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReadLine.class);
 
-  private record Question(Message message, Consumer<Verdict> then) {}
+  private record Request(Message message, Consumer<Verdict> then) {}
 
   private final PartContext server;
   private final String address;
-  private final BlockingQueue<Question> questions = new LinkedBlockingQueue<>();
+  private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
   private final Thread thread;
   private volatile boolean isClosed;
   private volatile @Nullable VoterConnection connection;
@@ -44,20 +44,20 @@ final class ReadLine implements AutoCloseable {
 
   /** Sends a request; {@code then} is called on the executor thread. */
   void ask(Message message, Consumer<Verdict> then) {
-    questions.add(new Question(message, then));
+    requests.add(new Request(message, then));
   }
 
   private void run() {
     try {
       while (!isClosed) {
-        Question question = questions.take();
+        Request request = requests.take();
         boolean wasOpen = connection != null;
-        Verdict first = deliver(question.message);
+        Verdict first = deliver(request.message);
         // Retry once on a new connection, because the leader may have closed the old one while it
         // was idle.
         Verdict verdict =
-            first == Verdict.UNREACHABLE && wasOpen ? deliver(question.message) : first;
-        server.executor().execute(() -> question.then.accept(verdict));
+            first == Verdict.UNREACHABLE && wasOpen ? deliver(request.message) : first;
+        server.executor().execute(() -> request.then.accept(verdict));
       }
     } catch (InterruptedException closed) {
       Thread.currentThread().interrupt();

@@ -23,7 +23,7 @@ final class SentinelDirectives {
             }
           };
       each.directive.onChange(check::run);
-      if (each.directive.isNamed()) {
+      if (each.directive.isExplicit()) {
         check.run();
       }
     }

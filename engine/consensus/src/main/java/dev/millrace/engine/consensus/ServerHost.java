@@ -51,9 +51,9 @@ final class ServerHost implements Host {
   private final Supplier<Set<String>> abilities;
 
   /** Each follower's hello message. An entry disappears with its connection. */
-  private final Map<Replica, Message.Hello> greetings = new WeakHashMap<>();
+  private final Map<Replica, Message.Hello> hellos = new WeakHashMap<>();
 
-  private long heardByEarlierLinks;
+  private long earlierLinksReceivedNanos;
   private boolean isTickDue;
   private @Nullable ShardRole shard;
 
@@ -114,8 +114,8 @@ final class ServerHost implements Host {
     return !replica.nodeName().isEmpty();
   }
 
-  void greetedBy(Replica replica, Message.Hello greeting) {
-    greetings.put(replica, greeting);
+  void onHello(Replica replica, Message.Hello greeting) {
+    hellos.put(replica, greeting);
   }
 
   PeerLine peers() {
@@ -137,7 +137,7 @@ final class ServerHost implements Host {
     }
     role.lead(group.members().values());
     for (Replica replica : server.replication().replicas().attached()) {
-      String node = clusterNode(greetings.get(replica));
+      String node = clusterNode(hellos.get(replica));
       ReplicaOf socket = ReplicaOf.parse(replica.remoteAddress());
       if (!node.isEmpty() && socket != null) {
         role.invite(node, List.of(replica.address(), socket.host()));
@@ -219,9 +219,9 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public void giveUpReads(String error) {
+  public void failReads(String error) {
     closeReadLine();
-    server.replies().giveUp(error);
+    server.replies().failAll(error);
   }
 
   @Override
@@ -253,7 +253,7 @@ final class ServerHost implements Host {
   }
 
   /** Adapts a connected replica and its acknowledged offsets to {@link Follower}. */
-  private record Acknowledged(Replica replica, Message.@Nullable Hello hello) implements Follower {
+  private record ReplicaFollower(Replica replica, Message.@Nullable Hello hello) implements Follower {
     @Override
     public String node() {
       return replica.nodeName();
@@ -292,7 +292,7 @@ final class ServerHost implements Host {
 
   @Override
   public String replicationId() {
-    return server.replication().history().nameOfStream(end()).toString();
+    return server.replication().history().psyncId(end()).toString();
   }
 
   @Override
@@ -307,7 +307,7 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public int copiesWanted() {
+  public int minReplicas() {
     return server.config().replication.minReplicasToWrite.intValue();
   }
 
@@ -322,7 +322,7 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public boolean isDiskLost() {
+  public boolean isDiskFailing() {
     return server.replication().log().state().isFailing();
   }
 
@@ -339,10 +339,10 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public void await() {
+  public void awaitLeader() {
     hello = null;
     closeReadLine();
-    follow(ReplicaOf.AWAITED);
+    follow(ReplicaOf.PENDING_ELECTION);
   }
 
   private void follow(ReplicaOf leader) {
@@ -352,30 +352,30 @@ final class ServerHost implements Host {
       // Remember when the old link last received data, because the old leader's lease is counted
       // from that time. The link is closed by now and sends no more ACKs, so nothing can extend
       // that lease.
-      heardByEarlierLinks = Math.max(heardByEarlierLinks, heard(before));
+      earlierLinksReceivedNanos = Math.max(earlierLinksReceivedNanos, lastReceivedNanos(before));
     }
   }
 
-  private long heard(LinkStatus link) {
-    long nanos = link.heardNanos();
+  private long lastReceivedNanos(LinkStatus link) {
+    long nanos = link.lastReceivedNanos();
     return nanos == 0 ? 0 : nanos - startNanos;
   }
 
   @Override
   public long lastHeard() {
     LinkStatus link = server.role().link();
-    return link == null ? heardByEarlierLinks : Math.max(heardByEarlierLinks, heard(link));
+    return link == null ? earlierLinksReceivedNanos : Math.max(earlierLinksReceivedNanos, lastReceivedNanos(link));
   }
 
   @Override
   public void follow(String address, Message.Hello greeting) {
     hello = greeting;
     ReplicaOf leader = ReplicaOf.parse(address);
-    follow(leader == null ? ReplicaOf.AWAITED : leader);
+    follow(leader == null ? ReplicaOf.PENDING_ELECTION : leader);
   }
 
   @Override
-  public long silence() {
+  public long leaderIdleNanos() {
     LinkStatus link = server.role().link();
     return link == null ? -1 : link.silentNanos();
   }
@@ -386,24 +386,24 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public long askFollowers() {
-    return server.replication().askForAcknowledgements();
+  public long requestAcks() {
+    return server.replication().requestAcks();
   }
 
   @Override
   public List<Follower> followers() {
-    List<Follower> named = new ArrayList<>();
+    List<Follower> followers = new ArrayList<>();
     for (Replica replica : server.replication().replicas().attached()) {
       if (replica.state() == Replica.State.ONLINE && isNode(replica)) {
-        named.add(new Acknowledged(replica, greetings.get(replica)));
+        followers.add(new ReplicaFollower(replica, hellos.get(replica)));
       }
     }
-    return named;
+    return followers;
   }
 
   @Override
-  public void giveUpReplies() {
-    server.replies().giveUp(UNCOMMITTED);
+  public void failHeldReplies() {
+    server.replies().failAll(UNCOMMITTED);
   }
 
   @Override
@@ -417,7 +417,7 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public void keep(NodeIdentity identity) {
+  public void saveIdentity(NodeIdentity identity) {
     identify(identity);
     files.run(
         () -> {
@@ -435,7 +435,7 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public void note(String text) {
+  public void info(String text) {
     LOG.info(text);
   }
 

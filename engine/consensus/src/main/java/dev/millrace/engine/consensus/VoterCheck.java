@@ -31,14 +31,14 @@ final class VoterCheck {
   }
 
   private final PartContext server;
-  private final List<ReplicaOf> named;
+  private final List<ReplicaOf> configured;
   private final VoterTrust trust;
 
   VoterCheck(PartContext server, Supplier<String> groupId) {
     this.server = server;
-    named = server.config().consensus.voters.value();
+    configured = server.config().consensus.voters.value();
     trust =
-        new VoterTrust(named.stream().map(ReplicaOf::text).collect(Collectors.toSet()), groupId);
+        new VoterTrust(configured.stream().map(ReplicaOf::text).collect(Collectors.toSet()), groupId);
   }
 
   /**
@@ -61,8 +61,8 @@ final class VoterCheck {
 
   private boolean isBacked(ReplicaOf voter, VoterIdentity identity) throws InterruptedException {
     List<VoterIdentity> replies = new ArrayList<>(List.of(identity));
-    List<ReplicaOf> others = named.stream().filter(each -> !each.equals(voter)).distinct().toList();
-    BlockingQueue<Optional<VoterIdentity>> arriving = new ArrayBlockingQueue<>(named.size());
+    List<ReplicaOf> others = configured.stream().filter(each -> !each.equals(voter)).distinct().toList();
+    BlockingQueue<Optional<VoterIdentity>> arriving = new ArrayBlockingQueue<>(configured.size());
     for (ReplicaOf other : others) {
       Thread.ofPlatform().daemon().name("check-voter").start(() -> arriving.add(ask(other)));
     }

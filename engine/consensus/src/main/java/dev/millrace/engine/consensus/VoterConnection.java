@@ -20,10 +20,10 @@ public final class VoterConnection implements AutoCloseable {
   private static final int CONNECT_SECONDS = 1;
 
   /** The reply timeout. It leaves time for the voters to elect a Raft leader first. */
-  private static final int ANSWER_SECONDS = 3;
+  private static final int REPLY_SECONDS = 3;
 
   private final MasterConnection connection;
-  private volatile int patienceSeconds = CONNECT_SECONDS;
+  private volatile int timeoutSeconds = CONNECT_SECONDS;
 
   private VoterConnection(ReplicaOf voter, PartContext server) throws IOException {
     Config config = server.config();
@@ -32,25 +32,25 @@ public final class VoterConnection implements AutoCloseable {
             Machine.SYSTEM,
             voter,
             config.network.bindSourceAddr.value(),
-            () -> patienceSeconds,
+            () -> timeoutSeconds,
             server.toServers(),
             new ReplicationCounters());
   }
 
   /** Connects and authenticates. */
   public static VoterConnection to(ReplicaOf voter, PartContext server) throws IOException {
-    VoterConnection made = new VoterConnection(voter, server);
+    VoterConnection created = new VoterConnection(voter, server);
     boolean done = false;
     try {
       Config config = server.config();
-      made.connection.authenticate(
+      created.connection.authenticate(
           config.replication.masteruser.value(), config.replication.masterauth.bytes());
-      made.patienceSeconds = ANSWER_SECONDS;
+      created.timeoutSeconds = REPLY_SECONDS;
       done = true;
-      return made;
+      return created;
     } finally {
       if (!done) {
-        made.close();
+        created.close();
       }
     }
   }
@@ -61,12 +61,12 @@ public final class VoterConnection implements AutoCloseable {
    *
    * @throws IOException on an I/O error, or with the reason if the request is refused
    */
-  public List<String> ask(List<String> words) throws IOException {
-    String[] command = words.toArray(String[]::new);
-    if (!List.of("ADD", "REMOVE").contains(words.get(1))) {
-      return connection.askForWords(command);
+  public List<String> ask(List<String> arguments) throws IOException {
+    String[] command = arguments.toArray(String[]::new);
+    if (!List.of("ADD", "REMOVE").contains(arguments.get(1))) {
+      return connection.requestStrings(command);
     }
-    String reply = connection.ask(command);
+    String reply = connection.request(command);
     if (!reply.startsWith("+") && !reply.startsWith("-ERR ")) {
       throw new IOException(reply.substring(1));
     }
@@ -75,17 +75,17 @@ public final class VoterConnection implements AutoCloseable {
 
   /** Raises the reply timeout to a day, so that in practice only {@link #close} ends a wait. */
   void waitUntilClosed() {
-    patienceSeconds = (int) TimeUnit.DAYS.toSeconds(1);
+    timeoutSeconds = (int) TimeUnit.DAYS.toSeconds(1);
   }
 
   /** Sends a command and returns its bulk string reply, or null for any other reply type. */
-  @Nullable String askForText(int bytesMax, String... words) throws IOException {
-    return connection.askForText(bytesMax, words);
+  @Nullable String askForText(int bytesMax, String... arguments) throws IOException {
+    return connection.requestText(bytesMax, arguments);
   }
 
   /** Sends a command whose reply is one line. */
-  public String askForLine(String... words) throws IOException {
-    return connection.ask(words);
+  public String askForLine(String... arguments) throws IOException {
+    return connection.request(arguments);
   }
 
   /** The local address of the connection, at which other machines can reach this one. */

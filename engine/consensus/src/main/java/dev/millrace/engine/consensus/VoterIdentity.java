@@ -22,26 +22,26 @@ public record VoterIdentity(String deployment, String groupId, Set<String> voter
 
   /** Encodes this as one space-separated line. */
   public String line() {
-    List<String> words = new ArrayList<>();
-    words.add(deployment.isEmpty() ? NONE : deployment);
-    words.add(groupId.isEmpty() ? NONE : groupId);
-    words.addAll(voters.stream().sorted().toList());
-    return String.join(" ", words);
+    List<String> tokens = new ArrayList<>();
+    tokens.add(deployment.isEmpty() ? NONE : deployment);
+    tokens.add(groupId.isEmpty() ? NONE : groupId);
+    tokens.addAll(voters.stream().sorted().toList());
+    return String.join(" ", tokens);
   }
 
   /** Parses the output of {@link #line}; null if it is malformed. */
   static @Nullable VoterIdentity of(String line) {
-    List<String> words = List.of(line.split(" ", -1));
-    return words.size() < 2
+    List<String> tokens = List.of(line.split(" ", -1));
+    return tokens.size() < 2
         ? null
         : new VoterIdentity(
-            words.get(0).equals(NONE) ? "" : words.get(0),
-            words.get(1).equals(NONE) ? "" : words.get(1),
-            Set.copyOf(words.subList(2, words.size())));
+            tokens.get(0).equals(NONE) ? "" : tokens.get(0),
+            tokens.get(1).equals(NONE) ? "" : tokens.get(1),
+            Set.copyOf(tokens.subList(2, tokens.size())));
   }
 
   /** Whether both voters belong to the same deployment. Without IDs, compares their voter lists. */
-  boolean isWith(VoterIdentity other) {
+  boolean isSameDeployment(VoterIdentity other) {
     return deployment.isEmpty() || other.deployment.isEmpty()
         ? voters.equals(other.voters)
         : deployment.equals(other.deployment);

@@ -28,25 +28,25 @@ import org.slf4j.LoggerFactory;
  */
 final class VoterLine implements Voters, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VoterLine.class);
-  private static final int QUESTIONS_MAX = 64;
+  private static final int REQUESTS_MAX = 64;
   private static final long HEDGE_MILLIS = 150;
   private static final long MAJORITY_VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Callback for a voter's reply, or for the failure to get one. */
-  interface Told {
+  interface ReplyCallback {
     /** Exactly one of the arguments is null. */
-    void answered(@Nullable List<String> words, @Nullable IOException failure);
+    void answered(@Nullable List<String> tokens, @Nullable IOException failure);
   }
 
-  private record Question(List<String> words, long hedgeMillis, Told then) {}
+  private record Request(List<String> tokens, long hedgeMillis, ReplyCallback then) {}
 
-  /** A reply, or a failure if {@code words} is null. */
-  private record Result(Lane from, @Nullable List<String> words, String failure) {}
+  /** A reply, or a failure if {@code tokens} is null. */
+  private record Result(Lane from, @Nullable List<String> tokens, String failure) {}
 
   private final PartContext server;
   private final VoterCheck check;
   private final List<Lane> lanes;
-  private final BlockingQueue<Question> questions = new ArrayBlockingQueue<>(QUESTIONS_MAX);
+  private final BlockingQueue<Request> requests = new ArrayBlockingQueue<>(REQUESTS_MAX);
   private final Thread thread;
 
   // Accessed only by the request thread.
@@ -68,32 +68,32 @@ final class VoterLine implements Voters, AutoCloseable {
   }
 
   @Override
-  public void look(String group, Consumer<@Nullable Answer> then) {
-    submit(new Question(List.of("VOTER", "ASK", group), HEDGE_MILLIS, answer(then)));
+  public void poll(String group, Consumer<@Nullable Answer> then) {
+    submit(new Request(List.of("VOTER", "ASK", group), HEDGE_MILLIS, answer(then)));
   }
 
   @Override
   public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
-    List<String> words = new ArrayList<>(List.of("VOTER", "PUT"));
-    words.addAll(proposal.words());
-    submit(new Question(words, HEDGE_MILLIS, answer(then)));
+    List<String> tokens = new ArrayList<>(List.of("VOTER", "PUT"));
+    tokens.addAll(proposal.tokens());
+    submit(new Request(tokens, HEDGE_MILLIS, answer(then)));
   }
 
-  private static Told answer(Consumer<@Nullable Answer> then) {
-    return (words, _) -> then.accept(words == null ? null : Answer.of(words));
+  private static ReplyCallback answer(Consumer<@Nullable Answer> then) {
+    return (tokens, _) -> then.accept(tokens == null ? null : Answer.of(tokens));
   }
 
   /**
    * Sends a request to one voter at a time, and tries the next voter only after a failure. Fails at
    * once if the request queue is full.
    */
-  void ask(List<String> words, Told then) {
-    submit(new Question(words, Long.MAX_VALUE, then));
+  void ask(List<String> tokens, ReplyCallback then) {
+    submit(new Request(tokens, Long.MAX_VALUE, then));
   }
 
-  private void submit(Question question) {
-    if (!questions.offer(question)) {
-      Told then = question.then();
+  private void submit(Request request) {
+    if (!requests.offer(request)) {
+      ReplyCallback then = request.then();
       server
           .executor()
           .execute(() ->
@@ -104,24 +104,24 @@ final class VoterLine implements Voters, AutoCloseable {
   private void run() {
     try {
       while (true) {
-        Question question = questions.take();
+        Request request = requests.take();
         List<String> answer = null;
         IOException failure = null;
         try {
-          answer = answered(question);
+          answer = answered(request);
         } catch (IOException e) {
           failure = e;
         }
-        List<String> told = answer;
+        List<String> reply = answer;
         IOException why = failure;
-        server.executor().execute(() -> question.then().answered(told, why));
+        server.executor().execute(() -> request.then().answered(reply, why));
       }
     } catch (InterruptedException e) {
       lanes.forEach(Lane::close);
     }
   }
 
-  private List<String> answered(Question question) throws IOException, InterruptedException {
+  private List<String> answered(Request request) throws IOException, InterruptedException {
     BlockingQueue<Result> results = new ArrayBlockingQueue<>(lanes.size());
     String failure = "no voter has replied to the last request yet";
     int tried = 0;
@@ -130,19 +130,19 @@ final class VoterLine implements Voters, AutoCloseable {
       if (tried < lanes.size()) {
         Lane lane = lanes.get((preferred + tried) % lanes.size());
         tried++;
-        if (!lane.start(question.words(), results)) {
+        if (!lane.start(request.tokens(), results)) {
           continue;
         }
         pending++;
       }
-      long patience = tried < lanes.size() ? question.hedgeMillis() : Long.MAX_VALUE;
-      Result result = results.poll(patience, TimeUnit.MILLISECONDS);
+      long waitMillis = tried < lanes.size() ? request.hedgeMillis() : Long.MAX_VALUE;
+      Result result = results.poll(waitMillis, TimeUnit.MILLISECONDS);
       if (result != null) {
-        List<String> words = result.words();
-        if (words != null) {
+        List<String> tokens = result.tokens();
+        if (tokens != null) {
           preferred = lanes.indexOf(result.from());
           lastFailure = "";
-          return words;
+          return tokens;
         }
         pending--;
         failure = result.failure();
@@ -170,21 +170,21 @@ final class VoterLine implements Voters, AutoCloseable {
     }
 
     /** Sends a request to this voter. Returns false if the previous request is still pending. */
-    boolean start(List<String> words, BlockingQueue<Result> results) {
+    boolean start(List<String> tokens, BlockingQueue<Result> results) {
       if (!isBusy.compareAndSet(false, true)) {
         return false;
       }
       worker.execute(() -> {
-        Result result = exchange(words);
+        Result result = exchange(tokens);
         isBusy.set(false);
         results.add(result);
       });
       return true;
     }
 
-    private Result exchange(List<String> words) {
+    private Result exchange(List<String> tokens) {
       try {
-        return new Result(this, verifiedConnection().ask(words), "");
+        return new Result(this, verifiedConnection().ask(tokens), "");
       } catch (IOException | InterruptedException | RuntimeException e) {
         disconnect();
         return new Result(this, null, "voter " + voter.text() + ": " + e.getMessage());
@@ -211,11 +211,11 @@ final class VoterLine implements Voters, AutoCloseable {
     }
 
     private void disconnect() {
-      VoterConnection present = open;
+      VoterConnection current = open;
       open = null;
-      if (present != null) {
+      if (current != null) {
         try {
-          present.close();
+          current.close();
         } catch (IOException e) {
           LOG.debug("Error closing a connection to a voter: {}", e.toString());
         }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
  * <p>Threads: any.
  */
 final class VoterTrust {
-  private final Set<String> named;
+  private final Set<String> configured;
   private final Supplier<String> groupId;
 
   /**
@@ -24,8 +24,8 @@ final class VoterTrust {
   private volatile Set<String> lastKnown = Set.of();
 
   /** Takes the configured voters and the node's group ID, which is empty before it joins. */
-  VoterTrust(Set<String> named, Supplier<String> groupId) {
-    this.named = named;
+  VoterTrust(Set<String> configured, Supplier<String> groupId) {
+    this.configured = configured;
     this.groupId = groupId;
   }
 
@@ -54,11 +54,11 @@ final class VoterTrust {
     Set<String> known = lastKnown;
     if (!known.isEmpty()
         && Collections.disjoint(voter.voters(), known)
-        && Collections.disjoint(voter.voters(), named)) {
+        && Collections.disjoint(voter.voters(), configured)) {
       return false;
     }
-    long backing = replies.stream().filter(voter::isWith).count();
-    if (2 * backing > named.size()) {
+    long backing = replies.stream().filter(voter::isSameDeployment).count();
+    if (2 * backing > configured.size()) {
       return true;
     }
     // This voter lacks a majority among the configured voters. But consensus-voters may list voters
@@ -66,8 +66,8 @@ final class VoterTrust {
     // members, as this voter reports them.
     return isComplete
         && !voter.voters().isEmpty()
-        && named.containsAll(voter.voters())
+        && configured.containsAll(voter.voters())
         && 2 * backing > voter.voters().size()
-        && replies.stream().allMatch(other -> other.voters().isEmpty() || voter.isWith(other));
+        && replies.stream().allMatch(other -> other.voters().isEmpty() || voter.isSameDeployment(other));
   }
 }

@@ -20,10 +20,10 @@ class BusyWatchTest {
   private final BusyWatch watch =
       new BusyWatch(() -> commands, () -> thresholdMillis, (_, _) -> sentAtMillis.add(millis), 0);
 
-  private void pass(long duration) {
+  private void advance(long duration) {
     for (long end = millis + duration; millis < end; ) {
       millis += 50;
-      watch.look(TimeUnit.MILLISECONDS.toNanos(millis));
+      watch.check(TimeUnit.MILLISECONDS.toNanos(millis));
     }
   }
 
@@ -35,16 +35,16 @@ class BusyWatchTest {
   void shouldSendNoBusyNoticeWhileTheExecutorResponds() {
     for (int i = 0; i < 50; i++) {
       tick();
-      pass(100);
+      advance(100);
     }
     assertThat(sentAtMillis).isEmpty();
   }
 
   @Test
   void busyNoticesShouldStopOnceACommandExceedsTheBusyThreshold() {
-    pass(10_000);
+    advance(10_000);
     tick();
-    pass(10_000);
+    advance(10_000);
     assertThat(sentAtMillis.getFirst()).isEqualTo(10_200);
     assertThat(sentAtMillis.getLast()).isBetween(12_000L, 12_200L);
   }
@@ -54,7 +54,7 @@ class BusyWatchTest {
     tick();
     for (int i = 0; i < 4; i++) {
       commands++;
-      pass(1_500);
+      advance(1_500);
     }
     assertThat(sentAtMillis.getLast()).isGreaterThanOrEqualTo(5_900);
   }
@@ -63,7 +63,7 @@ class BusyWatchTest {
   void busyNoticesShouldStopAfterFiveSecondsIfTheBusyThresholdIsZero() {
     thresholdMillis = 0;
     tick();
-    pass(20_000);
+    advance(20_000);
     assertThat(sentAtMillis.getLast()).isBetween(5_000L, 5_200L);
   }
 }

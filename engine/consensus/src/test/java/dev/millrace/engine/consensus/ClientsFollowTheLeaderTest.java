@@ -29,7 +29,7 @@ class ClientsFollowTheLeaderTest {
         group.restart(
             change("a planned stop", group, writers, leader -> group.node(leader).stop()));
         group.restart(change("a crash", group, writers, leader -> group.node(leader).kill()));
-        group.mend(change("a partition", group, writers, group::cutOff));
+        group.heal(change("a partition", group, writers, group::partition));
       }
     }
   }
@@ -55,7 +55,7 @@ class ClientsFollowTheLeaderTest {
 
     long began = System.nanoTime();
     fault.accept(leader);
-    await().pollInterval(Duration.ofMillis(20)).atMost(LIMIT).until(() -> group.leads(1 - leader));
+    await().pollInterval(Duration.ofMillis(20)).atMost(LIMIT).until(() -> group.isLeader(1 - leader));
     long changed = System.nanoTime();
     await()
         .alias("after " + name)
@@ -75,7 +75,7 @@ class ClientsFollowTheLeaderTest {
       popping.send("BLPOP", "jobs", 0);
       listening.text("SUBSCRIBE", "news");
 
-      group.cutOff(leader);
+      group.partition(leader);
       assertThat(List.of(idle, popping, listening)).allMatch(RespClient::isAtEnd);
 
       for (String command : List.of("SET", "PUBLISH")) {

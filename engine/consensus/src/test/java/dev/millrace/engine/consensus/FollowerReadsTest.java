@@ -45,8 +45,8 @@ class FollowerReadsTest {
       assertThat(reader.wire("SET", "k", "v")).contains("READONLY");
       assertThat(reader.text("EVAL", "return redis.call('GET', KEYS[1])", 1, "k")).isEqualTo("99");
 
-      group.cutOff(follower);
-      group.cutOff(1 - follower);
+      group.partition(follower);
+      group.partition(1 - follower);
       // Until its read lease expires, the follower may still return the last acknowledged value.
       // Wait until it stops doing so.
       String reply =

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * A client that increments a counter with {@code MILLRACE ONCE}. If a command is not acknowledged,
  * the client retries it on one node after another until it finds the leader.
  *
- * <p>Owned by: its own thread; other threads may call {@link #repeated} after it has finished.
+ * <p>Owned by: its own thread; other threads may call {@link #retries} after it has finished.
  */
 final class Incrementer implements Runnable {
   private static final int PAUSE_MILLIS = 20;
@@ -19,7 +19,7 @@ final class Incrementer implements Runnable {
   private final LiveGroup group;
   private final int increments;
   private int target;
-  private int repeated;
+  private int retries;
   private @Nullable RespClient client;
 
   Incrementer(LiveGroup group, int increments) {
@@ -27,8 +27,8 @@ final class Incrementer implements Runnable {
     this.increments = increments;
   }
 
-  int repeated() {
-    return repeated;
+  int retries() {
+    return retries;
   }
 
   @Override
@@ -45,17 +45,17 @@ final class Incrementer implements Runnable {
       try {
         RespClient to = client;
         if (to == null) {
-          to = LiveGroup.impatient(group.node(target).port());
+          to = LiveGroup.connectWithTimeout(group.node(target).port());
           client = to;
         }
-        Object answer = to.call(command);
-        if (!(answer instanceof RespError)) {
-          return RespClient.render(answer);
+        Object reply = to.call(command);
+        if (!(reply instanceof RespError)) {
+          return RespClient.render(reply);
         }
       } catch (IOException | UncheckedIOException e) {
         // The outcome is unknown, so retry.
       }
-      repeated++;
+      retries++;
       disconnect();
       target = (target + 1) % group.size();
       pause();
@@ -71,10 +71,10 @@ final class Incrementer implements Runnable {
   }
 
   private void disconnect() {
-    RespClient present = client;
+    RespClient current = client;
     client = null;
-    if (present != null) {
-      present.close();
+    if (current != null) {
+      current.close();
     }
   }
 }

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 final class LiveGroup implements AutoCloseable {
   private static final long UNLIMITED = 1L << 40;
   private static final String SOURCE_OF_NODES = "127.0.0.9";
-  private static final int CLIENT_MILLIS = 1_500;
+  private static final int CLIENT_TIMEOUT_MILLIS = 1_500;
 
   private final VoterProcess voter;
   private final List<LiveServer> nodes = new ArrayList<>();
@@ -86,7 +86,7 @@ final class LiveGroup implements AutoCloseable {
     if (!node.isAlive()) {
       return null;
     }
-    try (RespClient client = impatient(node.port())) {
+    try (RespClient client = connectWithTimeout(node.port())) {
       List<?> fields = (List<?>) client.call("MILLRACE", "CONSENSUS");
       Map<String, String> state = new java.util.HashMap<>();
       for (int i = 0; fields != null && i + 1 < fields.size(); i += 2) {
@@ -98,7 +98,7 @@ final class LiveGroup implements AutoCloseable {
     }
   }
 
-  boolean leads(int number) {
+  boolean isLeader(int number) {
     Map<String, String> state = state(number);
     return state != null && "leading".equals(state.get("state"));
   }
@@ -110,13 +110,13 @@ final class LiveGroup implements AutoCloseable {
   }
 
   /** Opens a client with a 1.5-second timeout. */
-  static RespClient impatient(int port) throws IOException {
+  static RespClient connectWithTimeout(int port) throws IOException {
     Socket socket = new Socket();
     try {
       socket.setTcpNoDelay(true);
-      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CLIENT_MILLIS);
+      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CLIENT_TIMEOUT_MILLIS);
       RespClient client = RespClient.over(socket);
-      socket.setSoTimeout(CLIENT_MILLIS);
+      socket.setSoTimeout(CLIENT_TIMEOUT_MILLIS);
       return client;
     } catch (IOException e) {
       socket.close();
@@ -128,7 +128,7 @@ final class LiveGroup implements AutoCloseable {
    * Waits until there is a leader with at least {@code copies} in-sync followers. Returns the index
    * of the leader.
    */
-  int awaitLeader(int copies) {
+  int awaitLeader(int inSyncReplicas) {
     int[] found = {-1};
     await()
         .atMost(Duration.ofSeconds(60))
@@ -138,7 +138,7 @@ final class LiveGroup implements AutoCloseable {
             Map<String, String> state = state(i);
             if (state != null
                 && "leading".equals(state.get("state"))
-                && Integer.parseInt(state.getOrDefault("copies", "0")) >= copies) {
+                && Integer.parseInt(state.getOrDefault("copies", "0")) >= inSyncReplicas) {
               found[0] = i;
             }
           }
@@ -148,16 +148,16 @@ final class LiveGroup implements AutoCloseable {
   }
 
   /** Partitions a node from the other nodes and the voter, but not from its clients. */
-  void cutOff(int number) {
+  void partition(int number) {
     for (List<SlowLink> links : List.of(toNodes, toVoter)) {
-      links.get(number).fallSilentFor(SOURCE_OF_NODES);
+      links.get(number).blackholeFrom(SOURCE_OF_NODES);
     }
   }
 
-  void mend(int number) {
+  void heal(int number) {
     for (List<SlowLink> links : List.of(toNodes, toVoter)) {
-      links.get(number).mend();
-      links.get(number).cut();
+      links.get(number).heal();
+      links.get(number).closeConnections();
     }
   }
 

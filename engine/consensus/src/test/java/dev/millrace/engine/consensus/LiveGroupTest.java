@@ -54,14 +54,14 @@ class LiveGroupTest {
           threads.add(Thread.ofPlatform().daemon().start(client));
         }
         TimeUnit.MILLISECONDS.sleep(200);
-        String failure = fail(group, random, round);
+        String failure = failLeader(group, random, round);
         TimeUnit.MILLISECONDS.sleep(300);
         clients.forEach(Questioner::stop);
         for (Thread thread : threads) {
           thread.join();
         }
         assertLinearizable(clients, failure, group);
-        forget(group);
+        flushAll(group);
       }
     }
   }
@@ -70,7 +70,7 @@ class LiveGroupTest {
    * Makes the leader fail for a random duration, and returns a description of the failure. {@code
    * round} selects the kind of failure.
    */
-  private static String fail(LiveGroup group, SplittableRandom random, int round)
+  private static String failLeader(LiveGroup group, SplittableRandom random, int round)
       throws IOException, InterruptedException {
     int leader = group.awaitLeader(1);
     LiveServer node = group.node(leader);
@@ -89,9 +89,9 @@ class LiveGroupTest {
         return "paused";
       }
       case 2 -> {
-        group.cutOff(leader);
+        group.partition(leader);
         TimeUnit.MILLISECONDS.sleep(millis);
-        group.mend(leader);
+        group.heal(leader);
         return "cut off";
       }
       default -> {
@@ -119,19 +119,19 @@ class LiveGroupTest {
     Map<String, List<Operation>> all = new HashMap<>();
     clients.forEach(client ->
         client
-            .told()
-            .forEach((key, told) -> all.computeIfAbsent(key, _ -> new ArrayList<>()).addAll(told)));
+            .history()
+            .forEach((key, history) -> all.computeIfAbsent(key, _ -> new ArrayList<>()).addAll(history)));
     assertThat(all.values().stream().mapToInt(List::size).sum()).isGreaterThan(20);
-    all.forEach((key, told) ->
-        assertThat(Linearizability.holds(told))
-            .as(() -> key + ", the leader " + failure + ": " + told + "\n" + group.logs())
+    all.forEach((key, history) ->
+        assertThat(Linearizability.holds(history))
+            .as(() -> key + ", the leader " + failure + ": " + history + "\n" + group.logs())
             .isTrue());
   }
 
   /** Flushes all keys, because the linearizability checker assumes that each round starts empty. */
-  private static void forget(LiveGroup group) {
-    int copies = group.size() - 1;
-    int leader = group.awaitLeader(copies);
+  private static void flushAll(LiveGroup group) {
+    int followers = group.size() - 1;
+    int leader = group.awaitLeader(followers);
     assertThat(group.node(leader).connect().text("FLUSHALL")).isEqualTo("OK");
   }
 
@@ -188,7 +188,7 @@ class LiveGroupTest {
 
       RespClient last = group.node(group.awaitLeader(1)).connect();
       assertThat(last.text("GET", "n")).isEqualTo(Integer.toString(INCREMENTS));
-      assertThat(clients).anyMatch(client -> client.repeated() > 1);
+      assertThat(clients).anyMatch(client -> client.retries() > 1);
     }
   }
 }

@@ -55,14 +55,14 @@ class LocksTest {
               .build()) {
         RLock taken = one.getLock("redisson");
         assertThat(taken.tryLock(1, 60, TimeUnit.SECONDS)).isTrue();
-        SetParams alone = SetParams.setParams().nx().px(60_000);
-        assertThat(jedis.set("by-hand", "me", alone)).isEqualTo("OK");
+        SetParams exclusive = SetParams.setParams().nx().px(60_000);
+        assertThat(jedis.set("by-hand", "me", exclusive)).isEqualTo("OK");
 
         group.node(leader).kill();
         int _ = group.awaitLeader(0);
 
         assertThat(other.getLock("redisson").tryLock(1, 60, TimeUnit.SECONDS)).isFalse();
-        assertThat(afterFailover(() -> String.valueOf(jedis.set("by-hand", "you", alone))))
+        assertThat(afterFailover(() -> String.valueOf(jedis.set("by-hand", "you", exclusive))))
             .isEqualTo("null");
         taken.unlock();
         assertThat(other.getLock("redisson").tryLock(1, 60, TimeUnit.SECONDS)).isTrue();
@@ -74,12 +74,12 @@ class LocksTest {
   }
 
   /** Retries the request until the client has discovered the new leader. */
-  private static String afterFailover(java.util.function.Supplier<String> question)
+  private static String afterFailover(java.util.function.Supplier<String> request)
       throws InterruptedException {
     RuntimeException last = new IllegalStateException("never asked");
     for (int i = 0; i < TRIES; i++) {
       try {
-        return question.get();
+        return request.get();
       } catch (RuntimeException e) {
         last = e;
         TimeUnit.MILLISECONDS.sleep(50);

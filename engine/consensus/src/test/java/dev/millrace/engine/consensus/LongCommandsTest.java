@@ -41,7 +41,7 @@ class LongCommandsTest {
       assertThat(group.logs()).doesNotContain("Dismissed", "epoch 2");
 
       client.send("DEBUG", "SLEEP", 100);
-      await().atMost(Duration.ofSeconds(15)).until(() -> group.leads(1 - leader));
+      await().atMost(Duration.ofSeconds(15)).until(() -> group.isLeader(1 - leader));
     }
   }
 }

@@ -25,7 +25,7 @@ final class Questioner implements Runnable {
   private final LiveGroup group;
   private final int number;
   private final SplittableRandom random;
-  private final Map<String, List<Operation>> told = new HashMap<>();
+  private final Map<String, List<Operation>> history = new HashMap<>();
   private volatile boolean stopped;
   private int written;
   private int target;
@@ -42,8 +42,8 @@ final class Questioner implements Runnable {
     stopped = true;
   }
 
-  Map<String, List<Operation>> told() {
-    return told;
+  Map<String, List<Operation>> history() {
+    return history;
   }
 
   @Override
@@ -70,23 +70,23 @@ final class Questioner implements Runnable {
     try {
       RespClient to = client;
       if (to == null) {
-        to = LiveGroup.impatient(group.node(target).port());
+        to = LiveGroup.connectWithTimeout(group.node(target).port());
         client = to;
       }
       mayBeDone = true;
-      Object answer = value == null ? to.call("GET", key) : to.call("SET", key, value);
-      if (answer instanceof RespError error) {
+      Object reply = value == null ? to.call("GET", key) : to.call("SET", key, value);
+      if (reply instanceof RespError error) {
         mayBeDone = error.text().startsWith("UNCOMMITTED");
         switchNode();
       } else {
         returned = System.nanoTime();
-        read = value == null && answer != null ? RespClient.render(answer) : null;
+        read = value == null && reply != null ? RespClient.render(reply) : null;
       }
     } catch (IOException | UncheckedIOException e) {
       switchNode();
     }
     if (returned != Long.MAX_VALUE || (mayBeDone && value != null)) {
-      told.computeIfAbsent(key, _ -> new ArrayList<>())
+      history.computeIfAbsent(key, _ -> new ArrayList<>())
           .add(new Operation(invoked, returned, value, read));
     }
   }
@@ -97,10 +97,10 @@ final class Questioner implements Runnable {
   }
 
   private void disconnect() {
-    RespClient present = client;
+    RespClient current = client;
     client = null;
-    if (present != null) {
-      present.close();
+    if (current != null) {
+      current.close();
     }
   }
 }

@@ -14,23 +14,23 @@ class ReplicaAbilitiesTest {
 
   private final ReplicaAbilities abilities = new ReplicaAbilities(() -> OWN);
 
-  private void awaitOnly(Set<String> theirs) {
+  private void setReplicaAbilities(Set<String> theirs) {
     abilities.update(Map.of("b:1", new Profile(100, "", theirs)));
   }
 
   @Test
   void shouldRejectACommandThatAnInSyncReplicaCannotApply() {
-    awaitOnly(EarlierReleases.abilitiesOf("0.1.0-SNAPSHOT"));
+    setReplicaAbilities(EarlierReleases.abilitiesOf("0.1.0-SNAPSHOT"));
     assertThat(abilities.refusal("set")).isNull();
     assertThat(abilities.refusal("json.set"))
         .isEqualTo(
             "ERR The in-sync replica b:1 runs an earlier release, which cannot apply JSON.SET. Upgrade it first.");
 
-    awaitOnly(EarlierReleases.abilitiesOf("0.2.0"));
+    setReplicaAbilities(EarlierReleases.abilitiesOf("0.2.0"));
     assertThat(abilities.refusal("json.set")).isNull();
     assertThat(abilities.refusal("later|add")).contains("cannot apply LATER ADD");
 
-    awaitOnly(OWN);
+    setReplicaAbilities(OWN);
     assertThat(abilities.areComplete()).isTrue();
   }
 

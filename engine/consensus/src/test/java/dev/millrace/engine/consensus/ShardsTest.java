@@ -92,18 +92,18 @@ class ShardsTest {
       nodes.get(lost).kill();
       int next = awaitLeader(1);
       assertThat(next).isNotEqualTo(lost);
-      String taker = nodes.get(next).connect().text("CLUSTER", "MYID");
+      String newLeaderId = nodes.get(next).connect().text("CLUSTER", "MYID");
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() ->
               assertThat(any.text("CLUSTER", "NODES"))
-                  .containsPattern(taker + " \\S+ master\\S* [^\\n]* connected \\d+-\\d+"));
+                  .containsPattern(newLeaderId + " \\S+ master\\S* [^\\n]* connected \\d+-\\d+"));
       nodes.get(lost).restart();
       await()
           .atMost(Duration.ofSeconds(30))
           .untilAsserted(() ->
               assertThat(nodes.get(lost).connect().text("CLUSTER", "NODES"))
-                  .containsPattern("myself,slave\\S* " + taker));
+                  .containsPattern("myself,slave\\S* " + newLeaderId));
       assertThat(Map.of("told", String.valueOf(any.call("CLUSTER", "FAILOVER"))).get("told"))
           .contains("the voters elect the leader");
     } finally {

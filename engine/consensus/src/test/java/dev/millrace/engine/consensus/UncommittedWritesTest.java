@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 @Tag("long")
 class UncommittedWritesTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
   void shouldHideUncommittedWritesFromSubscribersAndStockReplicas() throws Exception {
@@ -39,7 +39,7 @@ class UncommittedWritesTest {
 
         await()
             .during(Duration.ofSeconds(2))
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() ->
                 !atLeader.hasInput()
                     && !atFollower.hasInput()
@@ -48,9 +48,9 @@ class UncommittedWritesTest {
         assertThat(RespClient.render(writer.read())).isEqualTo("OK");
         assertThat(RespClient.render(atLeader.read())).endsWith("order]");
         assertThat(RespClient.render(atFollower.read())).endsWith("order]");
-        await().atMost(PATIENCE).until(() -> stock.client().text("GET", "order").equals("paid"));
+        await().atMost(TIMEOUT).until(() -> stock.client().text("GET", "order").equals("paid"));
         assertThat(writer.text("SET", "order", "sent")).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> stock.client().text("GET", "order").equals("sent"));
+        await().atMost(TIMEOUT).until(() -> stock.client().text("GET", "order").equals("sent"));
       }
     }
   }
@@ -65,7 +65,7 @@ class UncommittedWritesTest {
         other.follow(group.node(leader).port());
         assertThat(writer.text("SET", "order", "new")).isEqualTo("OK");
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .ignoreExceptions()
             .until(() -> other.client().text("GET", "order").equals("new"));
         group.node((leader + 2) % 3).kill();
@@ -73,11 +73,11 @@ class UncommittedWritesTest {
 
         await()
             .during(Duration.ofSeconds(2))
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() -> other.client().text("GET", "order").equals("new"));
 
         assertThat(RespClient.render(writer.read())).isEqualTo("OK");
-        await().atMost(PATIENCE).until(() -> other.client().text("GET", "order").equals("paid"));
+        await().atMost(TIMEOUT).until(() -> other.client().text("GET", "order").equals("paid"));
         assertThat(List.of(other, group.node((leader + 1) % 3)))
             .allMatch(
                 replica -> replica.info("replication").containsKey("master_link_compression"));

@@ -41,7 +41,7 @@ final class VoterProcess implements AutoCloseable {
     ServerProcess begun =
         new ServerProcess(
             "voter", port, new ProcessBuilder(command), directory.resolve("voter.log"));
-    begun.awaitAnswer();
+    begun.awaitReady();
     return begun;
   }
 
@@ -60,7 +60,7 @@ final class VoterProcess implements AutoCloseable {
   /** Stops the voter cleanly, which writes a Raft snapshot. */
   void stop() {
     process.process().destroy();
-    boolean _ = process.awaitEnd();
+    boolean _ = process.awaitExit();
   }
 
   Path directory() {

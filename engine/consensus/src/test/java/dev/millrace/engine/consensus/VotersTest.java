@@ -34,7 +34,7 @@ class VotersTest {
     }
   }
 
-  private static String known(VoterProcess at) {
+  private static String groupState(VoterProcess at) {
     try (RespClient client = at.connect()) {
       return RespClient.render(client.call("VOTER", "ASK", "g"));
     }
@@ -46,31 +46,31 @@ class VotersTest {
     }
   }
 
-  private static String change(VoterProcess at, String how, VoterProcess voter) {
-    return change(at, how, VoterProcess.address(voter.port()));
+  private static String change(VoterProcess at, String action, VoterProcess voter) {
+    return change(at, action, VoterProcess.address(voter.port()));
   }
 
-  private static String change(VoterProcess at, String how, String address) {
+  private static String change(VoterProcess at, String action, String address) {
     try (RespClient client = at.connect()) {
-      return RespClient.render(client.call("VOTER", how, address));
+      return RespClient.render(client.call("VOTER", action, address));
     }
   }
 
   /** Retries an assertion until it passes, because a voter may lag or reply TRYAGAIN at first. */
-  private static void soon(ThrowingRunnable assertion) {
+  private static void eventually(ThrowingRunnable assertion) {
     await().atMost(Duration.ofSeconds(60)).untilAsserted(assertion);
   }
 
-  private static VoterProcess alone() throws Exception {
+  private static VoterProcess singleVoter() throws Exception {
     int port = ServerProcess.freePort();
     return new VoterProcess(port, VoterProcess.address(port));
   }
 
   @Test
   void shouldRefuseToAddAVoterThatAlreadyHasRaftState() throws Exception {
-    try (VoterProcess ours = alone();
-        VoterProcess stranger = alone()) {
-      soon(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
+    try (VoterProcess ours = singleVoter();
+        VoterProcess stranger = singleVoter()) {
+      eventually(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
 
       assertThat(list(ours)).isEqualTo("[" + VoterProcess.address(ours.port()) + "]");
     }
@@ -83,20 +83,20 @@ class VotersTest {
     String down = VoterProcess.address(ports.get(2));
     try (VoterProcess a = new VoterProcess(ports.get(0), all);
         VoterProcess b = new VoterProcess(ports.get(1), all)) {
-      soon(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
+      eventually(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
 
       assertThat(change(a, "ADD", "localhost:" + b.port())).contains("ERR", "another name");
       assertThat(change(a, "REMOVE", b)).contains("ERR", "no quorum", down);
       assertThat(list(a)).contains(all.split(" "));
 
-      soon(() -> assertThat(change(a, "REMOVE", down)).matches("OK|.*is not a voter.*"));
-      soon(() -> assertThat(change(a, "REMOVE", b)).matches("OK|.*is not a voter.*"));
-      soon(() -> assertThat(change(a, "REMOVE", a)).contains("ERR", "no quorum"));
-      soon(() -> assertThat(lead(a, 2, "a")).startsWith("[granted"));
+      eventually(() -> assertThat(change(a, "REMOVE", down)).matches("OK|.*is not a voter.*"));
+      eventually(() -> assertThat(change(a, "REMOVE", b)).matches("OK|.*is not a voter.*"));
+      eventually(() -> assertThat(change(a, "REMOVE", a)).contains("ERR", "no quorum"));
+      eventually(() -> assertThat(lead(a, 2, "a")).startsWith("[granted"));
     }
   }
 
-  private static String named(VoterProcess at) {
+  private static String masterAddress(VoterProcess at) {
     try (RespClient client = at.connect()) {
       return client.text("SENTINEL", "get-master-addr-by-name", "g");
     }
@@ -104,7 +104,7 @@ class VotersTest {
 
   private static void awaitReady(List<VoterProcess> voters) {
     for (VoterProcess each : voters) {
-      soon(() -> assertThat(named(each)).isEqualTo("[10.0.0.1, 6379]"));
+      eventually(() -> assertThat(masterAddress(each)).isEqualTo("[10.0.0.1, 6379]"));
     }
   }
 
@@ -115,14 +115,14 @@ class VotersTest {
     try (VoterProcess a = new VoterProcess(ports.get(0), all);
         VoterProcess b = new VoterProcess(ports.get(1), all);
         VoterProcess c = new VoterProcess(ports.get(2), all)) {
-      soon(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
+      eventually(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
       awaitReady(List.of(a, b, c));
       a.stop();
       a.restart();
       awaitReady(List.of(a));
       b.loseDisk();
       c.kill();
-      soon(() -> assertThat(named(a)).doesNotContain("10.0.0.1"));
+      eventually(() -> assertThat(masterAddress(a)).doesNotContain("10.0.0.1"));
       try (RespClient client = a.connect()) {
         assertThat(client.text("INFO", "voter")).contains("voter_ready:0");
         assertThat(client.text("VOTER", "STATUS"))
@@ -132,7 +132,7 @@ class VotersTest {
       c.restart();
       awaitReady(List.of(a, b, c));
       a.kill();
-      soon(() -> assertThat(lead(b, 2, "a")).startsWith("[granted, id, 2"));
+      eventually(() -> assertThat(lead(b, 2, "a")).startsWith("[granted, id, 2"));
     }
   }
 
@@ -154,24 +154,24 @@ class VotersTest {
     String all = ports.stream().map(VoterProcess::address).collect(Collectors.joining(" "));
     String shared = VoterProcess.address(ports.get(2));
     try (VoterProcess stranger = new VoterProcess(ports.get(2), shared)) {
-      soon(() -> assertThat(info(stranger, "voter_deployment")).isNotEmpty());
+      eventually(() -> assertThat(info(stranger, "voter_deployment")).isNotEmpty());
       String theirs = info(stranger, "voter_deployment");
       stranger.kill();
       try (VoterProcess a = new VoterProcess(ports.get(0), all);
           VoterProcess b = new VoterProcess(ports.get(1), all)) {
-        soon(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
-        soon(() -> assertThat(info(a, "voter_deployment")).isNotEmpty());
-        soon(() -> assertThat(info(b, "voter_deployment")).isNotEmpty());
+        eventually(() -> assertThat(lead(a, 1, "a")).startsWith("[granted"));
+        eventually(() -> assertThat(info(a, "voter_deployment")).isNotEmpty());
+        eventually(() -> assertThat(info(b, "voter_deployment")).isNotEmpty());
         String ours = info(a, "voter_deployment");
         stranger.restart();
         assertThat(info(stranger, "voter_deployment")).isEqualTo(theirs).isNotEqualTo(ours);
-        soon(() ->
+        eventually(() ->
             assertThat(a.directory().resolve("voter.log"))
                 .content()
                 .contains("another deployment"));
-        soon(() -> assertThat(info(stranger, "voter_state")).isEqualTo("leader"));
+        eventually(() -> assertThat(info(stranger, "voter_state")).isEqualTo("leader"));
         assertThat(list(stranger)).isEqualTo("[" + shared + "]");
-        assertThat(known(stranger)).isEqualTo("[granted]");
+        assertThat(groupState(stranger)).isEqualTo("[granted]");
 
         stranger.kill();
         try (VoterProcess c = new VoterProcess(ports.get(2), all)) {
@@ -184,8 +184,8 @@ class VotersTest {
 
   @Test
   void shouldRefuseToStartFromACorruptSnapshot() throws Exception {
-    try (VoterProcess voter = alone()) {
-      soon(() -> assertThat(lead(voter, 1, "a")).startsWith("[granted"));
+    try (VoterProcess voter = singleVoter()) {
+      eventually(() -> assertThat(lead(voter, 1, "a")).startsWith("[granted"));
       voter.stop();
       try (Stream<Path> files = Files.walk(voter.directory())) {
         Path snapshot =
@@ -209,13 +209,13 @@ class VotersTest {
       for (int port : ports) {
         voters.add(new VoterProcess(port, all));
       }
-      soon(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
+      eventually(() -> assertThat(lead(voters.get(0), 1, "a")).startsWith("[granted"));
       assertThat(lead(voters.get(1), 1, "b")).startsWith("[refused, id, 1");
       // Wait until every voter has Raft state. A voter without state does not count towards a
       // quorum, because it may have lost its disk.
       await()
           .atMost(Duration.ofSeconds(60))
-          .until(() -> voters.stream().allMatch(each -> known(each).startsWith("[granted, id, 1")));
+          .until(() -> voters.stream().allMatch(each -> groupState(each).startsWith("[granted, id, 1")));
 
       try (RespClient listener = voters.get(1).connect();
           RespClient client = voters.get(2).connect()) {
@@ -231,7 +231,7 @@ class VotersTest {
       for (VoterProcess lost : List.copyOf(voters)) {
         lost.kill();
         VoterProcess other = voters.get((voters.indexOf(lost) + 1) % voters.size());
-        soon(() -> assertThat(lead(other, 3, "a")).startsWith("[granted"));
+        eventually(() -> assertThat(lead(other, 3, "a")).startsWith("[granted"));
         lost.restart();
       }
 
@@ -241,29 +241,29 @@ class VotersTest {
       assertThat(list(fourth)).isEqualTo("[]");
       voters.get(1).kill();
       voters.get(2).kill();
-      soon(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
+      eventually(() -> assertThat(lead(voters.get(0), 3, "a")).contains(NO_MAJORITY));
       // The fourth voter has not been added yet, so removing it would change nothing. The request
       // still requires a quorum.
-      soon(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
+      eventually(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
       // This ADD sends the voter list to the new voter, and then fails because there is no quorum.
       // The second ADD below must succeed, although the new voter already has that list.
-      soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
+      eventually(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
       voters.get(1).restart();
       voters.get(2).restart();
-      soon(() -> assertThat(change(voters.get(0), "ADD", fourth)).isEqualTo("OK"));
-      soon(() -> assertThat(known(fourth)).startsWith("[granted, id, 3"));
+      eventually(() -> assertThat(change(voters.get(0), "ADD", fourth)).isEqualTo("OK"));
+      eventually(() -> assertThat(groupState(fourth)).startsWith("[granted, id, 3"));
       VoterProcess first = voters.get(0);
-      soon(() ->
+      eventually(() ->
           assertThat(change(voters.get(1), "REMOVE", first)).matches("OK|.*is not a voter.*"));
-      soon(() -> assertThat(change(voters.get(1), "REMOVE", first)).contains("is not a voter"));
-      soon(() ->
+      eventually(() -> assertThat(change(voters.get(1), "REMOVE", first)).contains("is not a voter"));
+      eventually(() ->
           assertThat(list(fourth))
               .contains(VoterProcess.address(fourth.port()))
               .doesNotContain(VoterProcess.address(first.port())));
       first.kill();
       fourth.kill();
       fourth.restart();
-      soon(() -> assertThat(lead(fourth, 3, "a")).startsWith("[granted"));
+      eventually(() -> assertThat(lead(fourth, 3, "a")).startsWith("[granted"));
     } finally {
       voters.forEach(VoterProcess::close);
     }

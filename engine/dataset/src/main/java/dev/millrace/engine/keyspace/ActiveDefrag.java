@@ -40,9 +40,9 @@ public final class ActiveDefrag {
    * How long defragmentation may still run before it must pause. Negative if the last step ran
    * over.
    */
-  private long savedNanos;
+  private long budgetNanos;
 
-  private long earnedUntilNanos;
+  private long lastSliceNanos;
   private long hitsBeforePass;
   private long checkedReservedBytes;
   private long peakUsedBytes;
@@ -99,8 +99,8 @@ public final class ActiveDefrag {
       // pass ends.
       effortPercent = Math.max(effortPercent, neededEffort());
     } else if (isPassNeeded()) {
-      savedNanos = 0;
-      earnedUntilNanos = clock.nanos();
+      budgetNanos = 0;
+      lastSliceNanos = clock.nanos();
       beginPass();
     }
   }
@@ -119,19 +119,19 @@ public final class ActiveDefrag {
       return 0;
     }
     long start = clock.nanos();
-    long passed = start - earnedUntilNanos;
-    earnedUntilNanos = start;
-    statistics.defragNanos += passed;
-    statistics.currentDefragNanos += passed;
-    savedNanos = Math.min(SLICE_NANOS_MAX, savedNanos + passed * effortPercent / 100);
+    long elapsed = start - lastSliceNanos;
+    lastSliceNanos = start;
+    statistics.defragNanos += elapsed;
+    statistics.currentDefragNanos += elapsed;
+    budgetNanos = Math.min(SLICE_NANOS_MAX, budgetNanos + elapsed * effortPercent / 100);
     long spent = 0;
-    while (spent < savedNanos && effortPercent > 0) {
+    while (spent < budgetNanos && effortPercent > 0) {
       if (!compaction.step(policy.maxScanFields())) {
         endPass();
       }
       spent = clock.nanos() - start;
     }
-    savedNanos -= spent;
+    budgetNanos -= spent;
     return spent;
   }
 
@@ -140,7 +140,7 @@ public final class ActiveDefrag {
     if (stuckBytes > 0 && clock.nanos() - stuckNanos >= RETRY_NANOS) {
       stuckBytes = 0;
     }
-    return policy.startsAt(waste - stuckBytes, memory.usedBytes());
+    return policy.shouldStart(waste - stuckBytes, memory.usedBytes());
   }
 
   private int neededEffort() {

@@ -22,14 +22,14 @@ final class ActiveExpiry {
 
   private final Keyspace keyspace;
   private final EntryVisitor sample = this::sample;
-  private final LongQueue past = new LongQueue();
+  private final LongQueue candidates = new LongQueue();
   private int effort;
   private int nextDatabase;
   private int nextFieldDatabase;
-  private long ownCursor;
+  private long localCursor;
 
   /** The number of consecutive databases that had few expired keys. */
-  private int calmDatabases;
+  private int cleanDatabases;
 
   private boolean keysBehind;
   private boolean fieldsBehind;
@@ -81,7 +81,7 @@ final class ActiveExpiry {
   }
 
   /** Resets {@link #isBehind} to false. Used when this server must not expire keys itself. */
-  void rest() {
+  void clearBehind() {
     keysBehind = false;
     fieldsBehind = false;
   }
@@ -92,9 +92,9 @@ final class ActiveExpiry {
     long allExpired = 0;
     boolean outOfTime = false;
     if (!keysBehind) {
-      calmDatabases = 0;
+      cleanDatabases = 0;
     }
-    while (calmDatabases < keyspace.databases() && !outOfTime) {
+    while (cleanDatabases < keyspace.databases() && !outOfTime) {
       Database database = keyspace.database(nextDatabase);
       nextDatabase = (nextDatabase + 1) % keyspace.databases();
       boolean repeat = true;
@@ -106,11 +106,11 @@ final class ActiveExpiry {
         outOfTime = keyspace.clock().nanos() - start >= budgetNanos;
       }
       if (database.expiring() == 0) {
-        database.tables().forgetAverageTtl();
+        database.tables().resetAverageTtl();
       }
-      calmDatabases = repeat && database.expiring() > 0 ? 0 : calmDatabases + 1;
+      cleanDatabases = repeat && database.expiring() > 0 ? 0 : cleanDatabases + 1;
     }
-    keysBehind = calmDatabases < keyspace.databases();
+    keysBehind = cleanDatabases < keyspace.databases();
     KeyspaceStatistics statistics = keyspace.statistics();
     if (outOfTime) {
       statistics.expireTimeCapReached++;
@@ -122,8 +122,8 @@ final class ActiveExpiry {
     return (int) allExpired;
   }
 
-  private boolean isAboveStaleLimit(long expired, long looked) {
-    return expired * 100 > looked * (ACCEPTABLE_STALE_PERCENT - effort);
+  private boolean isAboveStaleLimit(long expired, long checked) {
+    return expired * 100 > checked * (ACCEPTABLE_STALE_PERCENT - effort);
   }
 
   /**
@@ -131,30 +131,30 @@ final class ActiveExpiry {
    * set by the replica's own clients, because the master expires all others. Returns the number
    * deleted.
    */
-  int ownSlice(long budgetNanos) {
+  int localSlice(long budgetNanos) {
     long start = keyspace.clock().nanos();
     now = keyspace.clock().millis();
     sampled = 0;
-    rest();
+    clearBehind();
     int expired = 0;
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(nextDatabase);
-      Dict own = database.tables().ownExpiring();
+      Dict own = database.tables().locallyExpiring();
       while (own.size() > 0) {
-        ownCursor = own.scan(ownCursor, sample);
-        while (!past.isEmpty()) {
+        localCursor = own.scan(localCursor, sample);
+        while (!candidates.isEmpty()) {
           expired++;
-          database.expiry().expireNow(past.remove());
+          database.expiry().expireNow(candidates.remove());
         }
         if (keyspace.clock().nanos() - start >= budgetNanos) {
           keysBehind = isAboveStaleLimit(expired, sampled);
           return expired;
         }
-        if (ownCursor == 0) {
+        if (localCursor == 0) {
           break;
         }
       }
-      ownCursor = 0;
+      localCursor = 0;
       nextDatabase = (nextDatabase + 1) % keyspace.databases();
     }
     return expired;
@@ -167,20 +167,20 @@ final class ActiveExpiry {
   private void fieldSlice(long budgetNanos) {
     long deadline = keyspace.clock().nanos() + budgetNanos;
     long expired = 0;
-    long looked = 0;
+    long checked = 0;
     fieldsBehind = false;
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(nextFieldDatabase);
       boolean more = database.tables().withExpiringFields().size() > 0;
       while (more) {
-        more = database.tables().scanExpiringFields(past::add);
-        looked += past.size();
-        while (!past.isEmpty()) {
-          long entry = past.remove();
+        more = database.tables().scanExpiringFields(candidates::add);
+        checked += candidates.size();
+        while (!candidates.isEmpty()) {
+          long entry = candidates.remove();
           expired += database.tables().isCopy(entry) ? 0 : expireFields(database, entry, deadline);
         }
         if (keyspace.clock().nanos() >= deadline) {
-          fieldsBehind = isAboveStaleLimit(expired, looked);
+          fieldsBehind = isAboveStaleLimit(expired, checked);
           return;
         }
       }
@@ -217,8 +217,8 @@ final class ActiveExpiry {
       database.tables().scanExpiring(sample);
       // Delete the expired keys before scanning the next bucket. The scan may visit a key again,
       // and would then queue it for deletion twice.
-      while (!past.isEmpty()) {
-        long entry = past.remove();
+      while (!candidates.isEmpty()) {
+        long entry = candidates.remove();
         if (!database.tables().isCopy(entry)) {
           expired++;
           database.expiry().expireNow(entry);
@@ -226,7 +226,7 @@ final class ActiveExpiry {
       }
     }
     if (ttlSamples > 0) {
-      database.tables().noteAverageTtl(ttlSumMillis / ttlSamples);
+      database.tables().updateAverageTtl(ttlSumMillis / ttlSamples);
     }
     return expired;
   }
@@ -235,7 +235,7 @@ final class ActiveExpiry {
     long ttlMillis = Entry.expireAt(entry) - now;
     sampled++;
     if (ttlMillis < 0) {
-      past.add(entry);
+      candidates.add(entry);
     } else if (ttlMillis > 0) {
       ttlSumMillis += ttlMillis;
       ttlSamples++;

@@ -34,7 +34,7 @@ public final class Compaction {
 
   /**
    * Index of the database being defragmented. An index equal to the number of databases means the
-   * hidden database for temporary entries ({@link Keyspace#aside}).
+   * hidden database for temporary entries ({@link Keyspace#scratchDatabase}).
    */
   private int database;
 
@@ -81,7 +81,7 @@ public final class Compaction {
   }
 
   private EntryTables tables() {
-    return (database < keyspace.databases() ? keyspace.database(database) : keyspace.aside())
+    return (database < keyspace.databases() ? keyspace.database(database) : keyspace.scratchDatabase())
         .tables();
   }
 

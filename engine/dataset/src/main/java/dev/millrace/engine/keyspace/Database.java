@@ -173,30 +173,30 @@ public final class Database {
   }
 
   /** Returns the live entry or 0, without side effects. */
-  public long glance(long keyAddress, int keyLength, long hash) {
+  public long findQuietly(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
-    return entry == 0 || keyspace.isPast(entry) ? 0 : entry;
+    return entry == 0 || keyspace.isExpired(entry) ? 0 : entry;
   }
 
   /** Whether a live entry exists. Has no side effects. */
   public boolean exists(long keyAddress, int keyLength, long hash) {
-    return glance(keyAddress, keyLength, hash) != 0;
+    return findQuietly(keyAddress, keyLength, hash) != 0;
   }
 
   /** Returns the entry, even if expired, or 0. Has no side effects. */
-  public long present(long keyAddress, int keyLength, long hash) {
+  public long findIncludingExpired(long keyAddress, int keyLength, long hash) {
     return tables.find(keyAddress, keyLength, hash);
   }
 
   /** Whether the key is present but expired. Does not delete it. */
   public boolean isExpired(long keyAddress, int keyLength, long hash) {
-    long entry = present(keyAddress, keyLength, hash);
-    return entry != 0 && keyspace.isPast(entry);
+    long entry = findIncludingExpired(keyAddress, keyLength, hash);
+    return entry != 0 && keyspace.isExpired(entry);
   }
 
   private long live(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
-    if (entry == 0 || !keyspace.isPast(entry)) {
+    if (entry == 0 || !keyspace.isExpired(entry)) {
       return entry;
     }
     if (keyspace.expiryMode() == ExpiryMode.DELETE) {
@@ -209,9 +209,9 @@ public final class Database {
    * Returns the entry that a write will replace or delete, or 0. In {@link ExpiryMode#DELETE}, an
    * expired entry is deleted here and 0 is returned; other modes return the expired entry.
    */
-  private long occupant(long keyAddress, int keyLength, long hash) {
+  private long findToReplace(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
-    if (entry != 0 && keyspace.expiryMode() == ExpiryMode.DELETE && keyspace.isPast(entry)) {
+    if (entry != 0 && keyspace.expiryMode() == ExpiryMode.DELETE && keyspace.isExpired(entry)) {
       expiry.expire(entry, hash);
       return 0;
     }
@@ -310,12 +310,12 @@ public final class Database {
       boolean external,
       int inlineBytes,
       long expireAtMillis) {
-    long old = occupant(keyAddress, keyLength, hash);
+    long old = findToReplace(keyAddress, keyLength, hash);
     long expireAt = expireAtMillis;
     if (expireAt == KEEP_EXPIRY) {
       // Keep the old expiry only if it has not passed. The old entry can be an expired one, because
       // a replica keeps expired keys until the master deletes them.
-      expireAt = old == 0 || keyspace.isPast(old) ? NO_EXPIRY : Entry.expireAt(old);
+      expireAt = old == 0 || keyspace.isExpired(old) ? NO_EXPIRY : Entry.expireAt(old);
     } else if (expireAt < KEEP_EXPIRY) {
       expireAt = 0;
     }
@@ -325,24 +325,24 @@ public final class Database {
           store.create(
               keyAddress, keyLength, type, encoding, external, access, inlineBytes, 0, expireAt);
       tables.link(entry, hash);
-      noteOwnExpiry(entry, hash);
+      recordLocalExpiry(entry, hash);
       keyspace.reportAdded(this, entry);
       return entry;
     }
     int access = recency.isLfu() ? Entry.access(old) : recency.initial();
     if (!Entry.isExternal(old) && store.fits(old, inlineBytes, expireAt)) {
       tables.aboutToChange(hash);
-      boolean expired = Entry.hasExpiry(old);
+      boolean hadExpiry = Entry.hasExpiry(old);
       store.recreate(old, type, encoding, external, access, inlineBytes, expireAt);
-      tables.expiryChanged(old, hash, expired);
-      noteOwnExpiry(old, hash);
+      tables.expiryChanged(old, hash, hadExpiry);
+      recordLocalExpiry(old, hash);
       return old;
     }
     long entry =
         store.create(
             keyAddress, keyLength, type, encoding, external, access, inlineBytes, 0, expireAt);
     tables.replace(old, entry, hash);
-    noteOwnExpiry(entry, hash);
+    recordLocalExpiry(entry, hash);
     keyspace.lazyFree().release(old);
     return entry;
   }
@@ -424,9 +424,9 @@ public final class Database {
    * On a replica, records that a local client set the key's TTL. The replica must expire such a key
    * itself, because the master will not.
    */
-  void noteOwnExpiry(long entry, long hash) {
+  void recordLocalExpiry(long entry, long hash) {
     if (Entry.hasExpiry(entry) && keyspace.expiryMode() == ExpiryMode.HIDE) {
-      tables.expiryIsOwn(entry, hash);
+      tables.addLocalExpiry(entry, hash);
     }
   }
 
@@ -436,7 +436,7 @@ public final class Database {
    * @return whether there was an entry
    */
   public boolean delete(long keyAddress, int keyLength, long hash) {
-    long entry = occupant(keyAddress, keyLength, hash);
+    long entry = findToReplace(keyAddress, keyLength, hash);
     if (entry == 0) {
       return false;
     }

@@ -34,7 +34,7 @@ public record DefragPolicy(
   private static final int EXCESS_EFFORT_MAX = 90;
 
   /** Whether this many fragmented bytes justify a defragmentation pass. */
-  boolean startsAt(long wasteBytes, long usedBytes) {
+  boolean shouldStart(long wasteBytes, long usedBytes) {
     return enabled && wasteBytes >= ignoreBytes && percent(wasteBytes, usedBytes) >= thresholdLower;
   }
 
@@ -51,8 +51,8 @@ public record DefragPolicy(
       return effort;
     }
     double excess = percent(Math.min(wasteBytes, reservedBytes - maxmemoryBytes), maxmemoryBytes);
-    int most = Math.min(EXCESS_FACTOR * cycleMax, EXCESS_EFFORT_MAX);
-    return Math.max(effort, interpolate(excess, EXCESS_LOWER, EXCESS_UPPER, 0, most));
+    int effortMax = Math.min(EXCESS_FACTOR * cycleMax, EXCESS_EFFORT_MAX);
+    return Math.max(effort, interpolate(excess, EXCESS_LOWER, EXCESS_UPPER, 0, effortMax));
   }
 
   private static double percent(long part, long whole) {

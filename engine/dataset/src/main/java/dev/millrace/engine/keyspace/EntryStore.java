@@ -42,7 +42,7 @@ final class EntryStore {
 
   /**
    * Allocates an entry and leaves its inline value uninitialized. The inline value can later grow
-   * in place to {@code inlineRoom} bytes.
+   * in place to {@code inlineCapacity} bytes.
    */
   long create(
       long keyAddress,
@@ -52,10 +52,10 @@ final class EntryStore {
       boolean external,
       int access,
       int inlineBytes,
-      int inlineRoom,
+      int inlineCapacity,
       long expireAt) {
     int prefix = Entry.prefixBytes(keyLength, expireAt != Entry.NO_EXPIRY);
-    long entry = memory.allocate((long) prefix + keyLength + Math.max(inlineBytes, inlineRoom));
+    long entry = memory.allocate((long) prefix + keyLength + Math.max(inlineBytes, inlineCapacity));
     Entry.putPrefix(entry, type, encoding, external, access, keyLength, inlineBytes, expireAt);
     if (keyLength > 0) {
       Memory.copy(keyAddress, entry + prefix, keyLength);
@@ -97,10 +97,10 @@ final class EntryStore {
   /**
    * Makes a shallow copy of an entry under another key, with the given LRU/LFU bits. If the value
    * owns memory outside the entry, both entries now point to that memory. The caller must then
-   * either drop the original with {@link #freeShell}, or duplicate the memory with {@link
-   * #separate}.
+   * either drop the original with {@link #freeShallow}, or duplicate the memory with {@link
+   * #duplicateExternal}.
    */
-  long copyUnder(long entry, long keyAddress, int keyLength, int access) {
+  long copyWithKey(long entry, long keyAddress, int keyLength, int access) {
     int inlineBytes = Entry.inlineBytes(entry);
     long copy =
         create(
@@ -117,8 +117,8 @@ final class EntryStore {
     return copy;
   }
 
-  /** Turns a shallow copy made by {@link #copyUnder} into a deep copy. */
-  void separate(long original, long copy) {
+  /** Turns a shallow copy made by {@link #copyWithKey} into a deep copy. */
+  void duplicateExternal(long original, long copy) {
     if (Entry.isExternal(original)) {
       typeOf(original).duplicate(original, copy);
     }
@@ -173,7 +173,7 @@ final class EntryStore {
    * Returns a copy of the entry with the given expiry and the given room for its inline value. The
    * copy takes over any memory that the value owns outside the entry.
    */
-  long moved(long entry, int inlineRoom, long expireAt) {
+  long moved(long entry, int inlineCapacity, long expireAt) {
     int inlineBytes = Entry.inlineBytes(entry);
     long copy =
         create(
@@ -184,7 +184,7 @@ final class EntryStore {
             Entry.isExternal(entry),
             Entry.access(entry),
             inlineBytes,
-            inlineRoom,
+            inlineCapacity,
             expireAt);
     Memory.copy(Entry.inlineAddress(entry), Entry.inlineAddress(copy), inlineBytes);
     return copy;
@@ -223,7 +223,7 @@ final class EntryStore {
   }
 
   /** The entry's inline capacity in bytes. */
-  long inlineRoom(long entry) {
+  long inlineCapacity(long entry) {
     return memory.usableBytes(entry) - (Entry.inlineAddress(entry) - entry);
   }
 
@@ -261,7 +261,7 @@ final class EntryStore {
    * Frees only the entry's own allocation. Use when a copy has taken over the memory that the value
    * owns outside the entry.
    */
-  void freeShell(long entry) {
+  void freeShallow(long entry) {
     memory.free(entry);
   }
 

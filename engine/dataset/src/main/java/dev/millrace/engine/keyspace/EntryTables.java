@@ -28,7 +28,7 @@ class EntryTables implements AutoCloseable {
   private final Dict entries;
   private final Dict expiring;
   private final Dict withExpiringFields;
-  private final Dict ownExpiring;
+  private final Dict locallyExpiring;
   private long expiryCursor;
   private long fieldCursor;
   private double averageTtlMillis;
@@ -38,7 +38,7 @@ class EntryTables implements AutoCloseable {
     this.entries = new Dict(store.memory(), keys);
     this.expiring = new Dict(store.memory(), keys);
     this.withExpiringFields = new Dict(store.memory(), keys);
-    this.ownExpiring = new Dict(store.memory(), keys);
+    this.locallyExpiring = new Dict(store.memory(), keys);
   }
 
   long size() {
@@ -111,7 +111,7 @@ class EntryTables implements AutoCloseable {
     if (Entry.hasExpiry(entry)) {
       boolean removedExpiring = expiring.removeEntry(entry, hash);
       assert removedExpiring : "its expiry is not known";
-      forgetOwn(entry, hash);
+      removeLocalExpiry(entry, hash);
     }
     if (Entry.hasExpiringFields(entry)) {
       withExpiringFields.removeEntry(entry, hash);
@@ -129,8 +129,8 @@ class EntryTables implements AutoCloseable {
         entry,
         Entry.hasExpiringFields(entry),
         hash);
-    if (forgetOwn(old, hash) && Entry.hasExpiry(entry)) {
-      ownExpiring.insert(entry, hash);
+    if (removeLocalExpiry(old, hash) && Entry.hasExpiry(entry)) {
+      locallyExpiring.insert(entry, hash);
     }
   }
 
@@ -157,14 +157,14 @@ class EntryTables implements AutoCloseable {
   }
 
   /** Updates the expiry table after an in-place change that may have added or removed a TTL. */
-  void expiryChanged(long entry, long hash, boolean expired) {
+  void expiryChanged(long entry, long hash, boolean hadExpiry) {
     boolean expires = Entry.hasExpiry(entry);
-    if (expires && !expired) {
+    if (expires && !hadExpiry) {
       expiring.insert(entry, hash);
-    } else if (expired && !expires) {
+    } else if (hadExpiry && !expires) {
       boolean removed = expiring.removeEntry(entry, hash);
       assert removed : "its expiry is not known";
-      forgetOwn(entry, hash);
+      removeLocalExpiry(entry, hash);
     }
   }
 
@@ -172,19 +172,19 @@ class EntryTables implements AutoCloseable {
    * On a replica, records that the entry's TTL was set by a client rather than by the master. The
    * replica must expire such an entry itself.
    */
-  void expiryIsOwn(long entry, long hash) {
-    if (!ownExpiring.contains(entry, hash)) {
-      ownExpiring.insert(entry, hash);
+  void addLocalExpiry(long entry, long hash) {
+    if (!locallyExpiring.contains(entry, hash)) {
+      locallyExpiring.insert(entry, hash);
     }
   }
 
-  private boolean forgetOwn(long entry, long hash) {
-    return ownExpiring.size() > 0 && ownExpiring.removeEntry(entry, hash);
+  private boolean removeLocalExpiry(long entry, long hash) {
+    return locallyExpiring.size() > 0 && locallyExpiring.removeEntry(entry, hash);
   }
 
   /** The entries whose expiry was set by a replica's local client. */
-  Dict ownExpiring() {
-    return ownExpiring;
+  Dict locallyExpiring() {
+    return locallyExpiring;
   }
 
   /**
@@ -193,7 +193,7 @@ class EntryTables implements AutoCloseable {
    */
   void relocated(long old, long moved, long hash) {
     replace(old, moved, hash);
-    store.freeShell(old);
+    store.freeShallow(old);
   }
 
   /** Scans the next bucket of the expiry table, for active expiry. */
@@ -216,14 +216,14 @@ class EntryTables implements AutoCloseable {
     return fieldCursor != 0;
   }
 
-  void noteAverageTtl(long sampleMillis) {
+  void updateAverageTtl(long sampleMillis) {
     // Exponential moving average with weight 2%, initialized from the first sample.
     averageTtlMillis =
         averageTtlMillis == 0 ? sampleMillis : averageTtlMillis * 0.98 + sampleMillis * 0.02;
   }
 
   /** Resets the average TTL, for when no key has an expiry. */
-  void forgetAverageTtl() {
+  void resetAverageTtl() {
     averageTtlMillis = 0;
   }
 
@@ -239,7 +239,7 @@ class EntryTables implements AutoCloseable {
     return false;
   }
 
-  long shown() {
+  long visibleSize() {
     return size();
   }
 
@@ -277,7 +277,7 @@ class EntryTables implements AutoCloseable {
     boolean more = entries.isRehashing() && entries.rehashStep(buckets);
     more |= expiring.rehashStep(buckets);
     more |= withExpiringFields.rehashStep(buckets);
-    return ownExpiring.rehashStep(buckets) || more;
+    return locallyExpiring.rehashStep(buckets) || more;
   }
 
   /**
@@ -292,7 +292,7 @@ class EntryTables implements AutoCloseable {
       case 0 -> cursor.advance(compactEntries(at, mover, relocation));
       case 1 -> cursor.advance(expiring.compact(at, mover, Relocation.NONE));
       case 2 -> cursor.advance(withExpiringFields.compact(at, mover, Relocation.NONE));
-      case 3 -> cursor.advance(ownExpiring.compact(at, mover, Relocation.NONE));
+      case 3 -> cursor.advance(locallyExpiring.compact(at, mover, Relocation.NONE));
       default -> {
         return false;
       }
@@ -310,7 +310,7 @@ class EntryTables implements AutoCloseable {
     if (Entry.hasExpiry(entry)) {
       long hash = keys.hash(entry);
       expiring.moved(old, entry, hash);
-      ownExpiring.moved(old, entry, hash);
+      locallyExpiring.moved(old, entry, hash);
     }
     if (Entry.hasExpiringFields(entry)) {
       withExpiringFields.moved(old, entry, keys.hash(entry));
@@ -326,7 +326,7 @@ class EntryTables implements AutoCloseable {
     return entriesBytes()
         + expiring.memoryBytes()
         + withExpiringFields.memoryBytes()
-        + ownExpiring.memoryBytes();
+        + locallyExpiring.memoryBytes();
   }
 
   /**
@@ -336,7 +336,7 @@ class EntryTables implements AutoCloseable {
   void clear(LazyFree lazyFree) {
     lazyFree.takeTables(expiring, false);
     lazyFree.takeTables(withExpiringFields, false);
-    lazyFree.takeTables(ownExpiring, false);
+    lazyFree.takeTables(locallyExpiring, false);
     lazyFree.takeTables(entries, true);
     expiryCursor = 0;
     fieldCursor = 0;
@@ -348,7 +348,7 @@ class EntryTables implements AutoCloseable {
     entries.exchange(other.entries);
     expiring.exchange(other.expiring);
     withExpiringFields.exchange(other.withExpiringFields);
-    ownExpiring.exchange(other.ownExpiring);
+    locallyExpiring.exchange(other.locallyExpiring);
     expiryCursor = 0;
     fieldCursor = 0;
     averageTtlMillis = 0;
@@ -360,6 +360,6 @@ class EntryTables implements AutoCloseable {
     entries.close();
     expiring.close();
     withExpiringFields.close();
-    ownExpiring.close();
+    locallyExpiring.close();
   }
 }

@@ -22,7 +22,7 @@ public final class ExpiryTurns {
   private final ActiveExpiry expiry;
 
   /** The accrued, unspent time budget; negative after an expiry run took longer than allowed. */
-  private long savedNanos;
+  private long creditNanos;
 
   private long lastAccrualNanos;
 
@@ -32,7 +32,7 @@ public final class ExpiryTurns {
   }
 
   /** Runs the periodic active expiry cycle. Called ten times a second. */
-  public void begin() {
+  public void runPeriodic() {
     slice(FIRST_SLICE_NANOS);
   }
 
@@ -44,20 +44,20 @@ public final class ExpiryTurns {
    * @param busy whether there were client requests since the last call
    * @return whether expired keys or fields are still left over
    */
-  public boolean goOn(boolean busy) {
+  public boolean runIfBehind(boolean busy) {
     if (!expiry.isBehind()) {
       return false;
     }
     long now = keyspace.clock().nanos();
     long earned =
         Math.clamp(now - lastAccrualNanos, 0, 100 * SLICE_NANOS_MAX) * expiry.sharePercent();
-    savedNanos = Math.min(SLICE_NANOS_MAX, savedNanos + earned / 100);
+    creditNanos = Math.min(SLICE_NANOS_MAX, creditNanos + earned / 100);
     lastAccrualNanos = now;
     if (!busy) {
-      savedNanos = SLICE_NANOS_MAX;
+      creditNanos = SLICE_NANOS_MAX;
     }
-    if (savedNanos >= SLICE_NANOS_MIN) {
-      slice(savedNanos);
+    if (creditNanos >= SLICE_NANOS_MIN) {
+      slice(creditNanos);
     }
     return expiry.isBehind();
   }
@@ -65,6 +65,6 @@ public final class ExpiryTurns {
   private void slice(long budgetNanos) {
     long start = keyspace.clock().nanos();
     keyspace.expireSlice(budgetNanos);
-    savedNanos -= keyspace.clock().nanos() - start;
+    creditNanos -= keyspace.clock().nanos() - start;
   }
 }

@@ -43,7 +43,7 @@ public enum JsonDialect {
   public static final String AUX = "millrace-json-dialect";
 
   /** Returns the dialect's name as used in the configuration, in INFO and in the RDB aux field. */
-  public String word() {
+  public String configName() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
@@ -51,9 +51,9 @@ public enum JsonDialect {
    * Returns the dialect with this name. An unrecognized name, perhaps from a newer release, gives
    * {@link #UNKNOWN}.
    */
-  public static JsonDialect of(String word) {
+  public static JsonDialect of(String name) {
     for (JsonDialect dialect : values()) {
-      if (dialect.word().equals(word)) {
+      if (dialect.configName().equals(name)) {
         return dialect;
       }
     }

@@ -35,17 +35,17 @@ public final class KeyExpiry {
     tables.aboutToChange(hash);
     if (Entry.hasExpiry(entry)) {
       Entry.putExpireAt(entry, at);
-      database.noteOwnExpiry(entry, hash);
+      database.recordLocalExpiry(entry, hash);
       return entry;
     }
     if (store.shiftForExpiry(entry, at)) {
       tables.expiryChanged(entry, hash, false);
-      database.noteOwnExpiry(entry, hash);
+      database.recordLocalExpiry(entry, hash);
       return entry;
     }
     long moved = store.moved(entry, 0, at);
     tables.relocated(entry, moved, hash);
-    database.noteOwnExpiry(moved, hash);
+    database.recordLocalExpiry(moved, hash);
     return moved;
   }
 

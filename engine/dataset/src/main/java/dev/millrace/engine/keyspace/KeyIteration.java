@@ -20,7 +20,7 @@ public final class KeyIteration {
 
   private final Keyspace keyspace;
   private final Database database;
-  private final LongQueue past = new LongQueue();
+  private final LongQueue expired = new LongQueue();
   private final long[] batch = new long[BATCH];
   private int batched;
 
@@ -37,7 +37,7 @@ public final class KeyIteration {
     EntryTables tables = database.tables();
     for (long tries = 1; tries <= RANDOM_TRIES && tables.size() > 0; tries++) {
       long entry = tables.sample(false, keyspace.random());
-      if (entry == 0 || !keyspace.isPast(entry)) {
+      if (entry == 0 || !keyspace.isExpired(entry)) {
         return entry;
       }
       if (keyspace.expiryMode() == ExpiryMode.DELETE) {
@@ -66,9 +66,9 @@ public final class KeyIteration {
   }
 
   private void visitBatch(EntryVisitor visitor) {
-    loaded = Memory.loadAhead(batch, batched);
+    loaded = Memory.prefetch(batch, batched);
     for (int i = 0; i < batched; i++) {
-      if (!keyspace.isPast(batch[i])) {
+      if (!keyspace.isExpired(batch[i])) {
         visitor.visit(batch[i]);
       }
     }
@@ -88,14 +88,14 @@ public final class KeyIteration {
         tables.scan(
             cursor,
             entry -> {
-              if (!keyspace.isPast(entry)) {
+              if (!keyspace.isExpired(entry)) {
                 visitor.visit(entry);
               } else if (keyspace.expiryMode() == ExpiryMode.DELETE) {
-                past.add(entry);
+                expired.add(entry);
               }
             });
-    while (!past.isEmpty()) {
-      database.expiry().expireNow(past.remove());
+    while (!expired.isEmpty()) {
+      database.expiry().expireNow(expired.remove());
     }
     return next;
   }

@@ -7,5 +7,5 @@ public interface KeyListener {
    * Called in the middle of a database operation. The listener must not modify any key. It must not
    * read the value of a newly added key either, because that value may not be written yet.
    */
-  void happened(Database database, long keyAddress, int keyLength);
+  void onKey(Database database, long keyAddress, int keyLength);
 }

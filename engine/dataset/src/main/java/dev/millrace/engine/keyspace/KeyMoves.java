@@ -31,9 +31,9 @@ public final class KeyMoves {
     // Notify a running snapshot before copying the entry. The snapshot may then mark the value as
     // being saved, and the copy must carry that mark.
     from.tables().aboutToChange(hash);
-    long renamed = store.copyUnder(entry, newKeyAddress, newKeyLength, Entry.access(entry));
+    long renamed = store.copyWithKey(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);
-    store.freeShell(entry);
+    store.freeShallow(entry);
     add(renamed, newHash, to);
     return renamed;
   }
@@ -50,15 +50,15 @@ public final class KeyMoves {
    * @return the copy
    */
   public long copy(long entry, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    long copy = store.copyUnder(entry, newKeyAddress, newKeyLength, keyspace.recency().initial());
-    store.separate(entry, copy);
+    long copy = store.copyWithKey(entry, newKeyAddress, newKeyLength, keyspace.recency().initial());
+    store.duplicateExternal(entry, copy);
     add(copy, newHash, to);
     return copy;
   }
 
   private void add(long entry, long hash, Database to) {
     to.tables().link(entry, hash);
-    to.noteOwnExpiry(entry, hash);
+    to.recordLocalExpiry(entry, hash);
     keyspace.reportAdded(to, entry);
   }
 }

@@ -44,20 +44,20 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
 
   /** Creates key objects. */
   @FunctionalInterface
-  public interface Maker<K> {
+  public interface Factory<K> {
     /** Takes the same arguments as the {@link Key} constructor. */
-    K make(int database, long hash, long address, int length);
+    K create(int database, long hash, long address, int length);
   }
 
   private final SlabAllocator memory;
-  private final Maker<K> maker;
+  private final Factory<K> factory;
   private @Nullable K[] buckets = buckets(INITIAL_BUCKETS);
   private int size;
 
   /** Creates an empty table. */
-  public KeyTable(SlabAllocator memory, Maker<K> maker) {
+  public KeyTable(SlabAllocator memory, Factory<K> factory) {
     this.memory = memory;
-    this.maker = maker;
+    this.factory = factory;
   }
 
   @SuppressWarnings("unchecked") // the array only ever holds K
@@ -89,7 +89,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     }
     long address = memory.allocate(Math.max(1, keyLength));
     Memory.copy(keyAddress, address, keyLength);
-    K key = maker.make(database, hash, address, keyLength);
+    K key = factory.create(database, hash, address, keyLength);
     link(key);
     size++;
     return key;

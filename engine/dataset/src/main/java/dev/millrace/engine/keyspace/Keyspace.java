@@ -41,7 +41,7 @@ public final class Keyspace implements AutoCloseable {
   private boolean hasLocalWrites;
   private volatile JsonDialect jsonDialect = JsonDialect.MILLRACE;
   private final Database[] databases;
-  private final Database aside;
+  private final Database scratchDatabase;
   private final @Nullable Slots slots;
 
   private ExpiryMode expiryMode = ExpiryMode.DELETE;
@@ -66,7 +66,7 @@ public final class Keyspace implements AutoCloseable {
    * @param random for sampling and the LFU counter
    * @param databases the number of databases, at least one
    * @param hashing the hash function for keys. In cluster mode, its hashes {@link
-   *     KeyHashing#tellsSlots include the hash slot}. Database 0, the only one that a cluster uses,
+   *     KeyHashing#encodesSlot include the hash slot}. Database 0, the only one that a cluster uses,
    *     is then partitioned by slot ({@link #slots})
    */
   public Keyspace(
@@ -91,9 +91,9 @@ public final class Keyspace implements AutoCloseable {
     this.expiryTurns = new ExpiryTurns(this, activeExpiry);
     this.eviction = new Eviction(this);
     this.defrag = new ActiveDefrag(this);
-    this.aside = new Database(this, -1, new EntryTables(store, keys));
+    this.scratchDatabase = new Database(this, -1, new EntryTables(store, keys));
     this.databases = new Database[databases];
-    boolean bySlots = hashing.tellsSlots();
+    boolean bySlots = hashing.encodesSlot();
     for (int i = 0; i < databases; i++) {
       EntryTables tables =
           bySlots && i == 0 ? SlotTables.create(store, keys) : new EntryTables(store, keys);
@@ -148,8 +148,8 @@ public final class Keyspace implements AutoCloseable {
    * A hidden database for holding entries temporarily. It is exempt from expiry, eviction and
    * snapshots, and must be empty when a command ends.
    */
-  public Database aside() {
-    return aside;
+  public Database scratchDatabase() {
+    return scratchDatabase;
   }
 
   /** The database of that index, 0 to {@link #databases} - 1. */
@@ -264,13 +264,13 @@ public final class Keyspace implements AutoCloseable {
    * Sets the memory usage ({@link #usedBytes}) above which keys are evicted. Optional allocations,
    * such as a larger hash table, try to stay below that level.
    */
-  public void room(long bytes) {
-    memory.room(bytes);
+  public void softLimit(long bytes) {
+    memory.softLimit(bytes);
   }
 
   /** Memory used by the hash tables of all databases. */
   public long tableBytes() {
-    long bytes = aside.tables().bytes();
+    long bytes = scratchDatabase.tables().bytes();
     for (Database database : databases) {
       bytes += database.tables().bytes();
     }
@@ -289,10 +289,10 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /** The number of keys whose expiry was set by a replica's local clients. */
-  public long ownExpiring() {
+  public long locallyExpiring() {
     long own = 0;
     for (Database database : databases) {
-      own += database.tables().ownExpiring().size();
+      own += database.tables().locallyExpiring().size();
     }
     return own;
   }
@@ -301,8 +301,8 @@ public final class Keyspace implements AutoCloseable {
    * The number of keys visible to clients. Excludes keys copied from another cluster master ({@link
    * Slots#copies}).
    */
-  public long shown(Database database) {
-    return database.tables().shown();
+  public long visibleSize(Database database) {
+    return database.tables().visibleSize();
   }
 
   /** The number of keys in all databases. */
@@ -382,9 +382,9 @@ public final class Keyspace implements AutoCloseable {
     if (expiryMode == ExpiryMode.DELETE) {
       expired = activeExpiry.slice(budgetNanos);
     } else if (expiryMode == ExpiryMode.HIDE) {
-      expired = activeExpiry.ownSlice(budgetNanos);
+      expired = activeExpiry.localSlice(budgetNanos);
     } else {
-      activeExpiry.rest();
+      activeExpiry.clearBehind();
     }
     statistics.expiryNanos += clock.nanos() - start;
     statistics.activelyExpiredKeys += expired;
@@ -407,7 +407,7 @@ public final class Keyspace implements AutoCloseable {
 
   /** Runs lazy freeing for up to about {@code budgetNanos}; returns whether more remains. */
   public boolean lazyFreeSlice(long budgetNanos) {
-    memory.settleLoans();
+    memory.freeReturnedLoans();
     return lazyFree.slice(budgetNanos);
   }
 
@@ -483,18 +483,18 @@ public final class Keyspace implements AutoCloseable {
     if (walk != null
         || other.walk != null
         || databases.length != other.databases.length
-        || hashing.tellsSlots() != other.hashing.tellsSlots()) {
+        || hashing.encodesSlot() != other.hashing.encodesSlot()) {
       throw new IllegalStateException("a keyspace under a walk, or one of another shape");
     }
     memory.handOver();
     memory.exchange(other.memory);
-    lazyFree.forget();
-    other.lazyFree.forget();
+    lazyFree.discardPending();
+    other.lazyFree.discardPending();
     eviction.reset();
     for (int i = 0; i < databases.length; i++) {
       databases[i].tables().exchange(other.databases[i].tables());
     }
-    aside.tables().exchange(other.aside.tables());
+    scratchDatabase.tables().exchange(other.scratchDatabase.tables());
     skipped.exchange(other.skipped);
     boolean had = hasLocalWrites;
     hasLocalWrites = other.hasLocalWrites;
@@ -511,7 +511,7 @@ public final class Keyspace implements AutoCloseable {
     for (Database database : databases) {
       database.close();
     }
-    aside.close();
+    scratchDatabase.close();
     lazyFree.drain();
   }
 
@@ -521,7 +521,7 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /** Whether an expiry time counts as passed in the current expiry mode. */
-  public boolean isPastMoment(long atMillis) {
+  public boolean hasPassed(long atMillis) {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() > atMillis;
   }
 
@@ -529,11 +529,11 @@ public final class Keyspace implements AutoCloseable {
    * Whether setting this expiry time would expire the data immediately, because the time is now or
    * in the past.
    */
-  public boolean endsAtOnce(long atMillis) {
+  public boolean expiresImmediately(long atMillis) {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() >= atMillis;
   }
 
-  boolean isPast(long entry) {
+  boolean isExpired(long entry) {
     return expiryMode != ExpiryMode.IGNORE
         && Entry.hasExpiry(entry)
         && clock.millis() > Entry.expireAt(entry);
@@ -550,11 +550,11 @@ public final class Keyspace implements AutoCloseable {
   }
 
   void reportAdded(Database database, long entry) {
-    addedListener.happened(database, Entry.keyAddress(entry), Entry.keyLength(entry));
+    addedListener.onKey(database, Entry.keyAddress(entry), Entry.keyLength(entry));
   }
 
   void reportMissed(Database database, long keyAddress, int keyLength) {
-    missedListener.happened(database, keyAddress, keyLength);
+    missedListener.onKey(database, keyAddress, keyLength);
   }
 
   /** The clock used for expiry. */

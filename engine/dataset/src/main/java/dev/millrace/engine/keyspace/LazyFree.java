@@ -28,7 +28,7 @@ public final class LazyFree {
    * use. An example is a deleted consumer group of a Redis Stream.
    */
   @FunctionalInterface
-  public interface Remains {
+  public interface DetachedPart {
     /**
      * Frees the next portion.
      *
@@ -70,7 +70,7 @@ public final class LazyFree {
    */
   private final LongQueue beingSaved = new LongQueue();
 
-  private final ArrayDeque<Remains> remains = new ArrayDeque<>();
+  private final ArrayDeque<DetachedPart> parts = new ArrayDeque<>();
   private final EntryVisitor freeFlushed = this::freeFlushed;
   private @Nullable Table current;
   private long beingSavedBytes;
@@ -105,9 +105,9 @@ public final class LazyFree {
    * Frees a part of a value, such as a stream's consumer group: at once if it is small, otherwise
    * incrementally.
    */
-  public void release(Remains part) {
+  public void release(DetachedPart part) {
     if (part.freeSome(EAGER_EFFORT)) {
-      remains.add(part);
+      parts.add(part);
     }
   }
 
@@ -143,7 +143,7 @@ public final class LazyFree {
 
   /** Whether nothing can be freed now. */
   public boolean isIdle() {
-    return entries.isEmpty() && remains.isEmpty() && tables.isEmpty();
+    return entries.isEmpty() && parts.isEmpty() && tables.isEmpty();
   }
 
   /**
@@ -172,12 +172,12 @@ public final class LazyFree {
   }
 
   /** Drops all pending work, because the allocator's memory is being discarded as a whole. */
-  void forget() {
+  void discardPending() {
     while (!beingSaved.isEmpty()) {
       takeSaved();
     }
     tables.clear();
-    remains.clear();
+    parts.clear();
     while (!entries.isEmpty()) {
       entries.remove();
     }
@@ -201,9 +201,9 @@ public final class LazyFree {
       }
       return;
     }
-    if (!remains.isEmpty()) {
-      if (!remains.element().freeSome(EAGER_EFFORT)) {
-        remains.remove();
+    if (!parts.isEmpty()) {
+      if (!parts.element().freeSome(EAGER_EFFORT)) {
+        parts.remove();
       }
       return;
     }

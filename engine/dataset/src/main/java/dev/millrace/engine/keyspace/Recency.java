@@ -43,8 +43,8 @@ final class Recency {
     this.random = random;
   }
 
-  void useLfu(boolean wanted) {
-    lfu = wanted;
+  void useLfu(boolean enabled) {
+    lfu = enabled;
   }
 
   void configureLfu(int newLogFactor, int newDecayMinutes) {
@@ -73,8 +73,8 @@ final class Recency {
     return lfu ? lfuBits(LFU_INITIAL) : lruNow();
   }
 
-  void ignoreReads(boolean wanted) {
-    ignoresReads = wanted;
+  void ignoreReads(boolean enabled) {
+    ignoresReads = enabled;
   }
 
   /** Records a read of the entry. */
@@ -90,7 +90,7 @@ final class Recency {
       return;
     }
     int before = Entry.access(entry);
-    int after = lfu ? lfuBits(raised(frequency(before))) : lruNow();
+    int after = lfu ? lfuBits(incremented(frequency(before))) : lruNow();
     if (after != before) {
       Entry.setAccess(entry, after);
     }
@@ -128,7 +128,7 @@ final class Recency {
     return (minutesNow() << 8) | counter;
   }
 
-  private int raised(int counter) {
+  private int incremented(int counter) {
     if (counter == LFU_MAX) {
       return counter;
     }

@@ -14,12 +14,12 @@ final class SlotCounts {
 
   private final long[] slots = new long[SlotHashing.SLOTS];
   private final long[] groups = new long[SlotHashing.SLOTS >>> GROUP_BITS];
-  private long all;
+  private long total;
 
   void add(int slot, int change) {
     slots[slot] += change;
     groups[slot >>> GROUP_BITS] += change;
-    all += change;
+    total += change;
   }
 
   long of(int slot) {
@@ -27,14 +27,14 @@ final class SlotCounts {
   }
 
   /** The total number of keys. */
-  long all() {
-    return all;
+  long total() {
+    return total;
   }
 
   /**
    * Returns the slot of the n-th key, counting in slot order.
    *
-   * @param number from 0 to {@link #all} - 1
+   * @param number from 0 to {@link #total} - 1
    */
   int slotOfKey(long number) {
     long left = number;
@@ -50,7 +50,7 @@ final class SlotCounts {
   }
 
   /** The first non-empty slot at or after {@code from}, or {@link SlotHashing#SLOTS}. */
-  int withKeys(int from) {
+  int nextNonEmpty(int from) {
     int slot = from;
     while (slot < SlotHashing.SLOTS && slots[slot] == 0) {
       boolean groupIsEmpty = groups[slot >>> GROUP_BITS] == 0;

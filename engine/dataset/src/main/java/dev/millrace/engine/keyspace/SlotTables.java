@@ -102,7 +102,7 @@ final class SlotTables extends EntryTables {
 
   @Override
   long size() {
-    return counts.all();
+    return counts.total();
   }
 
   @Override
@@ -216,8 +216,8 @@ final class SlotTables extends EntryTables {
   }
 
   @Override
-  long shown() {
-    return counts.all() - copies.stream().mapToLong(counts::of).sum();
+  long visibleSize() {
+    return counts.total() - copies.stream().mapToLong(counts::of).sum();
   }
 
   /**
@@ -233,18 +233,18 @@ final class SlotTables extends EntryTables {
         return next << SlotHashing.SLOT_BITS | slot;
       }
     }
-    int nextSlot = counts.withKeys(slot + 1);
+    int nextSlot = counts.nextNonEmpty(slot + 1);
     while (copies.get(nextSlot)) {
-      nextSlot = counts.withKeys(nextSlot + 1);
+      nextSlot = counts.nextNonEmpty(nextSlot + 1);
     }
     return nextSlot == SlotHashing.SLOTS ? 0 : nextSlot;
   }
 
   @Override
   void forEach(EntryVisitor visitor) {
-    for (int slot = counts.withKeys(0);
+    for (int slot = counts.nextNonEmpty(0);
         slot < SlotHashing.SLOTS;
-        slot = counts.withKeys(slot + 1)) {
+        slot = counts.nextNonEmpty(slot + 1)) {
       if (!copies.get(slot)) {
         loadDict(state(states, slot)).forEach(visitor);
       }
@@ -285,10 +285,10 @@ final class SlotTables extends EntryTables {
   }
 
   private long any(boolean expiringOnly, RandomGenerator random) {
-    if (expiringOnly || counts.all() == 0) {
+    if (expiringOnly || counts.total() == 0) {
       return super.sample(expiringOnly, random);
     }
-    int slot = counts.slotOfKey(random.nextLong(counts.all()));
+    int slot = counts.slotOfKey(random.nextLong(counts.total()));
     return loadDict(state(states, slot)).randomEntry(random);
   }
 

@@ -44,7 +44,7 @@ public final class Slots {
    *
    * @param visitor must not change the keyspace
    */
-  public void some(int slot, long wanted, EntryVisitor visitor) {
+  public void forEachUpTo(int slot, long wanted, EntryVisitor visitor) {
     long[] left = {Math.min(wanted, keys(slot))};
     long cursor = 0;
     while (left[0] > 0) {

@@ -47,7 +47,7 @@ final class StringChange {
     boolean isNumber = Entry.isInt(entry);
     long number = isNumber ? Entry.longValue(entry) : 0;
     long changed = entry;
-    if (store.inlineRoom(entry) < length) {
+    if (store.inlineCapacity(entry) < length) {
       changed = store.moved(entry, (int) roomFor, Entry.expireAt(entry));
     }
     long value = Entry.inlineAddress(changed);

@@ -106,7 +106,7 @@ public final class Watches implements AutoCloseable {
     if (key == null) {
       return;
     }
-    boolean gone = database.present(keyAddress, keyLength, hash) == 0;
+    boolean gone = database.findIncludingExpired(keyAddress, keyLength, hash) == 0;
     Watch watch = key.first;
     while (watch != null) {
       // Remember the next watch first, because forget() removes the current one from this list.
@@ -208,7 +208,7 @@ public final class Watches implements AutoCloseable {
   }
 
   private static boolean holds(Database database, Key key) {
-    return database.present(key.address, key.length, key.hash) != 0;
+    return database.findIncludingExpired(key.address, key.length, key.hash) != 0;
   }
 
   private static boolean isExpired(Database database, Key key) {

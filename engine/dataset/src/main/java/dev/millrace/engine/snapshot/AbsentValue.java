@@ -23,7 +23,7 @@ final class AbsentValue {
 
   /**
    * Skips the rest of a value that the loader has reported as unsupported with {@link
-   * ValueFormatException#absentType}.
+   * ValueFormatException#skippableType}.
    */
   static void skip(int rdbType, ValueSource from) throws IOException {
     if (rdbType == ModuleRdb.TYPE) {

@@ -43,7 +43,7 @@ public final class DumpPayload implements AutoCloseable {
   private final PayloadSink sink = new PayloadSink(out, strings);
 
   private int type;
-  private boolean ofLaterVersion;
+  private boolean newerVersion;
   private boolean isInteger;
   private boolean ignoresChecksum;
 
@@ -124,7 +124,7 @@ public final class DumpPayload implements AutoCloseable {
   public Verdict decode(long address, long bytes) {
     value.clear();
     type = -1;
-    ofLaterVersion = false;
+    newerVersion = false;
     isInteger = false;
     if (bytes < FOOTER_BYTES || !isFooterValid(address, bytes)) {
       return Verdict.WRONG_VERSION_OR_CHECKSUM;
@@ -133,12 +133,12 @@ public final class DumpPayload implements AutoCloseable {
     try {
       int version = versionOf(address, bytes);
       int octet = in.readByte("a value type");
-      if (octet == RdbFormat.OPCODE_KEY_METADATA && !RdbFormat.isOfValkey(version)) {
-        ModuleData.skipWithKey(in);
+      if (octet == RdbFormat.OPCODE_KEY_METADATA && !RdbFormat.isValkey(version)) {
+        ModuleData.skipKeyMetadata(in);
         octet = in.readByte("a value type");
       }
       type = RdbFormat.type(octet, version);
-      ofLaterVersion = version > RdbFormat.VERSION_WRITTEN;
+      newerVersion = version > RdbFormat.VERSION_WRITTEN;
       if (type != RdbFormat.TYPE_STRING) {
         return RdbFormat.typeName(type).equals("unknown") ? Verdict.BAD_FORMAT : Verdict.SOUND;
       }
@@ -155,8 +155,8 @@ public final class DumpPayload implements AutoCloseable {
   }
 
   /** Whether the decoded payload's RDB version is too new for Redis 7.0. */
-  public boolean isOfLaterVersion() {
-    return ofLaterVersion;
+  public boolean isNewerVersion() {
+    return newerVersion;
   }
 
   /** Whether the decoded value is a string. Other types must be read from {@link #source}. */
@@ -203,7 +203,7 @@ public final class DumpPayload implements AutoCloseable {
 
   private boolean isFooterValid(long address, long bytes) {
     long summed = bytes - Long.BYTES;
-    return RdbFormat.takesPayloadOf(versionOf(address, bytes))
+    return RdbFormat.acceptsPayloadVersion(versionOf(address, bytes))
         && (ignoresChecksum
             || Crc64.update(Crc64.EMPTY, address, summed) == Memory.getLong(address + summed));
   }

@@ -43,12 +43,12 @@ public final class FunctionsPayload {
 
   /** Receives a payload that is valid only during the call. */
   @FunctionalInterface
-  public interface Taker {
-    void take(long address, long bytes);
+  public interface PayloadConsumer {
+    void accept(long address, long bytes);
   }
 
   /** Encodes libraries off-heap, because the payload may be too large for the Java heap. */
-  public static void encode(Collection<byte[]> sources, boolean compress, Taker taker) {
+  public static void encode(Collection<byte[]> sources, boolean compress, PayloadConsumer consumer) {
     try (RdbOutput out = new RdbOutput(null, BUFFER_BYTES, true);
         StringEncoder strings = new StringEncoder(out, compress)) {
       for (byte[] source : sources) {
@@ -60,7 +60,7 @@ public final class FunctionsPayload {
       }
       out.putShort(RdbFormat.VERSION_WRITTEN);
       out.putLong(out.crc());
-      taker.take(out.address(), out.bytes());
+      consumer.accept(out.address(), out.bytes());
     } catch (IOException e) {
       throw new IllegalStateException("memory is no channel", e);
     }
@@ -95,7 +95,7 @@ public final class FunctionsPayload {
         HeapShare.require(sourceBytes, "a payload of functions");
         sources.add(Memory.bytes(in.stringAddress(), Math.toIntExact(in.stringLength())));
       }
-    } catch (IOException damaged) {
+    } catch (IOException corrupt) {
       throw new BadPayloadException("failed loading the given functions payload");
     }
     return sources;
@@ -104,7 +104,7 @@ public final class FunctionsPayload {
   private static boolean isFooterValid(long address, long bytes) {
     long summed = bytes - Long.BYTES;
     int version = Memory.getShort(address + summed - VERSION_BYTES) & 0xffff;
-    return RdbFormat.takesPayloadOf(version)
+    return RdbFormat.acceptsPayloadVersion(version)
         && Crc64.update(Crc64.EMPTY, address, summed) == Memory.getLong(address + summed);
   }
 }

@@ -39,11 +39,11 @@ final class GrowingBuffer implements AutoCloseable {
   /** Appends {@code bytes} uninitialized bytes and returns their address. */
   long extend(long bytes) {
     long needed = size + bytes;
-    Region room = region;
-    if (room == null || needed > room.bytes()) {
-      room = grow(room, needed);
+    Region current = region;
+    if (current == null || needed > current.bytes()) {
+      current = grow(current, needed);
     }
-    long at = room.address() + size;
+    long at = current.address() + size;
     size = needed;
     return at;
   }

@@ -18,11 +18,11 @@ public record KeySaveRest(int microsPerKey) {
    * Sleeps for the per-key delay multiplied by {@code keys}. Returns early if the snapshot is
    * cancelled.
    */
-  void after(Environment environment, long keys, BooleanSupplier givenUp) {
+  void sleepFor(Environment environment, long keys, BooleanSupplier cancelled) {
     if (keys <= 0 || microsPerKey == 0) {
       return;
     }
     long micros = microsPerKey > 0 ? keys * microsPerKey : keys / -(long) microsPerKey;
-    RateLimit.sleep(environment, TimeUnit.MICROSECONDS.toNanos(micros), givenUp);
+    RateLimit.sleep(environment, TimeUnit.MICROSECONDS.toNanos(micros), cancelled);
   }
 }

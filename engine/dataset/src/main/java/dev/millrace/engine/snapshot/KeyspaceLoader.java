@@ -42,7 +42,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   private boolean hasSkipped;
   private Consumer<byte[]> libraries = source -> {};
   private Runnable afterKey = () -> {};
-  private long keysAtMost;
+  private long maxKeys;
   private Predicate<RdbEntry> wanted = entry -> true;
 
   /**
@@ -94,7 +94,7 @@ public final class KeyspaceLoader implements RdbVisitor {
    * at the number of keys that fit in {@code fileBytes}.
    */
   public KeyspaceLoader reservingFor(long fileBytes) {
-    keysAtMost = fileBytes / KEY_BYTES_MIN;
+    maxKeys = fileBytes / KEY_BYTES_MIN;
     return this;
   }
 
@@ -145,7 +145,7 @@ public final class KeyspaceLoader implements RdbVisitor {
 
   @Override
   public void sizes(int database, long keys, long expiring) {
-    long room = Math.min(keys, keysAtMost);
+    long room = Math.min(keys, maxKeys);
     keyspace.database(database).reserve(room, Math.min(expiring, room));
   }
 
@@ -154,7 +154,7 @@ public final class KeyspaceLoader implements RdbVisitor {
    * cost of loading a short key.
    */
   @Override
-  public void expect(int database, long hash, boolean expires) {
+  public void prefetch(int database, long hash, boolean expires) {
     Database into = keyspace.database(database);
     into.prefetch(hash);
     if (expires) {
@@ -191,7 +191,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     try {
       load(entry, rdbType, from);
     } catch (ValueFormatException e) {
-      String absent = e.absentTypeName();
+      String absent = e.skippableTypeName();
       if (absent == null || !keyspace.skipped().isAllowed()) {
         throw e;
       }
@@ -214,11 +214,11 @@ public final class KeyspaceLoader implements RdbVisitor {
   }
 
   private void load(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
-    ValueLoader type = types.reading(rdbType);
+    ValueLoader type = types.loaderFor(rdbType);
     if (type == null) {
       String message = "unsupported value type";
       throw rdbType == RdbFormat.TYPE_ARRAY
-          ? ValueFormatException.absentType(message, RdbFormat.ARRAY_NAME)
+          ? ValueFormatException.skippableType(message, RdbFormat.ARRAY_NAME)
           : ValueFormatException.unsupportedType(message);
     }
     int length = entry.keyLength();
@@ -226,11 +226,11 @@ public final class KeyspaceLoader implements RdbVisitor {
     if (shouldSkip(entry)) {
       // The key is skipped, but its value must still be parsed to find where the value ends. Load
       // the key into a hidden database, and delete the key again.
-      Database aside = keyspace.aside();
-      long past =
-          type.load(rdbType, from, aside, entry.keyAddress(), length, hash, Database.NO_EXPIRY);
-      if (past != 0) {
-        aside.delete(past, hash);
+      Database scratch = keyspace.scratchDatabase();
+      long discarded =
+          type.load(rdbType, from, scratch, entry.keyAddress(), length, hash, Database.NO_EXPIRY);
+      if (discarded != 0) {
+        scratch.delete(discarded, hash);
       }
       return;
     }

@@ -10,14 +10,14 @@ final class ModuleData {
   private ModuleData() {}
 
   /** Skips a module's aux data, which belongs to no key. Returns the name of the module type. */
-  static String skipBesideKeys(RdbInput in) throws IOException {
+  static String skipAux(RdbInput in) throws IOException {
     long id = in.readNumber("a module's identity");
     skip(in);
     return ModuleRdb.name(id);
   }
 
   /** Skips the module metadata of the next key (Redis 8.6 and later). */
-  static void skipWithKey(RdbInput in) throws IOException {
+  static void skipKeyMetadata(RdbInput in) throws IOException {
     for (long left = in.readLength("a key's metadata"); left > 0; left--) {
       in.skip(CLASS_BYTES, "a key's metadata");
       skip(in);

@@ -8,7 +8,7 @@ import java.nio.ByteBuffer;
  * front of the data, so that a string that spans both chunks is contiguous.
  *
  * <pre>
- *   [ carry-over of up to {@value #ROOM_BYTES} bytes | data | hints ]
+ *   [ carry-over of up to {@value #CARRY_OVER_BYTES} bytes | data | hints ]
  * </pre>
  *
  * <p>Owned by: one thread at a time; the handoff between threads guarantees memory visibility.
@@ -18,15 +18,15 @@ final class RdbChunk implements AutoCloseable {
    * Size of the carry-over area before the data. Strings up to this length are returned without
    * copying.
    */
-  static final int ROOM_BYTES = 128 << 10;
+  static final int CARRY_OVER_BYTES = 128 << 10;
 
   static final int DATA_BYTES = 256 << 10;
 
-  private final Region region = new Region(ROOM_BYTES + DATA_BYTES + RdbHints.BYTES);
+  private final Region region = new Region(CARRY_OVER_BYTES + DATA_BYTES + RdbHints.BYTES);
   private final ByteBuffer view = region.view();
 
   /** The precomputed key hashes and decompressed strings for items that end in this chunk. */
-  final RdbHints hints = new RdbHints(region.address() + ROOM_BYTES + DATA_BYTES);
+  final RdbHints hints = new RdbHints(region.address() + CARRY_OVER_BYTES + DATA_BYTES);
 
   /** Number of bytes read. */
   int bytes;
@@ -36,12 +36,12 @@ final class RdbChunk implements AutoCloseable {
 
   /** The address of the chunk's data. */
   long address() {
-    return region.address() + ROOM_BYTES;
+    return region.address() + CARRY_OVER_BYTES;
   }
 
   /** A buffer over the whole data area, for reading into. */
   ByteBuffer space() {
-    return view.clear().position(ROOM_BYTES).limit(ROOM_BYTES + DATA_BYTES);
+    return view.clear().position(CARRY_OVER_BYTES).limit(CARRY_OVER_BYTES + DATA_BYTES);
   }
 
   @Override

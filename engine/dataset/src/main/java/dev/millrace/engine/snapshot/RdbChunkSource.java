@@ -10,7 +10,7 @@ import java.nio.channels.ReadableByteChannel;
  *
  * <p>Owned by: the thread that calls {@link #fill}.
  */
-final class RdbChunkSource implements WorkAhead.Work<RdbChunk>, AutoCloseable {
+final class RdbChunkSource implements WorkAhead.Producer<RdbChunk>, AutoCloseable {
   private final ReadableByteChannel source;
   private final boolean checksum;
   private final RdbScanner scanner;

@@ -48,7 +48,7 @@ public final class RdbFormat {
    * Redis and Valkey use the same RDB type numbers for different types. This offset is added to the
    * Valkey-specific numbers to tell them apart.
    */
-  public static final int TYPE_OF_VALKEY = 0x100;
+  public static final int VALKEY_TYPE_OFFSET = 0x100;
 
   private static final int TYPE_VALKEY_FIRST = 22;
 
@@ -59,7 +59,7 @@ public final class RdbFormat {
   static final int HEADER_BYTES = 9;
 
   static final String MAGIC = "REDIS";
-  static final String MAGIC_OF_VALKEY = "VALKEY";
+  static final String VALKEY_MAGIC = "VALKEY";
 
   static final int VERSION_WITH_CHECKSUM = 5;
 
@@ -123,21 +123,21 @@ public final class RdbFormat {
     String begin = StandardCharsets.ISO_8859_1.decode(first).toString();
     return begin.startsWith(Envelope.MAGIC)
         || begin.equals(MAGIC)
-        || begin.equals(MAGIC_OF_VALKEY.substring(0, MAGIC_BYTES));
+        || begin.equals(VALKEY_MAGIC.substring(0, MAGIC_BYTES));
   }
 
-  static boolean isOfValkey(int version) {
+  static boolean isValkey(int version) {
     return version >= VERSION_VALKEY;
   }
 
   /** Whether DUMP payloads of this RDB version are accepted. */
-  static boolean takesPayloadOf(int version) {
+  static boolean acceptsPayloadVersion(int version) {
     return version <= VERSION_NEWEST || version == VERSION_VALKEY;
   }
 
   /** Converts a type byte to a value type code, taking the RDB version into account. */
   static int type(int octet, int version) {
-    return isOfValkey(version) && octet >= TYPE_VALKEY_FIRST ? TYPE_OF_VALKEY + octet : octet;
+    return isValkey(version) && octet >= TYPE_VALKEY_FIRST ? VALKEY_TYPE_OFFSET + octet : octet;
   }
 
   /** A readable name for a value type code, or {@code "unknown"}. */
@@ -172,7 +172,7 @@ public final class RdbFormat {
       case TYPE_ARRAY -> "sparse array";
       case 29, 30 -> "templated hash as listpack";
       case 31, 32 -> "templated hash";
-      case TYPE_OF_VALKEY + 22 -> "hash with field expiry, Valkey format";
+      case VALKEY_TYPE_OFFSET + 22 -> "hash with field expiry, Valkey format";
       default -> "unknown";
     };
   }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param usedMemoryBytes memory in use at that time
  * @param replication the snapshot's replication position; null if not recorded
  * @param aofBase true for an AOF base file
- * @param more additional fields, by name
+ * @param extraFields additional fields, by name
  */
 public record RdbHeader(
     String redisVersion,
@@ -19,7 +19,7 @@ public record RdbHeader(
     long usedMemoryBytes,
     @Nullable ReplicationPoint replication,
     boolean aofBase,
-    Map<String, String> more) {
+    Map<String, String> extraFields) {
 
   /** Creates a header with only the standard Redis fields. */
   public RdbHeader(

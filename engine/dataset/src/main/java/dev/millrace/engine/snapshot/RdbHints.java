@@ -92,13 +92,13 @@ final class RdbHints {
    * Passes the next batch of key hashes to the visitor for prefetching. Does nothing until the
    * reader has reached the first key of that batch.
    */
-  void announceKeys(long offset, int database, RdbVisitor visitor) {
+  void prefetchKeys(long offset, int database, RdbVisitor visitor) {
     if (nextKey == keysEnd || Memory.getLong(nextKey) >>> 1 > offset) {
       return;
     }
     long groupEnd = Math.min(keysEnd, nextKey + KEY_GROUP * RECORD_BYTES);
     for (long key = nextKey; key < groupEnd; key += RECORD_BYTES) {
-      visitor.expect(database, Memory.getLong(key + Long.BYTES), (Memory.getLong(key) & 1) != 0);
+      visitor.prefetch(database, Memory.getLong(key + Long.BYTES), (Memory.getLong(key) & 1) != 0);
     }
     nextKey = groupEnd;
   }

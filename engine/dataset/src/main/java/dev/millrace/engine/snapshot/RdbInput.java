@@ -268,9 +268,9 @@ final class RdbInput implements AutoCloseable {
   }
 
   /** Passes the hashes of upcoming keys to the visitor, if known. Call after reading a key. */
-  void announceKeys(int database, RdbVisitor visitor) {
+  void prefetchKeys(int database, RdbVisitor visitor) {
     if (chunk != null) {
-      chunk.hints.announceKeys(offset(), database, visitor);
+      chunk.hints.prefetchKeys(offset(), database, visitor);
     }
   }
 
@@ -305,7 +305,7 @@ final class RdbInput implements AutoCloseable {
 
   private long inPlaceMax() {
     if (ahead != null) {
-      return RdbChunk.ROOM_BYTES;
+      return RdbChunk.CARRY_OVER_BYTES;
     }
     return region == null ? Long.MAX_VALUE : region.bytes() / 2;
   }
@@ -402,7 +402,7 @@ final class RdbInput implements AutoCloseable {
     long left = limit - position;
     if (chunk != null) {
       Memory.copy(base + position, next.address() - left, left);
-      from.giveBack(chunk);
+      from.recycle(chunk);
     }
     chunk = next;
     base = next.address() - left;

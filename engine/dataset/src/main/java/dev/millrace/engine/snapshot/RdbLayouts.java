@@ -26,8 +26,8 @@ final class RdbLayouts {
   private static final int OCTETS = 256;
   private static final String STREAM = "k(ss)nnnnnnnn";
   private static final String PRODUCERS = "nn(s(snn))nn";
-  private static final byte[][] OF_REDIS = table(RdbFormat.VERSION_NEWEST);
-  private static final byte[][] OF_VALKEY = table(RdbFormat.VERSION_VALKEY);
+  private static final byte[][] REDIS_LAYOUTS = table(RdbFormat.VERSION_NEWEST);
+  private static final byte[][] VALKEY_LAYOUTS = table(RdbFormat.VERSION_VALKEY);
 
   private RdbLayouts() {}
 
@@ -36,7 +36,7 @@ final class RdbLayouts {
    * zero-terminated.
    */
   static byte[][] of(boolean valkey) {
-    return valkey ? OF_VALKEY : OF_REDIS;
+    return valkey ? VALKEY_LAYOUTS : REDIS_LAYOUTS;
   }
 
   private static byte[][] table(int version) {
@@ -44,7 +44,7 @@ final class RdbLayouts {
     for (int octet = 0; octet < OCTETS; octet++) {
       String layout =
           octet >= RdbFormat.OPCODE_HASH_TEMPLATE
-              ? ofOpcode(octet, RdbFormat.isOfValkey(version))
+              ? ofOpcode(octet, RdbFormat.isValkey(version))
               : ofType(RdbFormat.type(octet, version));
       layouts[octet] = layout.concat("\0").getBytes(StandardCharsets.US_ASCII);
     }
@@ -85,7 +85,7 @@ final class RdbLayouts {
       case 25 -> "k8s";
       case 26 -> STREAM + "(snnn(888n)(s88(88)))" + PRODUCERS;
       case 27 -> STREAM + "(snnn(888n)(s88(88))(88))" + PRODUCERS;
-      case RdbFormat.TYPE_OF_VALKEY + 22 -> "k(ss8)";
+      case RdbFormat.VALKEY_TYPE_OFFSET + 22 -> "k(ss8)";
       default -> "?";
     };
   }

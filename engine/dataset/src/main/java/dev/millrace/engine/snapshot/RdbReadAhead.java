@@ -27,7 +27,7 @@ public final class RdbReadAhead implements AutoCloseable {
   @FunctionalInterface
   public interface Progress {
     /** Reports the total bytes consumed from the source. An exception aborts the load. */
-    void taken(long bytes) throws IOException;
+    void consumed(long bytes) throws IOException;
   }
 
   private final List<RdbChunk> chunks = new ArrayList<>();
@@ -65,12 +65,12 @@ public final class RdbReadAhead implements AutoCloseable {
     }
   }
 
-  /** Returns the next chunk, or null at end of input. Release the chunk with {@link #giveBack}. */
+  /** Returns the next chunk, or null at end of input. Release the chunk with {@link #recycle}. */
   @Nullable RdbChunk next() throws IOException {
-    RdbChunk chunk = ahead.take(() -> progress.taken(sourceBytes()));
+    RdbChunk chunk = ahead.take(() -> progress.consumed(sourceBytes()));
     if (chunk != null) {
       bytesTaken += chunk.bytes;
-      progress.taken(sourceBytes());
+      progress.consumed(sourceBytes());
     }
     return chunk;
   }
@@ -84,8 +84,8 @@ public final class RdbReadAhead implements AutoCloseable {
     return plain.isCompressed();
   }
 
-  void giveBack(RdbChunk chunk) {
-    ahead.giveBack(chunk);
+  void recycle(RdbChunk chunk) {
+    ahead.recycle(chunk);
   }
 
   /** Whether no further chunk follows. Call after the reader has finished. */

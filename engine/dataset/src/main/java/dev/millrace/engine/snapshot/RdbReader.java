@@ -22,7 +22,7 @@ import java.util.StringJoiner;
  * offset; exceptions from the source propagate unchanged.
  *
  * <p>The reader may buffer bytes past the end of the RDB, as in an AOF with an RDB preamble or a
- * replication stream. {@link #following} returns them.
+ * replication stream. {@link #trailingBytes} returns them.
  *
  * <p>Owned by: one thread.
  */
@@ -107,23 +107,23 @@ public final class RdbReader implements AutoCloseable {
           visitor.functionLibrary(in.stringAddress(), in.stringLength());
           value.clear();
         }
-        case RdbFormat.OPCODE_FUNCTION_PRE_RELEASE -> readEarlyFunction(visitor);
-        case RdbFormat.OPCODE_MODULE_AUX -> visitor.moduleData(ModuleData.skipBesideKeys(in));
+        case RdbFormat.OPCODE_FUNCTION_PRE_RELEASE -> readPreReleaseFunction(visitor);
+        case RdbFormat.OPCODE_MODULE_AUX -> visitor.moduleData(ModuleData.skipAux(in));
         case RdbFormat.OPCODE_SLOT_INFO -> {
           in.readLength("a slot");
           in.readLength("a slot's size");
           in.readLength("a slot's size");
         }
         case RdbFormat.OPCODE_KEY_METADATA -> {
-          if (RdbFormat.isOfValkey(version)) {
+          if (RdbFormat.isValkey(version)) {
             readSlotImport(visitor, at);
           } else {
-            ModuleData.skipWithKey(in);
+            ModuleData.skipKeyMetadata(in);
             visitor.moduleData("key-metadata");
           }
         }
         default -> {
-          if (opcode == RdbFormat.OPCODE_HASH_TEMPLATE && !RdbFormat.isOfValkey(version)) {
+          if (opcode == RdbFormat.OPCODE_HASH_TEMPLATE && !RdbFormat.isValkey(version)) {
             values.readTemplate();
           } else {
             readKey(RdbFormat.type(opcode, version), opcode, at, visitor);
@@ -139,13 +139,13 @@ public final class RdbReader implements AutoCloseable {
    * @throws RdbFormatException if the input does not start with an RDB header
    */
   public Map<String, String> readHeader() throws IOException {
-    Map<String, String> told = new HashMap<>();
+    Map<String, String> fields = new HashMap<>();
     readVersion();
     while (in.readByte("an opcode") == RdbFormat.OPCODE_AUX) {
       String name = readAuxField();
-      told.put(name, text(in.stringAddress(), in.stringLength()));
+      fields.put(name, text(in.stringAddress(), in.stringLength()));
     }
-    return told;
+    return fields;
   }
 
   /** Returns the RDB version, or 0 if {@link #read} has not parsed the header yet. */
@@ -161,7 +161,7 @@ public final class RdbReader implements AutoCloseable {
   /**
    * Returns the bytes that were read past the end of the RDB. They are valid until {@link #close}.
    */
-  public ByteBuffer following() {
+  public ByteBuffer trailingBytes() {
     return Memory.view(in.bufferedAddress(), (int) in.buffered());
   }
 
@@ -172,7 +172,7 @@ public final class RdbReader implements AutoCloseable {
   private void readVersion() throws IOException {
     int first = in.readByte("the header");
     String magic =
-        first == RdbFormat.MAGIC_OF_VALKEY.charAt(0) ? RdbFormat.MAGIC_OF_VALKEY : RdbFormat.MAGIC;
+        first == RdbFormat.VALKEY_MAGIC.charAt(0) ? RdbFormat.VALKEY_MAGIC : RdbFormat.MAGIC;
     for (int i = 0; i < magic.length(); i++) {
       if ((i == 0 ? first : in.readByte("the header")) != magic.charAt(i)) {
         throw new RdbFormatException("not an RDB file: it does not start with REDIS or VALKEY", i);
@@ -186,7 +186,7 @@ public final class RdbReader implements AutoCloseable {
       }
       number = number * 10 + digit;
     }
-    if (number < 1 || RdbFormat.isOfValkey(number) != magic.equals(RdbFormat.MAGIC_OF_VALKEY)) {
+    if (number < 1 || RdbFormat.isValkey(number) != magic.equals(RdbFormat.VALKEY_MAGIC)) {
       throw new RdbFormatException(
           "unsupported RDB version %d with signature %s".formatted(number, magic), magic.length());
     }
@@ -194,7 +194,7 @@ public final class RdbReader implements AutoCloseable {
   }
 
   /** Reads a library in the pre-release Redis 7.0 format, and builds its shebang line. */
-  private void readEarlyFunction(RdbVisitor visitor) throws IOException {
+  private void readPreReleaseFunction(RdbVisitor visitor) throws IOException {
     in.readText(value, "a function library");
     String name = text(in.stringAddress(), in.stringLength());
     value.clear();
@@ -270,7 +270,7 @@ public final class RdbReader implements AutoCloseable {
     }
     in.readText(key, "a key");
     entry.key(in.stringAddress(), (int) in.stringLength());
-    in.announceKeys(entry.database(), visitor);
+    in.prefetchKeys(entry.database(), visitor);
     if (!visitor.wants(entry) && SkippedValue.skip(type, in)) {
       entry.clearAttributes();
       return;
@@ -297,7 +297,7 @@ public final class RdbReader implements AutoCloseable {
       return "";
     }
     entry.key(in.stringAddress(), (int) in.stringLength());
-    return ", in key \"" + shownKey() + "\"";
+    return ", in key \"" + printableKey() + "\"";
   }
 
   private void readValue(int type, int octet, long at, RdbVisitor visitor) throws IOException {
@@ -305,12 +305,12 @@ public final class RdbReader implements AutoCloseable {
       visitor.value(entry, type, values);
       value.clear();
     } catch (ValueFormatException e) {
-      String hint = e.absentTypeName() == null ? "" : " (" + SkippedData.HINT + ")";
+      String hint = e.skippableTypeName() == null ? "" : " (" + SkippedData.HINT + ")";
       RdbFormatException located =
           new RdbFormatException(
               "%s, in key \"%s\" (%s, type %d) of RDB version %d%s"
                   .formatted(
-                      e.getMessage(), shownKey(), RdbFormat.typeName(type), octet, version, hint),
+                      e.getMessage(), printableKey(), RdbFormat.typeName(type), octet, version, hint),
               at);
       located.initCause(e);
       throw located;
@@ -330,7 +330,7 @@ public final class RdbReader implements AutoCloseable {
     }
   }
 
-  private String shownKey() {
+  private String printableKey() {
     int shown = Math.min(entry.keyLength(), KEY_SHOWN_BYTES);
     StringBuilder text = new StringBuilder();
     for (byte octet : Memory.bytes(entry.keyAddress(), shown)) {

@@ -18,14 +18,14 @@ final class RdbScanner implements AutoCloseable {
   /** The maximum size of a string header: the LZF marker and two 64-bit lengths. */
   private static final int FIELD_HEAD_BYTES = 19;
 
-  private static final int STRING_BYTES_MAX = RdbChunk.ROOM_BYTES - FIELD_HEAD_BYTES;
+  private static final int STRING_BYTES_MAX = RdbChunk.CARRY_OVER_BYTES - FIELD_HEAD_BYTES;
   private static final byte[] BETWEEN_ENTRIES = {0};
   private static final byte[] STOPPED = {RdbLayouts.UNKNOWN};
 
   private final KeyHashing hashing;
 
   /** The unscanned end of the previous chunk, which holds the start of an incomplete field. */
-  private final Region rest = new Region(RdbChunk.ROOM_BYTES);
+  private final Region rest = new Region(RdbChunk.CARRY_OVER_BYTES);
 
   private long restBytes;
 

@@ -23,7 +23,7 @@ public interface RdbVisitor {
    * Receives the hash of an upcoming key, for prefetching. The database number is only a guess.
    * Called in batches, and only by a reader with an {@link RdbReadAhead}.
    */
-  default void expect(int database, long hash, boolean expires) {}
+  default void prefetch(int database, long hash, boolean expires) {}
 
   /** Reports that a module's aux data was skipped. */
   default void moduleData(String name) {}

@@ -76,8 +76,8 @@ public final class RdbWithAux implements ReadableByteChannel {
       correctChecksum(buffer.position() - Long.BYTES);
     } else if (stage == Stage.MAGIC && !buffer.hasRemaining()) {
       stage = Stage.BODY;
-      long ofHead = Crc64.update(Crc64.EMPTY, buffer.array(), 0, HEAD_BYTES);
-      difference = ofHead ^ Crc64.update(ofHead, field, 0, field.length);
+      long headerCrc = Crc64.update(Crc64.EMPTY, buffer.array(), 0, HEAD_BYTES);
+      difference = headerCrc ^ Crc64.update(headerCrc, field, 0, field.length);
       headLeft = buffer.limit(buffer.capacity()).put(field).position();
     }
     buffer.flip();

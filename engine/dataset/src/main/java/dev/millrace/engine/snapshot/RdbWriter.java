@@ -64,7 +64,7 @@ public final class RdbWriter implements AutoCloseable {
       }
     }
     aux("aof-base", header.aofBase() ? "1" : "0");
-    for (Map.Entry<String, String> field : header.more().entrySet()) {
+    for (Map.Entry<String, String> field : header.extraFields().entrySet()) {
       aux(field.getKey(), field.getValue());
     }
   }

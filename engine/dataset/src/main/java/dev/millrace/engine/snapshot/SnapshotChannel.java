@@ -31,7 +31,7 @@ public final class SnapshotChannel {
   /** Size of a chunk. */
   static final int CHUNK_BYTES = 256 << 10;
 
-  private static final long NAP_NANOS = 1_000_000_000L;
+  private static final long PARK_NANOS = 1_000_000_000L;
 
   // The queue sizes at which the rate limit is suspended, background deletion pauses, and chunks
   // spill to a scratch file, as multiples of softBytes. An activity that pauses at one threshold
@@ -39,10 +39,10 @@ public final class SnapshotChannel {
   // one.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
-  private static final int PRESSED_FACTOR = 4;
+  private static final int SPILL_FACTOR = 4;
 
   /** How the executor ended the snapshot. */
-  private enum Ending {
+  private enum EndState {
     OPEN,
     FINISHED,
     ABORTED
@@ -66,7 +66,7 @@ public final class SnapshotChannel {
   private long consumed;
 
   // Published by the executor to the snapshot thread.
-  private volatile Ending ending = Ending.OPEN;
+  private volatile EndState endState = EndState.OPEN;
   private volatile boolean outOfMemory;
   // Published by the snapshot thread to the executor.
   private volatile long consumedBytes;
@@ -182,7 +182,7 @@ public final class SnapshotChannel {
     int bytes = Fragment.HEADER_BYTES + SnapshotChunk.HEAD_BYTES;
     SnapshotChunk chunk = slices;
     if (chunk == null || chunk.room() < bytes) {
-      chunk = fresh(SnapshotLane.SLICES);
+      chunk = nextChunk(SnapshotLane.SLICES);
     }
     slicedValue = value;
     if (chunk != null) {
@@ -256,7 +256,7 @@ public final class SnapshotChannel {
       if (chunk == null) {
         return;
       }
-      copied += chunk.take(address + copied, bytes - copied);
+      copied += chunk.append(address + copied, bytes - copied);
     }
   }
 
@@ -264,7 +264,7 @@ public final class SnapshotChannel {
   public void finish() {
     handOver(SnapshotLane.MAIN);
     handOver(SnapshotLane.SLICES);
-    end(Ending.FINISHED);
+    end(EndState.FINISHED);
   }
 
   /** Cancels the snapshot, even after finish(), so that the file is deleted. */
@@ -276,14 +276,14 @@ public final class SnapshotChannel {
         chunk.close();
       }
     }
-    end(Ending.ABORTED);
+    end(EndState.ABORTED);
   }
 
-  private void end(Ending how) {
-    if (ending != Ending.OPEN && (ending != Ending.FINISHED || how != Ending.ABORTED)) {
-      throw new IllegalStateException("the snapshot has ended before: " + ending);
+  private void end(EndState how) {
+    if (endState != EndState.OPEN && (endState != EndState.FINISHED || how != EndState.ABORTED)) {
+      throw new IllegalStateException("the snapshot has ended before: " + endState);
     }
-    ending = how;
+    endState = how;
     wake();
   }
 
@@ -296,7 +296,7 @@ public final class SnapshotChannel {
     if (chunk != null && chunk.room() >= bytes) {
       return chunk;
     }
-    chunk = fresh(lane);
+    chunk = nextChunk(lane);
     if (chunk != null && lane == SnapshotLane.SLICES) {
       chunk.beginFragment(slicedValue, Fragment.CONTINUED, 0, 0, 0);
     }
@@ -306,8 +306,8 @@ public final class SnapshotChannel {
   /**
    * Queues the lane's current chunk and returns an empty one, or null if the snapshot has failed.
    */
-  private @Nullable SnapshotChunk fresh(SnapshotLane lane) {
-    assert ending == Ending.OPEN : "put after the end";
+  private @Nullable SnapshotChunk nextChunk(SnapshotLane lane) {
+    assert endState == EndState.OPEN : "put after the end";
     handOver(lane);
     if (hasFailed()) {
       return null;
@@ -374,12 +374,12 @@ public final class SnapshotChannel {
       if (outOfMemory) {
         throw new IOException("out of memory while copying the dataset");
       }
-      if (ending == Ending.ABORTED) {
+      if (endState == EndState.ABORTED) {
         return null;
       }
       // Check for FINISHED before polling. In the opposite order, a final chunk that is queued
       // between the two steps would be missed.
-      boolean last = ending == Ending.FINISHED;
+      boolean last = endState == EndState.FINISHED;
       SnapshotChunk chunk = full.poll();
       if (chunk != null || last) {
         return chunk;
@@ -404,17 +404,17 @@ public final class SnapshotChannel {
    * Whether the queue is so long that write commands may soon have to wait. The snapshot thread
    * then moves chunks to a scratch file, which is faster than encoding them.
    */
-  boolean isPressed() {
-    return (long) full.size() * CHUNK_BYTES > PRESSED_FACTOR * softBytes;
+  boolean shouldSpill() {
+    return (long) full.size() * CHUNK_BYTES > SPILL_FACTOR * softBytes;
   }
 
   /** Whether the executor cancelled the snapshot for a reason other than lack of memory. */
   boolean wasAborted() {
-    return ending == Ending.ABORTED && !outOfMemory;
+    return endState == EndState.ABORTED && !outOfMemory;
   }
 
   /** Recycles a chunk returned by {@link #take}. */
-  void giveBack(SnapshotChunk chunk) {
+  void recycle(SnapshotChunk chunk) {
     consumed += CHUNK_BYTES;
     boolean pooled = empty.size() < softBytes / CHUNK_BYTES;
     if (!pooled || !empty.offer(chunk)) {
@@ -432,9 +432,9 @@ public final class SnapshotChannel {
   /** Waits until the executor has finished or aborted the snapshot, then frees all chunks. */
   void drain() {
     while (true) {
-      boolean ended = ending != Ending.OPEN;
+      boolean ended = endState != EndState.OPEN;
       for (SnapshotChunk chunk = full.poll(); chunk != null; chunk = full.poll()) {
-        giveBack(chunk);
+        recycle(chunk);
       }
       if (ended) {
         break;
@@ -454,8 +454,8 @@ public final class SnapshotChannel {
     sleeper = Thread.currentThread();
     VarHandle.fullFence();
     boolean failureToReport = outOfMemory && !failed;
-    if (full.isEmpty() && ending == Ending.OPEN && !failureToReport) {
-      environment.parkNanos(NAP_NANOS);
+    if (full.isEmpty() && endState == EndState.OPEN && !failureToReport) {
+      environment.parkNanos(PARK_NANOS);
     }
     sleeper = null;
   }

@@ -75,10 +75,10 @@ final class SnapshotChunk {
     return (int) region.bytes() - fill;
   }
 
-  void clear(SnapshotLane ofLane) {
+  void clear(SnapshotLane newLane) {
     fill = 0;
     fragment = 0;
-    lane = ofLane;
+    lane = newLane;
   }
 
   SnapshotLane lane() {
@@ -129,13 +129,13 @@ final class SnapshotChunk {
   }
 
   /** Copies as many bytes as fit, and returns their number. */
-  long take(long address, long bytes) {
-    int taken = (int) Math.min(bytes, room());
-    if (taken > 0) {
-      Memory.copy(address, region.address() + fill, taken);
-      fill += taken;
+  long append(long address, long bytes) {
+    int copied = (int) Math.min(bytes, room());
+    if (copied > 0) {
+      Memory.copy(address, region.address() + fill, copied);
+      fill += copied;
     }
-    return taken;
+    return copied;
   }
 
   static int database(long head) {

@@ -10,7 +10,7 @@ import java.util.List;
  * <p>Owned by: snapshot thread.
  */
 final class SnapshotEncoding {
-  private enum At {
+  private enum State {
     /** At the start of an entry's header. */
     HEAD,
     KEY,
@@ -24,9 +24,9 @@ final class SnapshotEncoding {
 
   private final RdbWriter writer;
   private final List<DatabaseSize> sizes;
-  private final boolean[] introduced;
+  private final boolean[] sizesWritten;
   private int selected = -1;
-  private At at = At.HEAD;
+  private State state = State.HEAD;
   private int kind;
   private long value;
   private long left;
@@ -35,7 +35,7 @@ final class SnapshotEncoding {
   SnapshotEncoding(RdbWriter writer, List<DatabaseSize> sizes) {
     this.writer = writer;
     this.sizes = sizes;
-    this.introduced = new boolean[sizes.size()];
+    this.sizesWritten = new boolean[sizes.size()];
   }
 
   /** The number of keys encoded so far, including one that is in progress. */
@@ -50,7 +50,7 @@ final class SnapshotEncoding {
     long position = address;
     long end = position + bytes;
     while (true) {
-      switch (at) {
+      switch (state) {
         case HEAD -> {
           if (position == end) {
             return;
@@ -67,7 +67,7 @@ final class SnapshotEncoding {
         }
         default -> {
           long piece = Math.min(left, end - position);
-          if (at == At.PART_RAW) {
+          if (state == State.PART_RAW) {
             writer.raw(position, piece);
           } else {
             writer.piece(position, piece);
@@ -84,7 +84,7 @@ final class SnapshotEncoding {
   }
 
   void requireComplete() {
-    if (at != At.HEAD) {
+    if (state != State.HEAD) {
       throw new IllegalStateException("the snapshot was finished inside an entry");
     }
   }
@@ -106,7 +106,7 @@ final class SnapshotEncoding {
     kind = SnapshotChunk.kind(head);
     value = SnapshotChunk.value(head);
     left = SnapshotChunk.keyLength(head);
-    at = At.KEY;
+    state = State.KEY;
     int type = kind == SnapshotChunk.KIND_PARTS ? (int) value : RdbFormat.TYPE_STRING;
     writer.beginKey(type, (int) left);
     keys++;
@@ -115,35 +115,35 @@ final class SnapshotEncoding {
   private void part(long part) throws IOException {
     long number = SnapshotChunk.partValue(part);
     switch (SnapshotChunk.partTag(part)) {
-      case SnapshotChunk.PART_END -> at = At.HEAD;
+      case SnapshotChunk.PART_END -> state = State.HEAD;
       case SnapshotChunk.PART_LENGTH -> writer.length(number);
       case SnapshotChunk.PART_INTEGER -> writer.integer(number);
       case SnapshotChunk.PART_EIGHT_BYTES -> writer.eightBytes(number);
       case SnapshotChunk.PART_STRING -> {
         writer.beginString(number);
         left = number;
-        at = At.PART_STRING;
+        state = State.PART_STRING;
       }
       case SnapshotChunk.PART_RAW -> {
         left = number;
-        at = At.PART_RAW;
+        state = State.PART_RAW;
       }
       default -> throw new IllegalStateException("no part of a value");
     }
   }
 
   private void endBytes() throws IOException {
-    switch (at) {
+    switch (state) {
       case KEY -> endKey();
       case STRING_VALUE -> {
         writer.endString();
-        at = At.HEAD;
+        state = State.HEAD;
       }
       case PART_STRING -> {
         writer.endString();
-        at = At.PART;
+        state = State.PART;
       }
-      default -> at = At.PART;
+      default -> state = State.PART;
     }
   }
 
@@ -152,14 +152,14 @@ final class SnapshotEncoding {
     switch (kind) {
       case SnapshotChunk.KIND_INTEGER -> {
         writer.integer(value);
-        at = At.HEAD;
+        state = State.HEAD;
       }
       case SnapshotChunk.KIND_STRING -> {
         writer.beginString(value);
         left = value;
-        at = At.STRING_VALUE;
+        state = State.STRING_VALUE;
       }
-      default -> at = At.PART;
+      default -> state = State.PART;
     }
   }
 
@@ -169,8 +169,8 @@ final class SnapshotEncoding {
     }
     selected = database;
     writer.database(database);
-    if (!introduced[database]) {
-      introduced[database] = true;
+    if (!sizesWritten[database]) {
+      sizesWritten[database] = true;
       writer.sizes(sizes.get(database).keys(), sizes.get(database).expiring());
     }
   }

@@ -51,7 +51,7 @@ public final class SnapshotFile {
    * @param congestedBytes the queue size at which writers wait
    * @param bytesPerSecond the setting {@code snapshot-max-rate}, read at each step; 0 means
    *     unlimited
-   * @param rest the artificial delay per key
+   * @param keyDelay the artificial delay per key
    * @param directory where the scratch file is created
    */
   public record Options(
@@ -60,7 +60,7 @@ public final class SnapshotFile {
       long softBytes,
       long congestedBytes,
       LongSupplier bytesPerSecond,
-      KeySaveRest rest,
+      KeySaveRest keyDelay,
       Path directory,
       Environment environment) {
     private static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
@@ -109,7 +109,7 @@ public final class SnapshotFile {
    * A lock that tells other servers that the temporary file is in use. It is held from the file's
    * creation until the file is renamed or deleted.
    */
-  private @Nullable TemporaryFile held;
+  private @Nullable TemporaryFile fileLock;
 
   /**
    * @param path a temporary file name; {@code whenEnded} must rename the file
@@ -152,7 +152,7 @@ public final class SnapshotFile {
 
   /** Starts the snapshot thread and returns the channel that feeds it. */
   public SnapshotChannel start() {
-    ThreadPriority.threadGivingWay(environment, "millrace-snapshot", NICE, this::run).start();
+    ThreadPriority.newLowPriorityThread(environment, "millrace-snapshot", NICE, this::run).start();
     return channel;
   }
 
@@ -163,7 +163,7 @@ public final class SnapshotFile {
     try {
       write(progress);
     } catch (IOException e) {
-      failure = FileTrouble.inWords(e);
+      failure = FileTrouble.withReadableMessage(e);
     } catch (InterruptedException | RuntimeException | OutOfMemoryError | AssertionError e) {
       failure = e;
     }
@@ -183,8 +183,8 @@ public final class SnapshotFile {
     } catch (RuntimeException e) {
       LOG.error("Cannot report the result of snapshot {}", path, e);
     } finally {
-      if (held != null) {
-        held.close();
+      if (fileLock != null) {
+        fileLock.close();
       }
       channel.drain();
     }
@@ -192,8 +192,8 @@ public final class SnapshotFile {
 
   private void write(Progress progress) throws IOException, InterruptedException {
     try (SnapshotStore.Target target = store.create(path)) {
-      held = TemporaryFile.hold(path);
-      WritableByteChannel out = new Limited(new ForcedSteps(target));
+      fileLock = TemporaryFile.hold(path);
+      WritableByteChannel out = new RateLimitedChannel(new FsyncingChannel(target));
       try (RdbWriter writer = new RdbWriter(out, options.compress(), options.checksum())) {
         writer.header(header);
         for (byte[] library : libraries) {
@@ -216,13 +216,13 @@ public final class SnapshotFile {
       while (!channel.wasAborted() && step(encoding, spilled)) {
         // Sleep for rdb-key-save-delay. The queue fills up meanwhile, which slows down the keyspace
         // scan too.
-        options.rest.after(environment, encoding.keys() - progress.keys, channel::wasAborted);
+        options.keyDelay.sleepFor(environment, encoding.keys() - progress.keys, channel::wasAborted);
         progress.bytes = writer.bytes();
         progress.keys = encoding.keys();
       }
       if (!channel.wasAborted()) {
         encoding.requireComplete();
-        spilled.requireNone();
+        spilled.requireComplete();
       }
     }
   }
@@ -238,8 +238,8 @@ public final class SnapshotFile {
    */
   private boolean step(SnapshotEncoding encoding, SpilledChunks spilled)
       throws IOException, InterruptedException {
-    boolean pressed = channel.isPressed();
-    if (spilled.hasReady() && !pressed) {
+    boolean spill = channel.shouldSpill();
+    if (spilled.hasReady() && !spill) {
       spilled.encodeSome();
       return true;
     }
@@ -248,13 +248,13 @@ public final class SnapshotFile {
       return false;
     }
     try {
-      if (chunk.lane() == SnapshotLane.MAIN && !pressed) {
+      if (chunk.lane() == SnapshotLane.MAIN && !spill) {
         encoding.encode(chunk.address(), chunk.fill());
       } else {
         spilled.add(chunk);
       }
     } finally {
-      channel.giveBack(chunk);
+      channel.recycle(chunk);
     }
     return true;
   }
@@ -278,12 +278,12 @@ public final class SnapshotFile {
    * limit is suspended while write commands are filling up the snapshot queue ({@link
    * SnapshotChannel#isBehind}).
    */
-  private final class Limited implements WritableByteChannel {
+  private final class RateLimitedChannel implements WritableByteChannel {
     private final WritableByteChannel to;
     private final RateLimit limit = new RateLimit(environment, options.bytesPerSecond());
     private final BooleanSupplier stopWaiting = () -> channel.wasAborted() || channel.isBehind();
 
-    Limited(WritableByteChannel to) {
+    RateLimitedChannel(WritableByteChannel to) {
       this.to = to;
     }
 
@@ -293,7 +293,7 @@ public final class SnapshotFile {
       int start = bytes.position();
       while (bytes.position() < end) {
         bytes.limit(bytes.position() + (int) limit.step(end - bytes.position()));
-        limit.keep(to.write(bytes), stopWaiting);
+        limit.throttle(to.write(bytes), stopWaiting);
       }
       return end - start;
     }
@@ -310,11 +310,11 @@ public final class SnapshotFile {
   }
 
   /** Fsyncs the file every few MiB. */
-  private static final class ForcedSteps implements WritableByteChannel {
+  private static final class FsyncingChannel implements WritableByteChannel {
     private final SnapshotStore.Target target;
     private long unsynced;
 
-    ForcedSteps(SnapshotStore.Target target) {
+    FsyncingChannel(SnapshotStore.Target target) {
       this.target = target;
     }
 

@@ -10,9 +10,9 @@ import java.nio.file.StandardOpenOption;
 /**
  * Stores snapshots in local files.
  *
- * @param forced whether to fsync them
+ * @param fsync whether to fsync them
  */
-record SnapshotFiles(boolean forced) implements SnapshotStore {
+record SnapshotFiles(boolean fsync) implements SnapshotStore {
   @Override
   public Target create(Path path) throws IOException {
     FileChannel file =
@@ -29,7 +29,7 @@ record SnapshotFiles(boolean forced) implements SnapshotStore {
 
       @Override
       public void force() throws IOException {
-        if (forced) {
+        if (fsync) {
           // Include the metadata, so that the file length is durable.
           file.force(true);
         }

@@ -10,7 +10,7 @@ public interface SnapshotStore {
   SnapshotStore FILES = new SnapshotFiles(true);
 
   /** Local files without fsync, for snapshots that are read back immediately. */
-  SnapshotStore UNFORCED_FILES = new SnapshotFiles(false);
+  SnapshotStore UNSYNCED_FILES = new SnapshotFiles(false);
 
   /** A file being written. */
   interface Target extends WritableByteChannel {

@@ -117,7 +117,7 @@ final class SpilledChunks implements AutoCloseable {
    *
    * @throws IllegalStateException if an incomplete value remains
    */
-  void requireNone() {
+  void requireComplete() {
     if (!incomplete.isEmpty()) {
       throw new IllegalStateException("the snapshot was finished inside a large value");
     }

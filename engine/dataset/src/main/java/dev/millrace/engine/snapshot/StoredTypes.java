@@ -30,7 +30,7 @@ public final class StoredTypes {
   }
 
   /** Returns the loader for this RDB type byte, or null if there is none. */
-  public @Nullable ValueLoader reading(int rdbType) {
+  public @Nullable ValueLoader loaderFor(int rdbType) {
     for (int i = 0; i < Keyspace.TYPES; i++) {
       if (keyspace.valueType(i) instanceof ValueLoader type && type.reads(rdbType)) {
         return type;

@@ -29,11 +29,11 @@ public final class ValkeyRdb {
 
   private static final int BUFFER_BYTES = 128 << 10;
   private static final int EXPIRING_HASH = 24;
-  private static final int EXPIRING_HASH_OF_VALKEY = 22;
+  private static final int VALKEY_EXPIRING_HASH = 22;
   private static final String WHAT = "a base";
   private static final byte[] NOTHING = {};
   private static final byte[] SIGNATURE = ascii("REDIS%04d".formatted(RdbFormat.VERSION_WRITTEN));
-  private static final byte[] SIGNATURE_OF_VALKEY =
+  private static final byte[] VALKEY_SIGNATURE =
       ascii("VALKEY%03d".formatted(RdbFormat.VERSION_VALKEY));
 
   /** Receives the edits that convert the file, in file order. Each edit replaces one byte range. */
@@ -69,13 +69,13 @@ public final class ValkeyRdb {
    *
    * @param file the channel to parse; {@link #convertedBytes} must have returned a length for this
    *     file
-   * @param again a second channel on the same file
+   * @param copySource a second channel on the same file
    */
-  public static void convert(ReadableByteChannel file, ReadableByteChannel again, OutputStream out)
+  public static void convert(ReadableByteChannel file, ReadableByteChannel copySource, OutputStream out)
       throws IOException {
     try (RdbInput in = new RdbInput(file, BUFFER_BYTES, true)) {
       Copy copy =
-          new Copy(new BufferedInputStream(Channels.newInputStream(again), BUFFER_BYTES), out);
+          new Copy(new BufferedInputStream(Channels.newInputStream(copySource), BUFFER_BYTES), out);
       if (!new ValkeyRdb(in, copy).run()) {
         throw new IOException("the base cannot be converted for Valkey");
       }
@@ -94,7 +94,7 @@ public final class ValkeyRdb {
         return false;
       }
     }
-    edits.replace(0, SIGNATURE.length, SIGNATURE_OF_VALKEY);
+    edits.replace(0, SIGNATURE.length, VALKEY_SIGNATURE);
     while (true) {
       int opcode = in.readByte(WHAT);
       switch (opcode) {
@@ -130,7 +130,7 @@ public final class ValkeyRdb {
 
   private void expiringHash() throws IOException {
     hasExpiringFields = true;
-    edits.replace(in.offset() - 1, in.offset(), new byte[] {EXPIRING_HASH_OF_VALKEY});
+    edits.replace(in.offset() - 1, in.offset(), new byte[] {VALKEY_EXPIRING_HASH});
     in.skipString(WHAT);
     long earliest = in.readLong(WHAT);
     edits.replace(in.offset() - Long.BYTES, in.offset(), NOTHING);

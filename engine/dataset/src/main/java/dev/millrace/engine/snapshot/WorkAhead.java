@@ -20,18 +20,18 @@ public final class WorkAhead<T> implements AutoCloseable {
 
   /** The producer stage. */
   @FunctionalInterface
-  public interface Work<T> {
+  public interface Producer<T> {
     /**
      * Fills the next buffer, on the background thread.
      *
      * @return false at the end of the input; the buffer is then unused
      */
-    boolean fill(T holder) throws IOException;
+    boolean fill(T buffer) throws IOException;
   }
 
   /** A callback that the consumer runs while it waits for a buffer. */
   @FunctionalInterface
-  public interface Waiting {
+  public interface IdleCallback {
     /** Called every millisecond; an exception aborts the wait. */
     void run() throws IOException;
   }
@@ -39,18 +39,18 @@ public final class WorkAhead<T> implements AutoCloseable {
   private final Environment environment;
   private final ArrayBlockingQueue<T> free;
   private final ArrayBlockingQueue<T> ready;
-  private final Work<T> work;
+  private final Producer<T> producer;
   private final Thread thread;
   private volatile boolean stopped;
   private volatile boolean ended;
   private volatile @Nullable Throwable failure;
 
   /** Starts the thread immediately. The caller remains responsible for closing the buffers. */
-  public WorkAhead(Environment environment, String name, Collection<T> holders, Work<T> work) {
+  public WorkAhead(Environment environment, String name, Collection<T> buffers, Producer<T> producer) {
     this.environment = environment;
-    this.free = new ArrayBlockingQueue<>(holders.size(), false, holders);
-    this.ready = new ArrayBlockingQueue<>(holders.size());
-    this.work = work;
+    this.free = new ArrayBlockingQueue<>(buffers.size(), false, buffers);
+    this.ready = new ArrayBlockingQueue<>(buffers.size());
+    this.producer = producer;
     this.thread = environment.newThread(name, this::run);
     thread.start();
   }
@@ -58,11 +58,11 @@ public final class WorkAhead<T> implements AutoCloseable {
   private void run() {
     try {
       while (!stopped) {
-        T holder = free.take();
-        if (!work.fill(holder)) {
+        T buffer = free.take();
+        if (!producer.fill(buffer)) {
           break;
         }
-        ready.put(holder);
+        ready.put(buffer);
       }
     } catch (InterruptedException e) {
       // Just exit. Only close() interrupts this thread, and then no more buffers are needed.
@@ -74,11 +74,11 @@ public final class WorkAhead<T> implements AutoCloseable {
   }
 
   /**
-   * Returns the next filled buffer, or null at the end. Pass it to {@link #giveBack} after use.
+   * Returns the next filled buffer, or null at the end. Pass it to {@link #recycle} after use.
    *
    * @throws IOException if the producer failed, once all earlier buffers have been taken
    */
-  public @Nullable T take(Waiting waiting) throws IOException {
+  public @Nullable T take(IdleCallback onIdle) throws IOException {
     T piece = ready.poll();
     while (piece == null) {
       boolean last = ended;
@@ -88,7 +88,7 @@ public final class WorkAhead<T> implements AutoCloseable {
         return null;
       }
       if (piece == null) {
-        waiting.run();
+        onIdle.run();
       }
     }
     return piece;
@@ -117,8 +117,8 @@ public final class WorkAhead<T> implements AutoCloseable {
   }
 
   /** Recycles a buffer for the producer to refill. */
-  public void giveBack(T holder) {
-    free.add(holder);
+  public void recycle(T buffer) {
+    free.add(buffer);
   }
 
   /** Stops the background thread and waits for it to exit. */

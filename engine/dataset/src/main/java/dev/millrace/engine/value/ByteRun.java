@@ -14,7 +14,7 @@ public final class ByteRun implements AutoCloseable {
 
   private final SlabAllocator memory;
   private long block;
-  private int room;
+  private int capacity;
   private int length;
 
   public ByteRun(SlabAllocator memory) {
@@ -48,10 +48,10 @@ public final class ByteRun implements AutoCloseable {
   }
 
   private void reserve(int bytes) {
-    if (block == 0 || bytes > room) {
+    if (block == 0 || bytes > capacity) {
       close();
-      room = Math.max(BYTES, bytes);
-      block = memory.allocate(room);
+      capacity = Math.max(BYTES, bytes);
+      block = memory.allocate(capacity);
     }
   }
 

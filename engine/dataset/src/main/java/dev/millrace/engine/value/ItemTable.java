@@ -40,7 +40,7 @@ public final class ItemTable {
    * The number of {@link CompactionCursor} phases needed to defragment a table. The first phase
    * shrinks the table, and the second defragments its buckets.
    */
-  public static final int COMPACTED_PARTS = 2;
+  public static final int COMPACTION_PHASES = 2;
 
   public final Dict dict;
   private final SlabAllocator memory;
@@ -136,9 +136,9 @@ public final class ItemTable {
   }
 
   /** Replaces an item with another that has the same key, and frees the old one. */
-  public void replace(long item, long by, long itemHash) {
-    dict.replace(item, by, itemHash);
-    itemBytes += memory.accountedBytesOf(by) - memory.accountedBytesOf(item);
+  public void replace(long item, long replacement, long itemHash) {
+    dict.replace(item, replacement, itemHash);
+    itemBytes += memory.accountedBytesOf(replacement) - memory.accountedBytesOf(item);
     memory.free(item);
   }
 

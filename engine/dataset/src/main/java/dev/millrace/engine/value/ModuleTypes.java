@@ -69,7 +69,7 @@ public final class ModuleTypes implements ValueLoader {
         return type;
       }
     }
-    throw ValueFormatException.absentType(unsupported(id), ModuleRdb.name(id));
+    throw ValueFormatException.skippableType(unsupported(id), ModuleRdb.name(id));
   }
 
   private static String unsupported(long id) {

@@ -18,7 +18,7 @@ public final class Packed {
   static final int INLINE_MAX = 16 * 1024;
 
   /** Data in a separate block moves back into the entry when it shrinks to this size. */
-  private static final int INLINE_AGAIN = INLINE_MAX / 2;
+  private static final int REINLINE_BYTES = INLINE_MAX / 2;
 
   /** The hard limit on a listpack's size, regardless of settings. */
   public static final long LISTPACK_BYTES_MAX = 1 << 30;
@@ -39,22 +39,22 @@ public final class Packed {
    * Ensures capacity for {@code bytes} of packed data, preserving the content. The caller may then
    * modify the data, and does not need to call {@link Database#aboutToChange} first.
    *
-   * @param now the current length; 0 if nothing is written yet
+   * @param currentBytes the current length; 0 if nothing is written yet
    * @return the entry
    */
-  public long reserve(Database database, long entry, long hash, int now, int bytes) {
+  public long reserve(Database database, long entry, long hash, int currentBytes, int bytes) {
     if (!Entry.isExternal(entry)) {
       if (bytes <= INLINE_MAX) {
         return database.resizeInline(entry, hash, bytes);
       }
-      long block = memory.allocate(roomy(bytes));
-      Memory.copy(Entry.inlineAddress(entry), block, now);
+      long block = memory.allocate(withSpare(bytes));
+      Memory.copy(Entry.inlineAddress(entry), block, currentBytes);
       return intoBlock(database, entry, hash, block);
     }
     database.aboutToChange(hash);
     long block = address(entry);
     if (memory.usableBytes(block) < bytes) {
-      Memory.putLong(Entry.inlineAddress(entry), memory.reallocate(block, roomy(bytes)));
+      Memory.putLong(Entry.inlineAddress(entry), memory.reallocate(block, withSpare(bytes)));
     }
     return entry;
   }
@@ -70,7 +70,7 @@ public final class Packed {
       return database.resizeInline(entry, hash, bytes);
     }
     long block = address(entry);
-    if (bytes <= INLINE_AGAIN) {
+    if (bytes <= REINLINE_BYTES) {
       database.encode(entry, hash, Entry.encoding(entry), false);
       long moved = database.resizeInline(entry, hash, bytes);
       Memory.copy(block, Entry.inlineAddress(moved), bytes);
@@ -78,7 +78,7 @@ public final class Packed {
       return moved;
     }
     if (memory.usableBytes(block) / 2 > bytes) {
-      Memory.putLong(Entry.inlineAddress(entry), memory.reallocate(block, roomy(bytes)));
+      Memory.putLong(Entry.inlineAddress(entry), memory.reallocate(block, withSpare(bytes)));
     }
     return entry;
   }
@@ -95,7 +95,7 @@ public final class Packed {
       long hash,
       int type,
       int encoding,
-      long run,
+      long data,
       int bytes,
       long expireAt) {
     boolean inside = bytes <= INLINE_MAX;
@@ -104,9 +104,9 @@ public final class Packed {
     long entry =
         database.put(keyAddress, keyLength, hash, type, encoding, !inside, inline, expireAt);
     if (inside) {
-      Memory.copy(run, Entry.inlineAddress(entry), bytes);
+      Memory.copy(data, Entry.inlineAddress(entry), bytes);
     } else {
-      Memory.copy(run, block, bytes);
+      Memory.copy(data, block, bytes);
       Memory.putLong(Entry.inlineAddress(entry), block);
     }
     return entry;
@@ -133,7 +133,7 @@ public final class Packed {
    *
    * @return the entry
    */
-  public long giveWay(Database database, long entry, long hash, int encoding, int stateBytes) {
+  public long releaseForTable(Database database, long entry, long hash, int encoding, int stateBytes) {
     if (Entry.isExternal(entry)) {
       free(entry);
     }
@@ -148,7 +148,7 @@ public final class Packed {
     return moved;
   }
 
-  private static long roomy(int bytes) {
+  private static long withSpare(int bytes) {
     return (long) bytes + (bytes >>> 3);
   }
 

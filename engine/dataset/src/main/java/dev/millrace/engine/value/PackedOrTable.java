@@ -46,7 +46,7 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
   @Override
   public boolean isSavedInSlices(long entry, long bytesMax) {
     return isTable(entry)
-        && (ItemTable.size(entry) > SAVED_AT_ONCE || ItemTable.itemBytes(entry) > bytesMax);
+        && (ItemTable.size(entry) > MAX_ELEMENTS_PER_STEP || ItemTable.itemBytes(entry) > bytesMax);
   }
 
   @Override
@@ -69,6 +69,6 @@ public abstract class PackedOrTable implements StoredType, ValueLoader {
     table.open(entry);
     table.compact(cursor, mover, Relocation.UNSHARED);
     table.store(entry);
-    return cursor.part() < ItemTable.COMPACTED_PARTS;
+    return cursor.part() < ItemTable.COMPACTION_PHASES;
   }
 }

@@ -29,7 +29,7 @@ public final class Sample {
    * {@code left[0]} counts the items not yet visited, and {@code left[1]} counts the items still to
    * be selected. This method updates both counts.
    */
-  public static boolean takesNext(long[] left, RandomGenerator random) {
+  public static boolean selectsNext(long[] left, RandomGenerator random) {
     boolean taken = random.nextLong(left[0]--) < left[1];
     left[1] -= taken ? 1 : 0;
     return taken;
@@ -38,7 +38,7 @@ public final class Sample {
   private static void walk(Dict dict, long count, RandomGenerator random, EntryVisitor to) {
     long[] left = {dict.size(), count};
     dict.forEach(item -> {
-      if (takesNext(left, random)) {
+      if (selectsNext(left, random)) {
         to.visit(item);
       }
     });
@@ -55,12 +55,12 @@ public final class Sample {
     long[] seen = new long[mask + 1];
     for (int drawn = 0; drawn < count; ) {
       long item = dict.randomEntry(random);
-      int place = (int) ((item * 0x9e3779b97f4a7c15L) >>> 32) & mask;
-      while (seen[place] != 0 && seen[place] != item) {
-        place = place + 1 & mask;
+      int slot = (int) ((item * 0x9e3779b97f4a7c15L) >>> 32) & mask;
+      while (seen[slot] != 0 && seen[slot] != item) {
+        slot = slot + 1 & mask;
       }
-      if (seen[place] == 0) {
-        seen[place] = item;
+      if (seen[slot] == 0) {
+        seen[slot] = item;
         drawn++;
         to.visit(item);
       }

@@ -13,7 +13,7 @@ public interface StoredType extends ValueType {
    * The approximate maximum number of elements that a snapshot copies in one step. Copying this
    * many takes under a millisecond.
    */
-  long SAVED_AT_ONCE = 8192;
+  long MAX_ELEMENTS_PER_STEP = 8192;
 
   /** Writes the type byte and the value in an RDB version 10 encoding. */
   void save(long entry, ValueSink to);

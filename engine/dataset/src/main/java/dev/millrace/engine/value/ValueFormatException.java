@@ -8,16 +8,16 @@ public final class ValueFormatException extends IOException {
   private static final long serialVersionUID = 1;
 
   private final boolean unsupportedType;
-  private final @Nullable String absentType;
+  private final @Nullable String skippableType;
 
   public ValueFormatException(String message) {
     this(message, false, null);
   }
 
   private ValueFormatException(
-      String message, boolean unsupportedType, @Nullable String absentType) {
+      String message, boolean unsupportedType, @Nullable String skippableType) {
     super(message);
-    this.absentType = absentType;
+    this.skippableType = skippableType;
     this.unsupportedType = unsupportedType;
   }
 
@@ -32,13 +32,13 @@ public final class ValueFormatException extends IOException {
   /**
    * Creates the exception for a value that this server cannot store, but that the loader can skip.
    */
-  public static ValueFormatException absentType(String message, String type) {
+  public static ValueFormatException skippableType(String message, String type) {
     return new ValueFormatException(message, true, type);
   }
 
   /** The name of the type if the value can be skipped; otherwise null. */
-  public @Nullable String absentTypeName() {
-    return absentType;
+  public @Nullable String skippableTypeName() {
+    return skippableType;
   }
 
   /** Whether {@code failure} or one of its causes reports an unsupported value type. */

@@ -45,7 +45,7 @@ class ActiveDefragTest {
 
   private void runToEnd() {
     for (int round = 0; round < 100_000 && defrag.effortPercent() > 0; round++) {
-      fixture.clock.pass(100);
+      fixture.clock.advance(100);
       defrag.slice();
     }
     assertThat(defrag.effortPercent()).isZero();
@@ -61,10 +61,10 @@ class ActiveDefragTest {
 
   @Test
   void shouldStartOnlyIfBothFragmentationThresholdsAreReached() {
-    assertThat(ON.startsAt(MB, 10 * MB)).isTrue();
-    assertThat(ON.startsAt(MB - 1, MB)).isFalse();
-    assertThat(ON.startsAt(MB, 11 * MB)).isFalse();
-    assertThat(DefragPolicy.OFF.startsAt(100 * MB, MB)).isFalse();
+    assertThat(ON.shouldStart(MB, 10 * MB)).isTrue();
+    assertThat(ON.shouldStart(MB - 1, MB)).isFalse();
+    assertThat(ON.shouldStart(MB, 11 * MB)).isFalse();
+    assertThat(DefragPolicy.OFF.shouldStart(100 * MB, MB)).isFalse();
   }
 
   @Test
@@ -86,19 +86,19 @@ class ActiveDefragTest {
   void l6_shouldUseTheConfiguredCpuShareInShortSteps() {
     fill();
     deleteNineTenths();
-    fixture.clock.nanosPerLook = 1_000;
+    fixture.clock.nanosPerRead = 1_000;
     start(ON);
     assertThat(defrag.effortPercent()).isEqualTo(25);
     long spent = 0;
     for (int round = 0; round < 20; round++) {
-      fixture.clock.pass(30_000);
+      fixture.clock.advance(30_000);
       long slice = defrag.slice();
       assertThat(slice).isLessThanOrEqualTo(12_000);
       spent += slice;
     }
     assertThat(100.0 * spent / statistics.currentDefragNanos()).isBetween(24.0, 26.0);
-    fixture.clock.nanosPerLook = 100_000;
-    fixture.clock.pass(60_000_000_000L);
+    fixture.clock.nanosPerRead = 100_000;
+    fixture.clock.advance(60_000_000_000L);
     assertThat(defrag.slice()).isEqualTo(1_000_000);
   }
 
@@ -132,7 +132,7 @@ class ActiveDefragTest {
     runToEnd();
     fixture.clock.millis += 2_000;
     assertThat(fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS)).isEqualTo(KEYS / 10);
-    assertThat(fixture.keyspace.ownExpiring()).isZero();
+    assertThat(fixture.keyspace.locallyExpiring()).isZero();
   }
 
   @Test
@@ -141,20 +141,20 @@ class ActiveDefragTest {
     deleteNineTenths();
     start(ON);
     defrag.policy(DefragPolicy.OFF);
-    fixture.clock.pass(1_000_000);
+    fixture.clock.advance(1_000_000);
     assertThat(defrag.slice()).isZero();
     assertThat(defrag.effortPercent()).isZero();
   }
 
   @Test
   void shouldBackOffAfterAPassThatMovedNothing() {
-    List<Long> ofNoKey = new ArrayList<>();
+    List<Long> unowned = new ArrayList<>();
     for (int i = 0; i < KEYS; i++) {
-      ofNoKey.add(fixture.memory.allocate(1000));
+      unowned.add(fixture.memory.allocate(1000));
     }
     for (int i = KEYS - 1; i >= 0; i--) {
       if (i % 10 != 0) {
-        fixture.memory.free(ofNoKey.remove(i));
+        fixture.memory.free(unowned.remove(i));
       }
     }
     start(ON);
@@ -162,9 +162,9 @@ class ActiveDefragTest {
     runToEnd();
     defrag.check();
     assertThat(defrag.effortPercent()).isZero();
-    fixture.clock.pass(10_000_000_000L);
+    fixture.clock.advance(10_000_000_000L);
     defrag.check();
     assertThat(defrag.effortPercent()).isPositive();
-    ofNoKey.forEach(fixture.memory::free);
+    unowned.forEach(fixture.memory::free);
   }
 }

@@ -121,12 +121,12 @@ class ExpiryTest {
     fixture.set(1, "own and deleted", "v", at);
     fixture.delete(1, "own and deleted");
     fixture.db(0).expiry().set(fixture.peek(0, "later"), fixture.hash("later"), at);
-    assertThat(fixture.keyspace.ownExpiring()).isEqualTo(4);
+    assertThat(fixture.keyspace.locallyExpiring()).isEqualTo(4);
     fixture.clock.millis++;
     assertThat(fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS)).isEqualTo(4);
     assertThat(fixture.expired)
         .containsExactlyInAnyOrder("0:own", "0:own and grown", "1:own elsewhere", "0:later");
-    assertThat(fixture.keyspace.ownExpiring()).isZero();
+    assertThat(fixture.keyspace.locallyExpiring()).isZero();
     assertThat(fixture.db(0).size()).as("the master's, and the one without expiry").isEqualTo(2);
     fixture.checkTables("after a replica's own expiry");
   }
@@ -151,7 +151,7 @@ class ExpiryTest {
       fixture.set(0, "k" + i, "v", fixture.clock.millis);
     }
     fixture.clock.millis++;
-    fixture.clock.nanosPerLook = 1000;
+    fixture.clock.nanosPerRead = 1000;
     int first = fixture.keyspace.expireSlice(1000);
     assertThat(first).as("one loop's worth").isBetween(20, 20 + 40);
     assertThat(fixture.keyspace.statistics().expireTimeCapReached()).isEqualTo(1);
@@ -163,22 +163,22 @@ class ExpiryTest {
   @Test
   void activeExpiryShouldUseLessCpuWhileClientsAreBusy() {
     // Simulated costs: 10 µs to sample about 20 keys, and 150 µs for a batch of client commands.
-    fixture.clock.nanosPerLook = 10_000;
+    fixture.clock.nanosPerRead = 10_000;
     for (boolean busy : new boolean[] {true, false}) {
       for (int i = 0; i < 6_000; i++) {
         fixture.set(i % 2, "k" + i, "v", fixture.clock.millis);
       }
       fixture.clock.millis++;
       fixture.expired.clear();
-      fixture.keyspace.expiryTurns().begin();
+      fixture.keyspace.expiryTurns().runPeriodic();
       long began = fixture.clock.nanos();
       long taken = 0;
       long longest = 0;
       boolean more = true;
       while (more) {
-        fixture.clock.pass(150_000);
+        fixture.clock.advance(150_000);
         long start = fixture.clock.nanos();
-        more = fixture.keyspace.expiryTurns().goOn(busy);
+        more = fixture.keyspace.expiryTurns().runIfBehind(busy);
         long turn = fixture.clock.nanos() - start;
         taken += turn;
         longest = Math.max(longest, turn);
@@ -212,7 +212,7 @@ class ExpiryTest {
     for (int i = 0; i < 2000; i++) {
       fixture.set(0, "k" + i, "v", fixture.clock.millis + 10_000);
     }
-    fixture.clock.nanosPerLook = 1;
+    fixture.clock.nanosPerRead = 1;
     fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS);
     assertThat(fixture.clock.nanos()).as("looks at the clock").isLessThan(10);
     assertThat(fixture.keyspace.statistics().expireTimeCapReached()).isZero();
@@ -222,15 +222,15 @@ class ExpiryTest {
   void shouldNotReturnExpiredKeysFromScanOrRandomKey() {
     // Also add keys without a TTL, so that the hash table does not shrink when the others expire. A
     // scan of a shrinking table could return duplicates.
-    List<String> there = new ArrayList<>();
+    List<String> persistent = new ArrayList<>();
     for (int i = 0; i < 50; i++) {
       fixture.set(0, "gone" + i, "v", fixture.clock.millis);
       fixture.set(0, "there" + i, "v");
-      there.add("there" + i);
+      persistent.add("there" + i);
     }
     fixture.clock.millis++;
-    assertThat(KeyspaceFixture.key(fixture.db(0).iteration().randomKey())).isIn(there);
-    assertThat(scanned()).containsExactlyInAnyOrderElementsOf(there);
+    assertThat(KeyspaceFixture.key(fixture.db(0).iteration().randomKey())).isIn(persistent);
+    assertThat(scanned()).containsExactlyInAnyOrderElementsOf(persistent);
     assertThat(fixture.db(0).size()).as("what the scan met was deleted").isEqualTo(50);
     assertThat(fixture.expired).hasSize(50);
   }

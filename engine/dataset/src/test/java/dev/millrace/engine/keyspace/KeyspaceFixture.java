@@ -27,11 +27,11 @@ final class KeyspaceFixture implements AutoCloseable {
    */
   static final class ManualClock implements KeyspaceClock {
     long millis = 1_700_000_000_000L;
-    long nanosPerLook = 1;
+    long nanosPerRead = 1;
     private long nanos;
 
     /** Simulates time spent outside the keyspace. */
-    void pass(long otherNanos) {
+    void advance(long otherNanos) {
       nanos += otherNanos;
     }
 
@@ -42,7 +42,7 @@ final class KeyspaceFixture implements AutoCloseable {
 
     @Override
     public long nanos() {
-      nanos += nanosPerLook;
+      nanos += nanosPerRead;
       return nanos;
     }
   }
@@ -139,9 +139,9 @@ final class KeyspaceFixture implements AutoCloseable {
     return entry == 0 ? null : string(entry);
   }
 
-  void watch(Watches watches, Watcher who, int db, String key) {
+  void watch(Watches watches, Watcher watcher, int db, String key) {
     long hash = hash(key);
-    watches.watch(who, db(db), stage(0, key), key.length(), hash);
+    watches.watch(watcher, db(db), stage(0, key), key.length(), hash);
   }
 
   /** SWAPDB; a no-op in cluster mode. */

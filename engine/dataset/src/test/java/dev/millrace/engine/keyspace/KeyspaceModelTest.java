@@ -141,9 +141,9 @@ class KeyspaceModelTest {
         case 71 -> fixture.keyspace.rehashSlice(random.nextInt(1, 4));
         case 72, 73, 74, 75, 76 -> snapshot();
         case 77 -> {
-          SnapshotWalk on = walk;
-          if (on != null && random.nextInt(20) == 0) {
-            on.cancel();
+          SnapshotWalk active = walk;
+          if (active != null && random.nextInt(20) == 0) {
+            active.cancel();
             walk = null;
           }
         }
@@ -247,8 +247,8 @@ class KeyspaceModelTest {
     }
 
     void snapshot() {
-      SnapshotWalk on = walk;
-      if (on == null) {
+      SnapshotWalk active = walk;
+      if (active == null) {
         atCut = new ArrayList<>();
         emitted = new ArrayList<>();
         for (int i = 0; i < DATABASES; i++) {
@@ -264,7 +264,7 @@ class KeyspaceModelTest {
                       .put(KeyspaceFixture.key(entry), KeyspaceFixture.content(entry));
               assertThat(twice).as("%s: emitted once", context).isNull();
             });
-      } else if (!on.advance(random.nextInt(1, fixture.form == Form.WHOLE ? 6 : 2_000))) {
+      } else if (!active.advance(random.nextInt(1, fixture.form == Form.WHOLE ? 6 : 2_000))) {
         assertThat(emitted).as(context).isEqualTo(atCut);
         walk = null;
         walksFinished++;
@@ -304,9 +304,9 @@ class KeyspaceModelTest {
   @ValueSource(longs = {11, 12, 13})
   void shouldReturnEveryKeyThatExistsThroughoutAScan(long seed) {
     Run run = new Run(form, seed, 2_000);
-    Set<String> lasting = new HashSet<>();
+    Set<String> stable = new HashSet<>();
     for (int i = 0; i < 300; i++) {
-      lasting.add("lasting:" + i);
+      stable.add("lasting:" + i);
       run.fixture.set(0, "lasting:" + i, "x");
     }
     Set<String> seen = new HashSet<>();
@@ -323,7 +323,7 @@ class KeyspaceModelTest {
         }
       }
     } while (cursor != 0);
-    assertThat(seen).as(run.context).containsAll(lasting);
+    assertThat(seen).as(run.context).containsAll(stable);
     run.fixture.close();
   }
 }

@@ -42,9 +42,9 @@ class SlotsTest {
     return names;
   }
 
-  private List<String> some(int slot, long wanted) {
+  private List<String> keysIn(int slot, long wanted) {
     List<String> names = new ArrayList<>();
-    slots.some(slot, wanted, entry -> names.add(KeyspaceFixture.key(entry)));
+    slots.forEachUpTo(slot, wanted, entry -> names.add(KeyspaceFixture.key(entry)));
     return names;
   }
 
@@ -63,7 +63,7 @@ class SlotsTest {
           fixture.db(0).iteration().scan(cursor, entry -> shown.add(KeyspaceFixture.key(entry)));
     } while (cursor != 0);
     assertThat(shown).isEqualTo(ours);
-    assertThat(fixture.keyspace.shown(fixture.db(0))).isEqualTo(30);
+    assertThat(fixture.keyspace.visibleSize(fixture.db(0))).isEqualTo(30);
 
     fixture.clock.millis += 2000;
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
@@ -122,10 +122,10 @@ class SlotsTest {
     Set<String> names = fill("one", 500);
     fill("other", 500);
     int slot = slotOf("one");
-    assertThat(some(slot, 0)).isEmpty();
-    assertThat(some(slot, 7)).hasSize(7).doesNotHaveDuplicates().isSubsetOf(names);
-    assertThat(some(slot, Long.MAX_VALUE)).containsExactlyInAnyOrderElementsOf(names);
-    assertThat(some(slotOf("neither"), 10)).isEmpty();
+    assertThat(keysIn(slot, 0)).isEmpty();
+    assertThat(keysIn(slot, 7)).hasSize(7).doesNotHaveDuplicates().isSubsetOf(names);
+    assertThat(keysIn(slot, Long.MAX_VALUE)).containsExactlyInAnyOrderElementsOf(names);
+    assertThat(keysIn(slotOf("neither"), 10)).isEmpty();
   }
 
   /** Finds a hash tag that maps to the slot. */
@@ -141,7 +141,7 @@ class SlotsTest {
   @ValueSource(ints = {0, 1, 7_000, SlotHashing.SLOTS - 1})
   void shouldScanASingleSlotDuringWrites(int slot) {
     String tag = tagOf(slot);
-    Set<String> lasting = fill(tag, 300);
+    Set<String> stable = fill(tag, 300);
     fill(tagOf((slot + 1) % SlotHashing.SLOTS), 300);
     Set<String> seen = new HashSet<>();
     long cursor = 0;
@@ -149,16 +149,16 @@ class SlotsTest {
     do {
       cursor = slots.scan(slot, cursor, entry -> seen.add(KeyspaceFixture.key(entry)));
       for (int i = 0; i < 50; i++) {
-        String passing = "{" + tag + "}passing" + (step * 50 + i) % 2_000;
+        String temporary = "{" + tag + "}passing" + (step * 50 + i) % 2_000;
         if (step / 40 % 2 == 0) {
-          fixture.set(0, passing, "v");
+          fixture.set(0, temporary, "v");
         } else {
-          fixture.delete(0, passing);
+          fixture.delete(0, temporary);
         }
       }
       step++;
     } while (cursor != 0);
-    assertThat(seen).containsAll(lasting).allMatch(name -> slotOf(name) == slot);
+    assertThat(seen).containsAll(stable).allMatch(name -> slotOf(name) == slot);
   }
 
   @Test

@@ -210,7 +210,7 @@ class SnapshotWalkTest {
   @Test
   void l6_aSnapshotStepStopsAtTheTimeLimit() {
     fill(8_000);
-    fixture.clock.nanosPerLook = 100;
+    fixture.clock.nanosPerRead = 100;
     SnapshotWalk walk = startSnapshot();
     assertThat(walk.advance(Integer.MAX_VALUE, 50)).isTrue();
     // In cluster mode each slot has its own table, so one step may visit only empty buckets.

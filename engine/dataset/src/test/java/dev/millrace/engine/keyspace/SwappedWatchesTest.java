@@ -13,7 +13,7 @@ class SwappedWatchesTest {
   private final Watcher watcher = new Watcher();
 
   @BeforeEach
-  void tellWatchersOfExpiry() {
+  void notifyWatchersOfExpiry() {
     fixture.keyspace.onExpired(watches::touched);
   }
 
@@ -25,8 +25,8 @@ class SwappedWatchesTest {
     fixture.close();
   }
 
-  private void watch(Watcher who, int db, String key) {
-    fixture.watch(watches, who, db, key);
+  private void watch(Watcher client, int db, String key) {
+    fixture.watch(watches, client, db, key);
   }
 
   @Test

@@ -26,7 +26,7 @@ class WatchesTest {
   }
 
   @BeforeEach
-  void tellWatchersOfExpiry() {
+  void notifyWatchersOfExpiry() {
     fixture.keyspace.onExpired(watches::touched);
   }
 
@@ -38,8 +38,8 @@ class WatchesTest {
     fixture.close();
   }
 
-  private void watch(Watcher who, int db, String key) {
-    fixture.watch(watches, who, db, key);
+  private void watch(Watcher client, int db, String key) {
+    fixture.watch(watches, client, db, key);
   }
 
   private void touch(int db, String key) {
@@ -144,14 +144,14 @@ class WatchesTest {
       model[i] = new HashSet<String>();
     }
     for (int step = 0; step < 20_000; step++) {
-      int who = random.nextInt(watchers.length);
+      int client = random.nextInt(watchers.length);
       int db = random.nextInt(2);
       String key = "k" + random.nextInt(300);
       switch (random.nextInt(10)) {
         case 0 -> {
-          watches.unwatch(watchers[who]);
-          model[who] = new HashSet<String>();
-          changed[who] = false;
+          watches.unwatch(watchers[client]);
+          model[client] = new HashSet<String>();
+          changed[client] = false;
         }
         case 1 -> {
           touch(db, key);
@@ -163,16 +163,16 @@ class WatchesTest {
           }
         }
         default -> {
-          watch(watchers[who], db, key);
-          if (!changed[who]) {
+          watch(watchers[client], db, key);
+          if (!changed[client]) {
             Set<String> wider = new HashSet<>();
-            model[who].forEach(name -> wider.add((String) name));
+            model[client].forEach(name -> wider.add((String) name));
             wider.add(db + key);
-            model[who] = wider;
+            model[client] = wider;
           }
         }
       }
-      assertThat(watches.mustAbort(watchers[who])).as("step %d", step).isEqualTo(changed[who]);
+      assertThat(watches.mustAbort(watchers[client])).as("step %d", step).isEqualTo(changed[client]);
     }
     Set<Object> all = new HashSet<>();
     for (Set<?> names : model) {

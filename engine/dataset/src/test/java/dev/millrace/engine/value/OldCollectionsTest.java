@@ -47,21 +47,21 @@ class OldCollectionsTest {
     byte[] ziplist = ziplist(List.of(12L, "text", 70_000L, "more", -5L));
     byte[] zipmap = zipmap(List.of("field", "value", "other", "x".repeat(300)));
     for (int cut = 0; cut < ziplist.length; cut++) {
-      byte[] damaged = java.util.Arrays.copyOf(ziplist, cut);
-      assertThatThrownBy(() -> readZiplist(damaged)).isInstanceOf(ValueFormatException.class);
+      byte[] corrupt = java.util.Arrays.copyOf(ziplist, cut);
+      assertThatThrownBy(() -> readZiplist(corrupt)).isInstanceOf(ValueFormatException.class);
     }
     for (int cut = 0; cut < zipmap.length; cut++) {
-      byte[] damaged = java.util.Arrays.copyOf(zipmap, cut);
-      assertThatThrownBy(() -> readZipmap(damaged)).isInstanceOf(ValueFormatException.class);
+      byte[] corrupt = java.util.Arrays.copyOf(zipmap, cut);
+      assertThatThrownBy(() -> readZipmap(corrupt)).isInstanceOf(ValueFormatException.class);
     }
     int refused = 0;
     for (int cycle = 0; cycle < 20_000; cycle++) {
-      byte[] damaged = (cycle % 2 == 0 ? ziplist : zipmap).clone();
+      byte[] corrupt = (cycle % 2 == 0 ? ziplist : zipmap).clone();
       for (int changes = 1 + random.nextInt(3); changes > 0; changes--) {
-        damaged[random.nextInt(damaged.length)] = (byte) random.nextInt(256);
+        corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt(256);
       }
       try {
-        Object read = cycle % 2 == 0 ? readZiplist(damaged) : readZipmap(damaged);
+        Object read = cycle % 2 == 0 ? readZiplist(corrupt) : readZipmap(corrupt);
         assertThat(read).isNotNull();
       } catch (ValueFormatException expected) {
         refused++;
@@ -135,7 +135,7 @@ class OldCollectionsTest {
         out.write(bytes.length);
       } else {
         out.write(254);
-        out.writeBytes(little(bytes.length, 4));
+        out.writeBytes(littleEndian(bytes.length, 4));
       }
       int spare = i % 2 == 0 ? 0 : bytes.length % 4;
       if (i % 2 == 1) {
@@ -159,7 +159,7 @@ class OldCollectionsTest {
         body.write(previous);
       } else {
         body.write(254);
-        body.writeBytes(little(previous, 4));
+        body.writeBytes(littleEndian(previous, 4));
       }
       if (element instanceof Number number) {
         number(body, number.longValue());
@@ -179,9 +179,9 @@ class OldCollectionsTest {
       previous = body.size() - before;
     }
     ByteArrayOutputStream out = new ByteArrayOutputStream();
-    out.writeBytes(little(10 + body.size() + 1, 4));
-    out.writeBytes(little(last, 4));
-    out.writeBytes(little(Math.min(elements.size(), 65535), 2));
+    out.writeBytes(littleEndian(10 + body.size() + 1, 4));
+    out.writeBytes(littleEndian(last, 4));
+    out.writeBytes(littleEndian(Math.min(elements.size(), 65535), 2));
     out.writeBytes(body.toByteArray());
     out.write(255);
     return out.toByteArray();
@@ -192,23 +192,23 @@ class OldCollectionsTest {
       body.write(0xf1 + (int) number);
     } else if (number == (byte) number) {
       body.write(0xfe);
-      body.writeBytes(little(number, 1));
+      body.writeBytes(littleEndian(number, 1));
     } else if (number == (short) number) {
       body.write(0xc0);
-      body.writeBytes(little(number, 2));
+      body.writeBytes(littleEndian(number, 2));
     } else if (number >= -(1 << 23) && number < 1 << 23) {
       body.write(0xf0);
-      body.writeBytes(little(number, 3));
+      body.writeBytes(littleEndian(number, 3));
     } else if (number == (int) number) {
       body.write(0xd0);
-      body.writeBytes(little(number, 4));
+      body.writeBytes(littleEndian(number, 4));
     } else {
       body.write(0xe0);
-      body.writeBytes(little(number, 8));
+      body.writeBytes(littleEndian(number, 8));
     }
   }
 
-  private static byte[] little(long value, int bytes) {
+  private static byte[] littleEndian(long value, int bytes) {
     return java.util.Arrays.copyOf(
         ByteBuffer.allocate(8).order(ByteOrder.LITTLE_ENDIAN).putLong(value).array(), bytes);
   }

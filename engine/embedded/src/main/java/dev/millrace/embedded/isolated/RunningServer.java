@@ -39,7 +39,7 @@ final class RunningServer implements IntSupplier, Runnable {
       throws IOException {
     this.directory = directory;
     this.isTemporary = isTemporary;
-    ServerParts parts = ServerParts.found();
+    ServerParts parts = ServerParts.load();
     server =
         new Server(
             configure(parts, directory, options),
@@ -117,11 +117,11 @@ final class RunningServer implements IntSupplier, Runnable {
     stopped = true;
     try {
       boolean isSaved = isTemporary || end.prepare(server);
-      boolean isKept = server.stop().isClean() || isTemporary;
+      boolean isCleanStop = server.stop().isClean() || isTemporary;
       if (isTemporary) {
         ServerProcess.delete(directory);
       }
-      if (!isSaved || !isKept) {
+      if (!isSaved || !isCleanStop) {
         throw new IllegalStateException("the dataset could not be saved: see the server log");
       }
     } catch (IOException e) {

@@ -76,7 +76,7 @@ final class ArrayChanges {
   }
 
   private void insert(int match, boolean atEnd) {
-    work.requireRoomAt(work.matches.depth(match) + 1);
+    work.checkDepth(work.matches.depth(match) + 1);
     int array = work.matches.value(match);
     int size = document.size(array);
     long before = atEnd ? size : index < 0 ? size + index : index;

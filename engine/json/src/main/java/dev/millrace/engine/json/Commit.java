@@ -54,7 +54,7 @@ final class Commit {
   /** Plans a change for each outermost match. Returns false if any match is nested in another. */
   boolean planOutermost(IntConsumer change) {
     sortMatches();
-    boolean areApart = true;
+    boolean areDisjoint = true;
     int start = Document.NONE;
     int end = 0;
     for (int rank = 0; rank < sorted.count(); rank++) {
@@ -63,9 +63,9 @@ final class Commit {
         change.accept(sorted.index(rank));
         end = rank + 1 < sorted.count() ? work.document.end(start) : end;
       }
-      areApart &= sorted.position(rank) == start;
+      areDisjoint &= sorted.position(rank) == start;
     }
-    return areApart;
+    return areDisjoint;
   }
 
   /**

@@ -130,7 +130,7 @@ final class Inspection {
     boolean isInteger =
         kind == Kind.NUMBER && Numbers.isInteger(address, address + document.end(value) - value);
     out.append('"');
-    out.append(isInteger ? "integer" : kind.word());
+    out.append(isInteger ? "integer" : kind.typeName());
     out.append('"');
   }
 

@@ -49,7 +49,7 @@ final class JsonCommands implements CommandGroup {
 
   @Override
   public void declare(CommandTable table) {
-    table.standsInFor(MODULE);
+    table.emulateModule(MODULE);
     declareReads(table);
     declareStoring(table);
     declareChanges(table);

@@ -62,7 +62,7 @@ final class KindChange {
                 case NUMBER -> "does not contains a number";
                 case BOOLEAN -> "not a bool";
                 case ARRAY -> "not an array";
-                default -> "not a " + kind.word();
+                default -> "not a " + kind.typeName();
               });
     }
     commit.apply(call, entry, 1, path, event);

@@ -46,7 +46,7 @@ final class MergePatch {
   }
 
   private void mergeMatch(int match) {
-    work.requireRoomAt(work.matches.depth(match));
+    work.checkDepth(work.matches.depth(match));
     merge(work.matches.node(match), 0);
   }
 

@@ -31,7 +31,7 @@ final class Propagation implements AutoCloseable {
   /**
    * JSON Pointer's special characters. valkey-json misplaces a new member whose name contains one.
    */
-  static final String POINTER_SIGNS = "/~";
+  static final String POINTER_CHARS = "/~";
 
   private static final byte[] SET = Words.of("json.set");
   private static final byte[] DEL = Words.of("json.del");
@@ -137,9 +137,9 @@ final class Propagation implements AutoCloseable {
     return paths.hasAnyOf("\\", 0, paths.length());
   }
 
-  private boolean hasPointerSigns(int change) {
+  private boolean hasPointerChars(int change) {
     return changes.action(change) == Action.ADD
-        && work.values.hasAnyOf(POINTER_SIGNS, changes.from(change), nameEnd(change));
+        && work.values.hasAnyOf(POINTER_CHARS, changes.from(change), nameEnd(change));
   }
 
   private int nameEnd(int change) {
@@ -171,8 +171,8 @@ final class Propagation implements AutoCloseable {
    * instead.
    */
   private boolean writePaths(Call call) {
-    long each = COMMAND_BYTES + (long) call.length(1) + document.length() / DOCUMENT_BYTES_PER_BYTE;
-    long room = newLength(enclosing) + SMALL_BYTES - (changes.count() - 1) * each;
+    long commandCost = COMMAND_BYTES + (long) call.length(1) + document.length() / DOCUMENT_BYTES_PER_BYTE;
+    long room = newLength(enclosing) + SMALL_BYTES - (changes.count() - 1) * commandCost;
     paths.truncate(0);
     for (int i = 0; i < changes.count(); i++) {
       if (paths.length() > room) {
@@ -185,11 +185,11 @@ final class Propagation implements AutoCloseable {
         Matches.appendName(work.values.address() + name, nameEnd(i) - name, paths);
       }
       pathEnds.set(pathEnds.add(), PATH_END, paths.length());
-      if (hasPointerSigns(i)) {
+      if (hasPointerChars(i)) {
         if (!writePlaceholderPath(i)) {
           return false;
         }
-        room -= 2 * each;
+        room -= 2 * commandCost;
       }
       pathEnds.set(i, PLACEHOLDER_END, paths.length());
       // Choose the order in which the changes are replicated. New members come first, so that the
@@ -210,7 +210,7 @@ final class Propagation implements AutoCloseable {
    */
   void emit(Call call, long entry, int key, int path) {
     switch (form) {
-      case AS_IT_CAME -> asItCame(call, key);
+      case AS_IT_CAME -> emitVerbatim(call, key);
       case PER_LOCATION -> {
         for (int rank = 0; rank < order.count(); rank++) {
           emitChange(call, entry, key, path, order.index(rank));
@@ -235,7 +235,7 @@ final class Propagation implements AutoCloseable {
   /** Propagates a write that creates or replaces a whole document. */
   void emitDocument(Call call, long entry, int key, boolean hadExpiry) {
     if (call.isReplayed() || work.dialect.isPortable()) {
-      asItCame(call, key);
+      emitVerbatim(call, key);
       return;
     }
     if (hadExpiry && Entry.expireAt(entry) == Database.NO_EXPIRY) {
@@ -248,8 +248,8 @@ final class Propagation implements AutoCloseable {
    * Propagates each key-path-value triplet of JSON.MSET as a JSON.SET. Other commands are
    * propagated unchanged.
    */
-  private static void asItCame(Call call, int key) {
-    if (Storing.isMany(call)) {
+  private static void emitVerbatim(Call call, int key) {
+    if (Storing.isMset(call)) {
       copyArguments(call, key + 1, key + 3, begin(call, SET, key, 4));
     }
   }
@@ -269,7 +269,7 @@ final class Propagation implements AutoCloseable {
       default -> {
         if (changes.action(change) == Action.SET && matches.valueOf(changes.node(change)) == 0) {
           setRoot(call, key, Entry.expireAt(entry), text + from, to - from);
-        } else if (hasPointerSigns(change)) {
+        } else if (hasPointerChars(change)) {
           atPlaceholder(change, begin(call, SET, key, 4)).argument(Placeholder.VALUE);
           at(change, begin(call, SET, key, 4)).argument(text + from, to - (long) from);
           atPlaceholder(change, begin(call, DEL, key, 3));

@@ -41,13 +41,13 @@ final class Removal {
     boolean isGone = entry != 0;
     if (entry != 0 && !work.path.isRoot()) {
       work.open(entry);
-      work.searchTo(ValkeySearch.Purpose.DELETE);
+      work.searchFor(ValkeySearch.Purpose.DELETE);
       commit.planOutermost(remove);
       deleted = work.changes.count();
       isGone =
           deleted > 0
               && work.type.lengthAfter(entry, work.edits) == EMPTY_CONTAINER_BYTES
-              && work.dialect.deciding("deleting the last child of the root") == JsonDialect.REDIS;
+              && work.dialect.resolve("deleting the last child of the root") == JsonDialect.REDIS;
       if (!isGone) {
         commit.apply(call, entry, 1, 2, "json.del");
       }

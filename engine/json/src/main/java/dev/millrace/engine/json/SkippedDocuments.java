@@ -23,7 +23,7 @@ final class SkippedDocuments {
   }
 
   /** Records that the command failed because of an unsupported value, and returns the error. */
-  CommandError ofValue(CommandError error) {
+  CommandError unsupportedValue(CommandError error) {
     isValueRefused = true;
     return error;
   }
@@ -36,13 +36,13 @@ final class SkippedDocuments {
    * Whether {@code skip-unsupported-types} allows skipping this failed write. {@code key} is an
    * argument index.
    */
-  boolean covers(Call call, int key, CommandError error) {
+  boolean maySkip(Call call, int key, CommandError error) {
     return call.isReplayed()
         && call.command().isWrite()
         && SkippedKeys.mayBeNamedBy(call)
         && error.kind() != CommandError.Kind.CONFIGURATION
         && (isValueRefused
-            || (lacksAny(call)
+            || (hasSkippedKeys(call)
                 && !call.database()
                     .exists(call.address(key), call.length(key), call.keyHash(key))));
   }
@@ -77,12 +77,12 @@ final class SkippedDocuments {
    * documents, and the command would recreate only a part of it.
    */
   void refuseCreation(Call call) {
-    if (lacksAny(call)) {
+    if (hasSkippedKeys(call)) {
       SkippedKeys.refuseMissing(call);
     }
   }
 
-  private boolean lacksAny(Call call) {
+  private boolean hasSkippedKeys(Call call) {
     return SkippedKeys.mayBeNamedBy(call) && call.keyspace().skipped().lacksKeysOf(type.name());
   }
 }

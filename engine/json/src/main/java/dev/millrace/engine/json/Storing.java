@@ -73,7 +73,7 @@ final class Storing {
     }
     long entry = read(call, 1);
     if (precision != null) {
-      precision.shortenArrays(work.values, work.numbers, isOfRelease020(call), work.scratch);
+      precision.shortenArrays(work.values, work.numbers, isFromRelease020(call), work.scratch);
       work.values.truncate(0);
       work.values.append(work.scratch, 0, work.scratch.length());
     }
@@ -85,7 +85,7 @@ final class Storing {
    * JSON.SET with the FPHA option. Later releases never propagate those two forms, so it is enough
    * to check that the command comes from Millrace.
    */
-  private static boolean isOfRelease020(Call call) {
+  private static boolean isFromRelease020(Call call) {
     return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
   }
 
@@ -131,7 +131,7 @@ final class Storing {
       throw NOT_ROOT;
     }
     work.open(entry);
-    boolean isPresent = work.searchTo(ValkeySearch.Purpose.SET) > 0;
+    boolean isPresent = work.searchFor(ValkeySearch.Purpose.SET) > 0;
     if (!work.path.isDefinite()) {
       // The JSON modules differ if the path can match several values. For $.*.price, valkey-json
       // adds "price" to every matched object that lacks it. It also propagates the write even if
@@ -189,7 +189,7 @@ final class Storing {
     sorted.clear();
     for (int i = 0; i < work.matches.count(); i++) {
       if (work.matches.value(i) == Document.NONE) {
-        work.requireRoomAt(work.matches.depth(i));
+        work.checkDepth(work.matches.depth(i));
         int object = work.matches.parentOf(work.matches.node(i));
         sorted.add(work.matches.valueOf(object), object);
       }
@@ -204,7 +204,7 @@ final class Storing {
   }
 
   private void replace(int match) {
-    work.requireRoomAt(work.matches.depth(match));
+    work.checkDepth(work.matches.depth(match));
     work.set(work.matches.node(match), 0, work.values.length());
   }
 
@@ -229,7 +229,7 @@ final class Storing {
    */
   private Plan planMember(int valueEnd) {
     Text values = work.values;
-    work.requireRoomAt(work.matches.depth(0) + 1);
+    work.checkDepth(work.matches.depth(0) + 1);
     if (!decodePlaceholder(valueEnd)) {
       checkNewName(valueEnd);
     }
@@ -278,7 +278,7 @@ final class Storing {
   }
 
   private void checkNewName(int from) {
-    if (work.values.hasAnyOf(Propagation.POINTER_SIGNS, from, work.values.length())) {
+    if (work.values.hasAnyOf(Propagation.POINTER_CHARS, from, work.values.length())) {
       work.dialect.refuseValkey("a new member with / or ~ in its name");
     }
   }
@@ -364,7 +364,7 @@ final class Storing {
     }
   }
 
-  static boolean isMany(Call call) {
+  static boolean isMset(Call call) {
     return call.command().name().equals("json.mset");
   }
 
@@ -379,12 +379,12 @@ final class Storing {
       // Save what the path matches now, before any triplet is applied. Skip this for writes from
       // valkey-json or Millrace 0.2.0, which evaluate each path only after applying the preceding
       // triplets.
-      if (hasPath && !isOfRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
+      if (hasPath && !isFromRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
         boolean adds = work.changes.count() > 0 && work.changes.action(0) == Changes.Action.ADD;
         work.triplets.save(call, key, adds || plan == Plan.NOTHING);
       }
     } catch (CommandError error) {
-      if (!work.skipped.covers(call, key, error)) {
+      if (!work.skipped.maySkip(call, key, error)) {
         throw error;
       }
     }
@@ -402,11 +402,11 @@ final class Storing {
         throw error;
       }
     }
-    int[] inTurn = work.changes.locations(work.matches);
+    int[] sequential = work.changes.locations(work.matches);
     work.clear();
     Plan plan = planSaved(read(call, key), key);
-    if (!Arrays.equals(inTurn, work.changes.locations(work.matches))) {
-      work.dialect.deciding("a path that depends on an earlier triplet");
+    if (!Arrays.equals(sequential, work.changes.locations(work.matches))) {
+      work.dialect.resolve("a path that depends on an earlier triplet");
     }
     return plan;
   }
@@ -442,7 +442,7 @@ final class Storing {
       Plan plan = isResolved ? planResolved(call, entry, key) : plan(entry, Condition.ALWAYS);
       return apply(call, entry, key, plan, "json.mset");
     } catch (CommandError error) {
-      if (work.skipped.covers(call, key, error)) {
+      if (work.skipped.maySkip(call, key, error)) {
         work.skipped.skip(call, key);
       } else if (call.client().isMasterOrInternal() && error.kind() != CommandError.Kind.DATA) {
         throw error;

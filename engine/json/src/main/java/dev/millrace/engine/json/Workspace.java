@@ -85,7 +85,7 @@ final class Workspace implements AutoCloseable {
       } catch (CommandError error) {
         // Never skip a whole JSON.MSET here, because it applies skip-unsupported-types to each key
         // itself.
-        if (Storing.isMany(call) || !skipped.covers(call, 1, error)) {
+        if (Storing.isMset(call) || !skipped.maySkip(call, 1, error)) {
           throw skipped.withHint(call, error);
         }
         skipped.skip(call, 1);
@@ -98,13 +98,13 @@ final class Workspace implements AutoCloseable {
   }
 
   void beginDialect(Call call) {
-    boolean isOfSource = call.client().isMasterOrInternal() && call.command().isWrite();
-    dialect.begin(isOfSource ? call.keyspace().jsonDialect() : JsonDialect.REDIS);
+    boolean isReplayedWrite = call.client().isMasterOrInternal() && call.command().isWrite();
+    dialect.begin(isReplayedWrite ? call.keyspace().jsonDialect() : JsonDialect.REDIS);
   }
 
   void beginBudget(Call call) {
     if (call.client().isMasterOrInternal()) {
-      budget.lift();
+      budget.removeLimit();
     } else {
       budget.begin();
     }
@@ -158,14 +158,14 @@ final class Workspace implements AutoCloseable {
       valueDepth =
           Math.max(valueDepth, parser.parse(call.address(argument), call.length(argument)));
     } catch (CommandError invalid) {
-      throw skipped.ofValue(invalid);
+      throw skipped.unsupportedValue(invalid);
     }
   }
 
   /** Rejects the command if inserting its values at this depth would exceed the nesting limit. */
-  void requireRoomAt(int depth) {
+  void checkDepth(int depth) {
     if (depth + valueDepth > JsonParser.DEPTH_MAX) {
-      throw skipped.ofValue(TOO_DEEP);
+      throw skipped.unsupportedValue(TOO_DEEP);
     }
   }
 
@@ -177,10 +177,10 @@ final class Workspace implements AutoCloseable {
 
   /** Finds the matches of the path in the open document, and returns their number. */
   int search() {
-    return searchTo(ValkeySearch.Purpose.CHANGE);
+    return searchFor(ValkeySearch.Purpose.CHANGE);
   }
 
-  int searchTo(ValkeySearch.Purpose purpose) {
+  int searchFor(ValkeySearch.Purpose purpose) {
     if (dialect.current() == JsonDialect.VALKEY && !path.isDefinite()) {
       dialect.notPortable();
       valkeySearch.run(purpose);
@@ -219,7 +219,7 @@ final class Workspace implements AutoCloseable {
   }
 
   static CommandError wrongKind(Kind expected) {
-    return CommandError.ofData("WRONGTYPE wrong type of path value - expected " + expected.word());
+    return CommandError.ofData("WRONGTYPE wrong type of path value - expected " + expected.typeName());
   }
 
   @Override

@@ -47,14 +47,14 @@ class JsonMigrationTest {
 
   private static ScriptedMaster.Script withModule(String name, int version, String commands) {
     return link -> {
-      link.shakeHands(
+      link.handshake(
           "*2 $7 modules *1 *4 $4 name $%d %s $3 ver :%d "
               .formatted(name.length(), name, version)
               .replace(" ", "\r\n"));
       link.send("+FULLRESYNC " + "a".repeat(40) + " 100\r\n");
       link.sendDataset(rdb(""));
       link.send(stream(commands));
-      link.stay();
+      link.readUntilClosed();
     };
   }
 
@@ -72,7 +72,7 @@ class JsonMigrationTest {
       Followers.awaitLink(replica);
       chained.follow(replica.port());
       await().until(() -> chained.client().wire("EXISTS", "done").startsWith(":1"));
-      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1");
+      assertThat(master.syncRequests()).containsExactly("PSYNC ? -1");
       assertThat(chained.client().text("JSON.GET", "k")).isEqualTo(expected);
 
       replica.stop();
@@ -96,7 +96,7 @@ class JsonMigrationTest {
       replica.follow(master.port());
       await().until(() -> replica.client().wire("EXISTS", "done").startsWith(":1"));
       assertThat(replica.infoField("persistence", "json_source_dialect")).isEqualTo(dialect);
-      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1");
+      assertThat(master.syncRequests()).containsExactly("PSYNC ? -1");
       assertThat(replica.client().text("JSON.GET", "k", "a")).isEqualTo("1");
     }
   }
@@ -110,7 +110,7 @@ class JsonMigrationTest {
         InProcessServer replica = InProcessServer.start(VERSION)) {
       replica.follow(master.port());
       await().until(() -> replica.client().wire("EXISTS", "done").startsWith(":1"));
-      assertThat(master.syncsAsked()).hasSize(2).endsWith("PSYNC ? -1");
+      assertThat(master.syncRequests()).hasSize(2).endsWith("PSYNC ? -1");
     }
   }
 

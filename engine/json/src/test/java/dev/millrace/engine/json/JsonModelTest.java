@@ -42,7 +42,7 @@ class JsonModelTest {
         ModelJson.Query query = model.query();
         assertThat(master.run("JSON.GET", "k", query.path()))
             .as(query.path())
-            .isEqualTo(ModelJson.text(query.places().stream().map(ModelJson.Place::get).toList()));
+            .isEqualTo(ModelJson.text(query.locations().stream().map(ModelJson.Location::get).toList()));
       }
     }
   }

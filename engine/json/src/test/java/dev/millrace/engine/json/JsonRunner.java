@@ -57,10 +57,10 @@ final class JsonRunner implements AutoCloseable {
     long bytes = 0;
     for (List<String> effect : master.runner.takeStreamArguments()) {
       // The first element is the database number.
-      Object[] words =
+      Object[] arguments =
           effect.stream().skip(1).map(each -> each.getBytes(StandardCharsets.ISO_8859_1)).toArray();
-      assertThat(runner.wire(words)).doesNotContain("-ERR");
-      bytes += CommandRunner.encode(words).length;
+      assertThat(runner.wire(arguments)).doesNotContain("-ERR");
+      bytes += CommandRunner.encode(arguments).length;
     }
     return bytes;
   }

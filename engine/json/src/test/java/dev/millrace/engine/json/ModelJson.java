@@ -20,7 +20,7 @@ final class ModelJson {
   private static final List<String> NAMES = List.of("a", "b", "c", "d e", "ü\"");
 
   /** The location of a value: its parent container and its key or index. */
-  record Place(Object parent, Object key) {
+  record Location(Object parent, Object key) {
     Object get() {
       return parent instanceof Map<?, ?>
           ? Objects.requireNonNull(map(parent).get(key))
@@ -37,7 +37,7 @@ final class ModelJson {
   }
 
   /** A path and the locations that it matches. */
-  record Query(String path, List<Place> places) {}
+  record Query(String path, List<Location> locations) {}
 
   private final SplittableRandom random;
   private final List<Object> holder = new ArrayList<>(List.of(NULL));
@@ -121,13 +121,13 @@ final class ModelJson {
     return NAMES.get(random.nextInt(NAMES.size()));
   }
 
-  private static List<Place> children(Object value) {
-    List<Place> children = new ArrayList<>();
+  private static List<Location> children(Object value) {
+    List<Location> children = new ArrayList<>();
     if (value instanceof Map<?, ?> map) {
-      map.keySet().forEach(name -> children.add(new Place(map, name)));
+      map.keySet().forEach(name -> children.add(new Location(map, name)));
     }
     for (int i = 0; value instanceof List<?> list && i < list.size(); i++) {
-      children.add(new Place(list, i));
+      children.add(new Location(list, i));
     }
     return children;
   }
@@ -138,16 +138,16 @@ final class ModelJson {
    */
   Query query() {
     StringBuilder path = new StringBuilder("$");
-    Place place = new Place(holder, 0);
-    for (int steps = random.nextInt(1, 4); steps > 0 && !children(place.get()).isEmpty(); steps--) {
-      List<Place> children = children(place.get());
-      place = children.get(random.nextInt(children.size()));
-      boolean fromEnd = place.key() instanceof Integer && random.nextBoolean();
+    Location location = new Location(holder, 0);
+    for (int steps = random.nextInt(1, 4); steps > 0 && !children(location.get()).isEmpty(); steps--) {
+      List<Location> children = children(location.get());
+      location = children.get(random.nextInt(children.size()));
+      boolean fromEnd = location.key() instanceof Integer && random.nextBoolean();
       path.append('[')
-          .append(fromEnd ? (Integer) place.key() - children.size() : text(place.key()))
+          .append(fromEnd ? (Integer) location.key() - children.size() : text(location.key()))
           .append(']');
     }
-    List<Place> children = children(place.get());
+    List<Location> children = children(location.get());
     return switch (random.nextInt(8)) {
       case 0 -> new Query(path + "[*]", children);
       case 1 ->
@@ -163,12 +163,12 @@ final class ModelJson {
                   .filter(
                       each -> (each.get() instanceof Long n && n > 0) || each.get().equals(true))
                   .toList());
-      case 3 -> new Query(path + "..a", named(place.get(), new ArrayList<>()));
-      default -> new Query(path.toString(), List.of(place));
+      case 3 -> new Query(path + "..a", named(location.get(), new ArrayList<>()));
+      default -> new Query(path.toString(), List.of(location));
     };
   }
 
-  private static List<Place> named(Object value, List<Place> found) {
+  private static List<Location> named(Object value, List<Location> found) {
     children(value).stream().filter(each -> each.key().equals("a")).forEach(found::add);
     children(value).forEach(each -> named(each.get(), found));
     return found;
@@ -184,44 +184,44 @@ final class ModelJson {
     }
     Query query = query();
     List<Object> arguments = new ArrayList<>();
-    String name = query.places().isEmpty() ? "JSON.CLEAR" : change(query.places(), arguments);
+    String name = query.locations().isEmpty() ? "JSON.CLEAR" : change(query.locations(), arguments);
     arguments.addAll(0, List.of(name, key, query.path()));
     return arguments;
   }
 
-  private String change(List<Place> places, List<Object> arguments) {
-    Object value = value(places.size() == 1 ? 0 : 2);
+  private String change(List<Location> locations, List<Object> arguments) {
+    Object value = value(locations.size() == 1 ? 0 : 2);
     int from = random.nextInt(3);
     switch (random.nextInt(11)) {
       case 0, 1 -> {
         arguments.add(text(value));
-        places.forEach(place -> place.set(copy(value)));
+        locations.forEach(location -> location.set(copy(value)));
         return random.nextBoolean() ? "JSON.SET" : "JSON.MSET";
       }
       case 2 -> {
-        places.reversed().forEach(ModelJson::remove);
+        locations.reversed().forEach(ModelJson::remove);
         return "JSON.DEL";
       }
       case 3 -> {
-        Object patch = places.size() == 1 ? value : new LinkedHashMap<>(Map.of("b", value));
+        Object patch = locations.size() == 1 ? value : new LinkedHashMap<>(Map.of("b", value));
         arguments.add(text(patch));
-        places.reversed().forEach(place -> place.set(merge(place.get(), patch)));
+        locations.reversed().forEach(location -> location.set(merge(location.get(), patch)));
         return "JSON.MERGE";
       }
       case 4 -> {
         arguments.addAll(List.of(text(value), 7));
-        arrays(places, list -> list.addAll(List.of(copy(value), 7L)));
+        arrays(locations, list -> list.addAll(List.of(copy(value), 7L)));
         return "JSON.ARRAPPEND";
       }
       case 5 -> {
         arguments.addAll(List.of(0, text(value)));
-        arrays(places, list -> list.addFirst(copy(value)));
+        arrays(locations, list -> list.addFirst(copy(value)));
         return "JSON.ARRINSERT";
       }
       case 6 -> {
         arguments.add(from);
         arrays(
-            places,
+            locations,
             list ->
                 list.subList(
                         Math.max(0, Math.min(from, list.size() - 1)),
@@ -232,7 +232,7 @@ final class ModelJson {
       case 7 -> {
         arguments.addAll(List.of(from, -2));
         arrays(
-            places,
+            locations,
             list -> {
               list.subList(list.size() < 2 ? list.size() : list.size() - 1, list.size()).clear();
               list.subList(0, Math.min(from, list.size())).clear();
@@ -240,19 +240,19 @@ final class ModelJson {
         return "JSON.ARRTRIM";
       }
       default -> {
-        return changeScalars(places, arguments);
+        return changeScalars(locations, arguments);
       }
     }
   }
 
-  private String changeScalars(List<Place> places, List<Object> arguments) {
+  private String changeScalars(List<Location> locations, List<Object> arguments) {
     int kind = random.nextInt(3);
-    for (Place place : places) {
-      place.set(
-          switch (place.get()) {
+    for (Location location : locations) {
+      location.set(
+          switch (location.get()) {
             case Long number when kind == 0 -> number + 95;
             case String string when kind == 1 -> string + "\"z";
-            case Boolean truth when kind == 2 -> !truth;
+            case Boolean flag when kind == 2 -> !flag;
             case Object other -> other;
           });
     }
@@ -260,20 +260,20 @@ final class ModelJson {
     return List.of("JSON.NUMINCRBY", "JSON.STRAPPEND", "JSON.TOGGLE").get(kind);
   }
 
-  private static void arrays(List<Place> places, Consumer<List<Object>> change) {
-    places.stream()
-        .map(Place::get)
+  private static void arrays(List<Location> locations, Consumer<List<Object>> change) {
+    locations.stream()
+        .map(Location::get)
         .filter(List.class::isInstance)
         .map(ModelJson::list)
         .toList()
         .forEach(change);
   }
 
-  private static void remove(Place place) {
-    if (place.key() instanceof Integer index) {
-      list(place.parent()).remove((int) index);
+  private static void remove(Location location) {
+    if (location.key() instanceof Integer index) {
+      list(location.parent()).remove((int) index);
     } else {
-      map(place.parent()).remove(place.key());
+      map(location.parent()).remove(location.key());
     }
   }
 

@@ -29,7 +29,7 @@ final class Blocks {
   /**
    * The head of each size class's free list. Each free block starts with the address of the next.
    */
-  private final long[] spares = new long[SIZES];
+  private final long[] freeLists = new long[SIZES];
 
   private long spareBytes;
 
@@ -50,11 +50,11 @@ final class Blocks {
     if (size >= SIZES) {
       return (long) REALLOC.invokeExact(block, bytes);
     }
-    long spare = spares[(int) size];
+    long spare = freeLists[(int) size];
     if (block != 0 || spare == 0) {
       return (long) REALLOC.invokeExact(block, capacity(size));
     }
-    spares[(int) size] = Native.getLong(spare);
+    freeLists[(int) size] = Native.getLong(spare);
     spareBytes -= capacity(size);
     return spare;
   }
@@ -66,8 +66,8 @@ final class Blocks {
       FREE.invokeExact(block);
       return;
     }
-    Native.putLong(block, spares[(int) size]);
-    spares[(int) size] = block;
+    Native.putLong(block, freeLists[(int) size]);
+    freeLists[(int) size] = block;
     spareBytes += capacity(size);
   }
 
@@ -75,7 +75,7 @@ final class Blocks {
   void release() {
     try {
       for (int size = 0; size < SIZES; size++) {
-        while (spares[size] != 0) {
+        while (freeLists[size] != 0) {
           FREE.invokeExact(resize(0, capacity(size)));
         }
       }

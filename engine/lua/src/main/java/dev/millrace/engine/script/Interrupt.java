@@ -8,5 +8,5 @@ package dev.millrace.engine.script;
 @FunctionalInterface
 public interface Interrupt {
   /** True when the script must end now. */
-  boolean look();
+  boolean shouldAbort();
 }

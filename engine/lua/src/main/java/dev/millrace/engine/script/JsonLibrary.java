@@ -93,14 +93,14 @@ final class JsonLibrary {
       case LuaApi.TYPE_NIL -> out.add("null");
       default -> {
         if (type != LuaApi.TYPE_LIGHT_USER_DATA || LuaApi.toUserData(lua, -1) != 0) {
-          throw cannot(type, "type not supported");
+          throw cannotSerialize(type, "type not supported");
         }
         out.add("null");
       }
     }
   }
 
-  private static LuaError cannot(int type, String why) {
+  private static LuaError cannotSerialize(int type, String why) {
     return LuaError.positioned("Cannot serialise " + LuaValues.typeName(type) + ": " + why);
   }
 
@@ -147,7 +147,7 @@ final class JsonLibrary {
     }
     if (sparseRatio > 0 && max > (double) items * sparseRatio && max > sparseSafe) {
       if (sparseConvert == 0) {
-        throw cannot(LuaApi.TYPE_TABLE, "excessively sparse array");
+        throw cannotSerialize(LuaApi.TYPE_TABLE, "excessively sparse array");
       }
       return -1;
     }
@@ -184,7 +184,7 @@ final class JsonLibrary {
       } else if (type == LuaApi.TYPE_STRING) {
         string(LuaValues.bytes(lua, -2));
       } else {
-        throw cannot(type, "table key must be a number or string");
+        throw cannotSerialize(type, "table key must be a number or string");
       }
       out.add(':');
       value(lua, depth);
@@ -196,7 +196,7 @@ final class JsonLibrary {
   private void number(double value) {
     if (Double.isNaN(value) || Double.isInfinite(value)) {
       if (encodeInvalid == INVALID_REFUSED) {
-        throw cannot(LuaApi.TYPE_NUMBER, "must not be NaN or Inf");
+        throw cannotSerialize(LuaApi.TYPE_NUMBER, "must not be NaN or Inf");
       }
       if (encodeInvalid == INVALID_NULL) {
         out.add("null");
@@ -258,15 +258,15 @@ final class JsonLibrary {
     return 1;
   }
 
-  private static void fill(long lua, int arguments) {
+  private static void padArguments(long lua, int arguments) {
     if (LuaApi.top(lua) > arguments) {
       throw LuaError.argument(arguments + 1, "found too many arguments");
     }
     LuaApi.setTop(lua, arguments);
   }
 
-  private static int integer(long lua, int index, int now, int min, int max) {
-    int value = now;
+  private static int integer(long lua, int index, int current, int min, int max) {
+    int value = current;
     if (LuaApi.type(lua, index) != LuaApi.TYPE_NIL) {
       value = LuaValues.checkInt(lua, index);
       if (value < min || value > max) {
@@ -277,15 +277,15 @@ final class JsonLibrary {
     return value;
   }
 
-  private static int option(long lua, int index, int now, List<String> words) {
-    int value = now;
+  private static int option(long lua, int index, int current, List<String> options) {
+    int value = current;
     int type = LuaApi.type(lua, index);
     if (type == LuaApi.TYPE_BOOLEAN) {
       value = LuaApi.toBoolean(lua, index) ? 1 : 0;
     } else if (type != LuaApi.TYPE_NIL) {
       LuaValues.checkBytes(lua, index);
       String word = LuaValues.text(lua, index);
-      value = words.indexOf(word);
+      value = options.indexOf(word);
       if (value < 0) {
         throw LuaError.argument(index, "invalid option '" + word + "'");
       }
@@ -293,13 +293,13 @@ final class JsonLibrary {
     if (value <= 1) {
       LuaApi.pushBoolean(lua, value);
     } else {
-      LuaValues.push(lua, words.get(value));
+      LuaValues.push(lua, options.get(value));
     }
     return value;
   }
 
   private int sparseArray(long lua) {
-    fill(lua, 3);
+    padArguments(lua, 3);
     sparseConvert = option(lua, 1, sparseConvert, OFF_ON);
     sparseRatio = integer(lua, 2, sparseRatio, 0, Integer.MAX_VALUE);
     sparseSafe = integer(lua, 3, sparseSafe, 0, Integer.MAX_VALUE);
@@ -307,43 +307,43 @@ final class JsonLibrary {
   }
 
   private int setEncodeDepth(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     encodeDepth = integer(lua, 1, encodeDepth, 1, Integer.MAX_VALUE);
     return 1;
   }
 
   private int setDecodeDepth(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     decodeDepth = integer(lua, 1, decodeDepth, 1, Integer.MAX_VALUE);
     return 1;
   }
 
   private int setPrecision(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     precision = integer(lua, 1, precision, 1, DEFAULT_PRECISION);
     return 1;
   }
 
   private int setKeepBuffer(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     keepBuffer = option(lua, 1, keepBuffer, OFF_ON);
     return 1;
   }
 
   private int setEncodeInvalid(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     encodeInvalid = option(lua, 1, encodeInvalid, OFF_ON_NULL);
     return 1;
   }
 
   private int setMarkArrays(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     markArrays = option(lua, 1, markArrays, OFF_ON);
     return 1;
   }
 
   private int setDecodeInvalid(long lua) {
-    fill(lua, 1);
+    padArguments(lua, 1);
     decodeInvalid = option(lua, 1, decodeInvalid, OFF_ON);
     return 1;
   }

@@ -43,48 +43,48 @@ public final class LuaApi {
   private static final MethodHandle CLOSE =
       LuaLibrary.handle("lua_close", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final MethodHandle TOP =
-      LuaLibrary.quickHandle("lua_gettop", FunctionDescriptor.of(JAVA_INT, JAVA_LONG));
+      LuaLibrary.criticalHandle("lua_gettop", FunctionDescriptor.of(JAVA_INT, JAVA_LONG));
   private static final MethodHandle SET_TOP =
-      LuaLibrary.quickHandle("lua_settop", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_settop", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_VALUE =
-      LuaLibrary.quickHandle("lua_pushvalue", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_pushvalue", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle REMOVE =
-      LuaLibrary.quickHandle("lua_remove", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_remove", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle INSERT =
-      LuaLibrary.quickHandle("lua_insert", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_insert", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle REPLACE =
       LuaLibrary.handle("lua_replace", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle CHECK_STACK =
       LuaLibrary.handle("lua_checkstack", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TYPE =
-      LuaLibrary.quickHandle("lua_type", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_type", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_NUMBER =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_tonumber", FunctionDescriptor.of(JAVA_DOUBLE, JAVA_LONG, JAVA_INT));
   private static final MethodHandle IS_NUMBER =
-      LuaLibrary.quickHandle("lua_isnumber", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_isnumber", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_BOOLEAN =
-      LuaLibrary.quickHandle("lua_toboolean", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_toboolean", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_LSTRING =
       LuaLibrary.handle(
           "lua_tolstring", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_LONG));
   private static final MethodHandle TO_POINTER =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_topointer", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_USER_DATA =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_touserdata", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_CFUNCTION =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_tocfunction", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle OBJECT_LENGTH =
       LuaLibrary.handle("lua_objlen", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_NIL =
-      LuaLibrary.quickHandle("lua_pushnil", FunctionDescriptor.ofVoid(JAVA_LONG));
+      LuaLibrary.criticalHandle("lua_pushnil", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final MethodHandle PUSH_NUMBER =
-      LuaLibrary.quickHandle("lua_pushnumber", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_DOUBLE));
+      LuaLibrary.criticalHandle("lua_pushnumber", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_DOUBLE));
   private static final MethodHandle PUSH_BOOLEAN =
-      LuaLibrary.quickHandle("lua_pushboolean", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_pushboolean", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_LSTRING =
       LuaLibrary.handle(
           "lua_pushlstring", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, JAVA_LONG));
@@ -92,12 +92,12 @@ public final class LuaApi {
       LuaLibrary.handle(
           "lua_pushcclosure", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_LIGHT_USER_DATA =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_pushlightuserdata", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG));
   private static final MethodHandle RAW_GET =
-      LuaLibrary.quickHandle("lua_rawget", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_rawget", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle RAW_GET_AT =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_rawgeti", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT, JAVA_INT));
   private static final MethodHandle RAW_SET =
       LuaLibrary.handle("lua_rawset", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
@@ -107,7 +107,7 @@ public final class LuaApi {
       LuaLibrary.handle(
           "lua_createtable", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT, JAVA_INT));
   private static final MethodHandle GET_METATABLE =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_getmetatable", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle SET_METATABLE =
       LuaLibrary.handle("lua_setmetatable", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
@@ -119,10 +119,10 @@ public final class LuaApi {
   private static final MethodHandle COLLECT =
       LuaLibrary.handle("lua_gc", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT, JAVA_INT));
   private static final MethodHandle SET_HOOK =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_sethook", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_INT));
   private static final MethodHandle GET_STACK =
-      LuaLibrary.quickHandle(
+      LuaLibrary.criticalHandle(
           "lua_getstack", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT, JAVA_LONG));
   private static final MethodHandle GET_INFO =
       LuaLibrary.handle(

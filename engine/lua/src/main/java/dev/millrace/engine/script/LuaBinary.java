@@ -31,20 +31,20 @@ final class LuaBinary {
   /**
    * Loads the library for the lifetime of the process.
    *
-   * @param folders fallback directories for a temporary file, in order of preference
+   * @param directories fallback directories for a temporary file, in order of preference
    * @throws IOException if all attempts fail, with the reason for each
    */
-  static SymbolLookup load(List<Path> folders) throws IOException {
+  static SymbolLookup load(List<Path> directories) throws IOException {
     byte[] library = read();
-    List<String> refusals = new ArrayList<>();
+    List<String> failures = new ArrayList<>();
     if (LINUX) {
       try {
         return loadFromMemory(library);
       } catch (IOException e) {
-        refusals.add("from memory: " + e.getMessage());
+        failures.add("from memory: " + e.getMessage());
       }
     }
-    return loadFromFolder(library, folders, refusals);
+    return loadFromDirectory(library, directories, failures);
   }
 
   private static String system() {
@@ -53,8 +53,8 @@ final class LuaBinary {
 
   private static String resource() {
     boolean arm = System.getProperty("os.arch", "").equals("aarch64");
-    String ending = LINUX ? ".so" : ".dylib";
-    return (arm ? "liblua51arm64" : "liblua5164") + ending;
+    String extension = LINUX ? ".so" : ".dylib";
+    return (arm ? "liblua51arm64" : "liblua5164") + extension;
   }
 
   static byte[] read() throws IOException {
@@ -94,15 +94,15 @@ final class LuaBinary {
   /**
    * Loads the library from a temporary file, trying each directory in turn.
    *
-   * @param refusals the failures of earlier attempts, for the error message
+   * @param failures the failures of earlier attempts, for the error message
    */
-  static SymbolLookup loadFromFolder(byte[] library, List<Path> folders, List<String> refusals)
+  static SymbolLookup loadFromDirectory(byte[] library, List<Path> directories, List<String> failures)
       throws IOException {
-    List<String> all = new ArrayList<>(refusals);
-    for (Path folder : folders) {
+    List<String> all = new ArrayList<>(failures);
+    for (Path directory : directories) {
       try {
         // Always a new file, accessible only to its owner.
-        Path file = Files.createTempFile(folder, "millrace-lua-", null);
+        Path file = Files.createTempFile(directory, "millrace-lua-", null);
         try {
           Files.write(file, library);
           return open(file.toString());
@@ -111,7 +111,7 @@ final class LuaBinary {
         }
       } catch (IOException e) {
         String why = e.getMessage();
-        all.add("from " + folder + ": " + (why == null ? e : why));
+        all.add("from " + directory + ": " + (why == null ? e : why));
       }
     }
     throw new IOException("cannot load the Lua library " + String.join("; or ", all));

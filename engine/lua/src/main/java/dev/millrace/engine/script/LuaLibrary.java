@@ -26,13 +26,13 @@ public final class LuaLibrary {
   /**
    * Loads the library once per process.
    *
-   * @param folders directories for a temporary file if loading from memory fails, in order of
+   * @param directories directories for a temporary file if loading from memory fails, in order of
    *     preference
    * @throws IOException if all attempts fail, with the reason for each
    */
-  public static synchronized void load(List<Path> folders) throws IOException {
+  public static synchronized void load(List<Path> directories) throws IOException {
     if (symbols == null) {
-      symbols = LuaBinary.load(folders);
+      symbols = LuaBinary.load(directories);
     }
   }
 
@@ -58,11 +58,11 @@ public final class LuaLibrary {
    * A handle to a short C function that neither allocates nor raises errors. The call skips the
    * JVM's thread state transition, which is most of its cost.
    */
-  static MethodHandle quickHandle(String function, FunctionDescriptor type) {
+  static MethodHandle criticalHandle(String function, FunctionDescriptor type) {
     return LINKER.downcallHandle(find(function), type, Linker.Option.critical(false));
   }
 
-  /** Like {@link #quickHandle}, for a libc function. */
+  /** Like {@link #criticalHandle}, for a libc function. */
   static MethodHandle systemHandle(String function, FunctionDescriptor type) {
     return LINKER.downcallHandle(
         LINKER.defaultLookup().findOrThrow(function), type, Linker.Option.critical(false));

@@ -30,7 +30,7 @@ final class LuaMemory {
   private static final int VALUE_BYTES = 16;
 
   /** The initial size of a Lua 5.1 stack: {@code BASIC_STACK_SIZE + EXTRA_STACK} = 45 values. */
-  private static final int FIRST_STACK_BYTES = 45 * VALUE_BYTES;
+  private static final int INITIAL_STACK_BYTES = 45 * VALUE_BYTES;
 
   /**
    * Padding after each Lua stack to absorb overflows: room for twice Lua's limit of 200 parameters.
@@ -41,7 +41,7 @@ final class LuaMemory {
    * The address of the first, usually only, Lua stack. It is not in {@link #otherStacks}, to avoid
    * boxing.
    */
-  private long oneStack;
+  private long firstStack;
 
   private final Set<Long> otherStacks = new HashSet<>();
   private final Blocks blocks = new Blocks();
@@ -94,7 +94,7 @@ final class LuaMemory {
   @SuppressWarnings("unused") // called from C
   long allocate(long data, long block, long oldBytes, long newBytes) {
     try {
-      boolean stack = block == 0 ? newBytes == FIRST_STACK_BYTES : isStack(block, oldBytes);
+      boolean stack = block == 0 ? newBytes == INITIAL_STACK_BYTES : isStack(block, oldBytes);
       long margin = stack ? STACK_MARGIN_BYTES : 0;
       long taken = block == 0 ? 0 : oldBytes + margin;
       if (newBytes == 0) {
@@ -129,21 +129,21 @@ final class LuaMemory {
 
   private boolean isStack(long block, long bytes) {
     return bytes % VALUE_BYTES == 0
-        && bytes >= FIRST_STACK_BYTES / 2
-        && (block == oneStack || (!otherStacks.isEmpty() && otherStacks.contains(block)));
+        && bytes >= INITIAL_STACK_BYTES / 2
+        && (block == firstStack || (!otherStacks.isEmpty() && otherStacks.contains(block)));
   }
 
   private void remember(long stack) {
-    if (oneStack == 0) {
-      oneStack = stack;
+    if (firstStack == 0) {
+      firstStack = stack;
     } else {
       otherStacks.add(stack);
     }
   }
 
   private void forget(long stack) {
-    if (stack == oneStack) {
-      oneStack = 0;
+    if (stack == firstStack) {
+      firstStack = 0;
     } else if (stack != 0) {
       otherStacks.remove(stack);
     }

@@ -97,7 +97,7 @@ public final class LuaState implements AutoCloseable {
           lookup
               .findVirtual(
                   LuaState.class,
-                  "lookAround",
+                  "onCountHook",
                   MethodType.methodType(void.class, long.class, long.class))
               .bindTo(this);
     } catch (ReflectiveOperationException e) {
@@ -155,10 +155,10 @@ public final class LuaState implements AutoCloseable {
       LuaValues.push(lua, "long string delimiter too long");
       return false;
     }
-    String known = LuaValues.toZero(name);
+    String chunkName = LuaValues.untilNul(name);
     // Keep the chunk name alive on the stack. Lua interns strings, so the parser uses this same
     // instance.
-    LuaValues.push(lua, known);
+    LuaValues.push(lua, chunkName);
     boolean before = memory.unbounded(false);
     LuaApi.collect(lua, LuaApi.COLLECT_STOP, 0);
     try (Arena temporary = Arena.ofConfined()) {
@@ -167,7 +167,7 @@ public final class LuaState implements AutoCloseable {
       boolean binary = source.length > 0 && source[0] == Native.BINARY_CHUNK;
       byte[] text = binary ? spaced(source) : source;
       return LuaApi.loadBuffer(
-              lua, Native.bytes(temporary, text), text.length, Native.cString(temporary, known))
+              lua, Native.bytes(temporary, text), text.length, Native.cString(temporary, chunkName))
           == 0;
     } finally {
       LuaApi.collect(lua, LuaApi.COLLECT_RESTART, 0);
@@ -221,9 +221,9 @@ public final class LuaState implements AutoCloseable {
    */
   boolean protectedCall(long lua, int arguments, int results) {
     boolean before = memory.unbounded(false);
-    boolean well;
+    boolean ok;
     try {
-      well = LuaApi.protectedCall(lua, arguments, results, 0) == 0;
+      ok = LuaApi.protectedCall(lua, arguments, results, 0) == 0;
     } finally {
       memory.unbounded(before);
     }
@@ -235,10 +235,10 @@ public final class LuaState implements AutoCloseable {
           stopping ? LuaApi.MASK_LINE : LuaApi.MASK_COUNT,
           INSTRUCTIONS_PER_POLL);
     }
-    if (!well && stopping) {
+    if (!ok && stopping) {
       replaceStopMessage(lua);
     }
-    return well;
+    return ok;
   }
 
   /** Replaces the raw abort message on top of the stack with the real error. */
@@ -274,7 +274,7 @@ public final class LuaState implements AutoCloseable {
 
   private int raise(long lua, LuaError error) {
     raising = true;
-    if (++errors % ERRORS_PER_POLL == 0 && interrupt.look()) {
+    if (++errors % ERRORS_PER_POLL == 0 && interrupt.shouldAbort()) {
       // Check here too whether to abort the script. Normally the instruction count hook does that.
       // But each caught error resets the count, so a script that keeps catching errors might never
       // trigger the hook.
@@ -286,7 +286,7 @@ public final class LuaState implements AutoCloseable {
       return 0;
     }
     switch (error.kind()) {
-      case POSITIONED -> LuaValues.push(lua, LuaValues.place(lua, 1) + error.text());
+      case POSITIONED -> LuaValues.push(lua, LuaValues.position(lua, 1) + error.text());
       case ARGUMENT ->
           LuaValues.push(lua, LuaValues.badArgument(lua, (int) error.detail(), error.text()));
       case TABLE, REPLIED -> LuaValues.pushError(lua, error.text(), error.kind() == Kind.REPLIED);
@@ -300,15 +300,15 @@ public final class LuaState implements AutoCloseable {
    * Checks whether to abort the script. Slow Java functions call this, because they do not advance
    * Lua's instruction count.
    */
-  public void look(long lua) {
-    lookAround(lua, 0);
+  public void pollInterrupt(long lua) {
+    onCountHook(lua, 0);
   }
 
   /** The instruction count hook. */
   @SuppressWarnings("unused") // the C signature requires the second parameter
-  private void lookAround(long lua, long activation) {
+  private void onCountHook(long lua, long activation) {
     try {
-      if (!stopping && interrupt.look()) {
+      if (!stopping && interrupt.shouldAbort()) {
         stopping = true;
       }
     } catch (RuntimeException | Error unexpected) {
@@ -332,7 +332,7 @@ public final class LuaState implements AutoCloseable {
       LuaApi.setTop(lua, 0);
       LuaValues.pushError(lua, "ERR " + text, false);
     }
-    LuaValues.notePlace(lua, 1);
+    LuaValues.addPosition(lua, 1);
     return 1;
   }
 

@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
 public final class LuaValues {
   private static final Arena CONSTANTS = Arena.global();
   private static final long NAME = Native.cString(CONSTANTS, "n");
-  private static final long PLACE = Native.cString(CONSTANTS, "Sl");
+  private static final long POSITION = Native.cString(CONSTANTS, "Sl");
   private static final long ALL = Native.cString(CONSTANTS, "nSl");
   private static final int ACTIVATION_BYTES = 128;
   private static final int STAGING_BYTES = 4096;
@@ -112,7 +112,7 @@ public final class LuaValues {
   }
 
   /** Returns at most the first {@code charsMax} bytes of a string or number, as text. */
-  public static String beginning(long lua, int index, int charsMax) {
+  public static String prefix(long lua, int index, int charsMax) {
     ByteBuffer all = view(lua, index);
     byte[] first = new byte[Math.min(charsMax, all.remaining())];
     all.get(first);
@@ -130,11 +130,11 @@ public final class LuaValues {
   }
 
   /** A string or number as C reads it: up to its first zero byte. */
-  public static String textToZero(long lua, int index) {
-    return toZero(text(lua, index));
+  public static String textUntilNul(long lua, int index) {
+    return untilNul(text(lua, index));
   }
 
-  static String toZero(String text) {
+  static String untilNul(String text) {
     int end = text.indexOf(0);
     return end < 0 ? text : text.substring(0, end);
   }
@@ -196,11 +196,11 @@ public final class LuaValues {
   }
 
   /** The source position of a stack level as a message prefix: {@code user_script:1: }. */
-  static String place(long lua, int level) {
+  static String position(long lua, int level) {
     try (Arena arena = Arena.ofConfined()) {
       long activation = Native.allocate(arena, ACTIVATION_BYTES);
       if (LuaApi.getStack(lua, level, activation)) {
-        LuaApi.getInfo(lua, PLACE, activation);
+        LuaApi.getInfo(lua, POSITION, activation);
         int line = Native.getInt(activation + 40);
         if (line > 0) {
           return Native.text(activation + 56) + ":" + line + ": ";
@@ -214,21 +214,21 @@ public final class LuaValues {
   static String badArgument(long lua, int argument, String why) {
     try (Arena arena = Arena.ofConfined()) {
       long activation = Native.allocate(arena, ACTIVATION_BYTES);
-      String place = place(lua, 1);
+      String position = position(lua, 1);
       if (!LuaApi.getStack(lua, 0, activation)) {
-        return place + "bad argument #" + argument + " (" + why + ")";
+        return position + "bad argument #" + argument + " (" + why + ")";
       }
       LuaApi.getInfo(lua, NAME, activation);
-      long named = Native.getLong(activation + 8);
-      String name = named == 0 ? "?" : Native.text(named);
+      long nameAddress = Native.getLong(activation + 8);
+      String name = nameAddress == 0 ? "?" : Native.text(nameAddress);
       int shown = argument;
       if (Native.text(Native.getLong(activation + 16)).equals("method")) {
         shown--;
         if (shown == 0) {
-          return place + "calling '" + name + "' on bad self (" + why + ")";
+          return position + "calling '" + name + "' on bad self (" + why + ")";
         }
       }
-      return place + "bad argument #" + shown + " to '" + name + "' (" + why + ")";
+      return position + "bad argument #" + shown + " to '" + name + "' (" + why + ")";
     }
   }
 
@@ -236,7 +236,7 @@ public final class LuaValues {
    * Adds the source and line to the error table at {@code index}. The position is that of the
    * failing function, or of its caller if the failing function is written in C.
    */
-  static void notePlace(long lua, int index) {
+  static void addPosition(long lua, int index) {
     try (Arena arena = Arena.ofConfined()) {
       long activation = Native.allocate(arena, ACTIVATION_BYTES);
       if (!LuaApi.getStack(lua, 1, activation)) {

@@ -170,10 +170,10 @@ final class MessagePackLibrary {
     }
     LuaApi.setTop(lua, 1);
     boolean all = limit == 0 && offset == 0;
-    int most = all ? Integer.MAX_VALUE : limit;
+    int maxCount = all ? Integer.MAX_VALUE : limit;
     Reader reader = new Reader(data, offset);
     int count = 0;
-    while (reader.at < data.length && count < most) {
+    while (reader.at < data.length && count < maxCount) {
       if (!LuaApi.checkStack(lua, 8)) {
         throw LuaError.positioned("stack overflow (too many values to unpack)");
       }

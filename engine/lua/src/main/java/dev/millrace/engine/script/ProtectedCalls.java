@@ -92,7 +92,7 @@ final class ProtectedCalls {
           break;
         }
         if (!LuaValues.isText(lua, -1)) {
-          LuaValues.push(lua, LuaValues.place(lua, 1) + READER_MUST_RETURN_A_STRING);
+          LuaValues.push(lua, LuaValues.position(lua, 1) + READER_MUST_RETURN_A_STRING);
           return failed(lua);
         }
         byte[] piece = LuaValues.bytes(lua, -1);

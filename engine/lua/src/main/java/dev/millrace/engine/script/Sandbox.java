@@ -93,10 +93,10 @@ public final class Sandbox {
       LuaValues.field(lua, from, name);
       LuaValues.setField(lua, to, name);
     }
-    offerReplacements(lua, from, to, random);
+    exposeReplacements(lua, from, to, random);
     for (String name : LIBRARIES) {
       LuaValues.field(lua, from, name);
-      offerLibrary(lua, to, name);
+      exposeLibrary(lua, to, name);
     }
     List<LuaModule> own =
         List.of(
@@ -107,8 +107,8 @@ public final class Sandbox {
     for (List<LuaModule> group : List.of(own, modules)) {
       for (LuaModule module : group) {
         module.push(state, lua);
-        offerLibrary(lua, to, module.name());
-        offerAliases(lua, to, module);
+        exposeLibrary(lua, to, module.name());
+        exposeAliases(lua, to, module);
       }
     }
     stringMetaTable = protectStrings(lua, to);
@@ -117,7 +117,7 @@ public final class Sandbox {
     LuaApi.pushValue(lua, to);
     globals = protect(lua);
     globalsPointer = readOnly[globals];
-    watchMissing(lua, to);
+    rejectMissingGlobals(lua, to);
     LuaApi.pushValue(lua, -1);
     LuaValues.setField(lua, to, "_G");
     LuaApi.replace(lua, LuaApi.GLOBALS);
@@ -131,34 +131,34 @@ public final class Sandbox {
     return address;
   }
 
-  private void offerReplacements(long lua, int from, int to, RandomNumbers random) {
+  private void exposeReplacements(long lua, int from, int to, RandomNumbers random) {
     LuaApi.pushClosure(lua, nextAddress, 0);
     LuaValues.setField(lua, to, "next");
-    offer(lua, to, "pairs", this::pairs);
-    offer(lua, to, "rawget", this::rawGet);
-    offer(lua, to, "rawset", this::rawSet);
-    offer(lua, to, "getmetatable", this::getMetatable);
-    offer(lua, to, "setmetatable", this::setMetatable);
-    offer(lua, to, "unpack", this::unpack);
-    offer(lua, to, "pcall", calls::pcall);
-    offer(lua, to, "xpcall", calls.xpcall(nativeOf(lua, from, "xpcall")));
-    offer(lua, to, "load", calls.load(nativeOf(lua, from, "load")));
-    offer(lua, to, "loadstring", calls.loadString(nativeOf(lua, from, "loadstring")));
+    expose(lua, to, "pairs", this::pairs);
+    expose(lua, to, "rawget", this::rawGet);
+    expose(lua, to, "rawset", this::rawSet);
+    expose(lua, to, "getmetatable", this::getMetatable);
+    expose(lua, to, "setmetatable", this::setMetatable);
+    expose(lua, to, "unpack", this::unpack);
+    expose(lua, to, "pcall", calls::pcall);
+    expose(lua, to, "xpcall", calls.xpcall(nativeOf(lua, from, "xpcall")));
+    expose(lua, to, "load", calls.load(nativeOf(lua, from, "load")));
+    expose(lua, to, "loadstring", calls.loadString(nativeOf(lua, from, "loadstring")));
     LuaValues.field(lua, from, "table");
-    offer(lua, LuaApi.top(lua), "insert", this::insert);
+    expose(lua, LuaApi.top(lua), "insert", this::insert);
     LuaApi.setTop(lua, -2);
     LuaValues.field(lua, from, "math");
-    offer(lua, LuaApi.top(lua), "random", random::next);
-    offer(lua, LuaApi.top(lua), "randomseed", random::seed);
+    expose(lua, LuaApi.top(lua), "random", random::next);
+    expose(lua, LuaApi.top(lua), "randomseed", random::seed);
     LuaApi.setTop(lua, -2);
   }
 
-  private void offer(long lua, int table, String name, LuaFunction function) {
+  private void expose(long lua, int table, String name, LuaFunction function) {
     state.push(lua, function);
     LuaValues.setField(lua, table, name);
   }
 
-  private static void offerAliases(long lua, int to, LuaModule module) {
+  private static void exposeAliases(long lua, int to, LuaModule module) {
     for (String alias : module.aliases()) {
       LuaValues.field(lua, to, module.name());
       LuaValues.setField(lua, to, alias);
@@ -166,7 +166,7 @@ public final class Sandbox {
   }
 
   /** Pops the table on top of the stack and exposes it to scripts as a read-only global. */
-  private void offerLibrary(long lua, int to, String name) {
+  private void exposeLibrary(long lua, int to, String name) {
     protect(lua);
     LuaValues.setField(lua, to, name);
   }
@@ -177,25 +177,25 @@ public final class Sandbox {
    * @return the proxy's index in {@link #readOnly}
    */
   private int protect(long lua) {
-    int number = readOnlyCount;
-    if (number == readOnly.length) {
-      readOnly = Arrays.copyOf(readOnly, number * 2);
+    int proxyIndex = readOnlyCount;
+    if (proxyIndex == readOnly.length) {
+      readOnly = Arrays.copyOf(readOnly, proxyIndex * 2);
     }
     readOnlyCount++;
-    int trueTable = LuaApi.top(lua);
-    LuaApi.pushValue(lua, trueTable);
-    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + number);
+    int backingTable = LuaApi.top(lua);
+    LuaApi.pushValue(lua, backingTable);
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + proxyIndex);
     LuaApi.createTable(lua, 0, 0);
-    readOnly[number] = LuaApi.toPointer(lua, -1);
+    readOnly[proxyIndex] = LuaApi.toPointer(lua, -1);
     LuaApi.createTable(lua, 0, 2);
     int meta = LuaApi.top(lua);
-    LuaApi.pushValue(lua, trueTable);
+    LuaApi.pushValue(lua, backingTable);
     LuaValues.setField(lua, meta, "__index");
     LuaApi.pushClosure(lua, refuseAddress, 0);
     LuaValues.setField(lua, meta, "__newindex");
     LuaApi.setMetatable(lua, -2);
-    LuaApi.replace(lua, trueTable);
-    return number;
+    LuaApi.replace(lua, backingTable);
+    return proxyIndex;
   }
 
   /**
@@ -208,16 +208,16 @@ public final class Sandbox {
     int meta = LuaApi.top(lua);
     LuaValues.field(lua, to, "string");
     LuaValues.setField(lua, meta, "__index");
-    int number = protect(lua);
+    int proxyIndex = protect(lua);
     // Keep the proxy in the registry, for getmetatable to return.
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 1);
     LuaApi.setTop(lua, to);
-    return number;
+    return proxyIndex;
   }
 
   /** Makes reading a global variable that does not exist an error. */
-  private void watchMissing(long lua, int to) {
-    watch(lua, to);
+  private void rejectMissingGlobals(long lua, int to) {
+    rejectMissingFields(lua, to);
     LuaApi.getMetatable(lua, to);
     protect(lua);
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 2);
@@ -225,13 +225,13 @@ public final class Sandbox {
 
   private static int missing(long lua) {
     String name =
-        LuaValues.isText(lua, 2) ? LuaValues.textToZero(lua, 2) : LuaValues.describe(lua, 2);
+        LuaValues.isText(lua, 2) ? LuaValues.textUntilNul(lua, 2) : LuaValues.describe(lua, 2);
     throw LuaError.positioned(
         "Script attempted to access nonexistent global variable '" + name + "'");
   }
 
-  private long backingPointer(long lua, int number) {
-    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + number);
+  private long backingPointer(long lua, int proxyIndex) {
+    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + proxyIndex);
     long pointer = LuaApi.toPointer(lua, -1);
     LuaApi.setTop(lua, -2);
     return pointer;
@@ -266,36 +266,36 @@ public final class Sandbox {
   }
 
   /**
-   * Builds the restricted environment that {@link #narrow} switches to. It contains only the given
+   * Builds the restricted environment that {@link #restrictGlobals} switches to. It contains only the given
    * module. Reading any other global, or a missing field of the module, is an error.
    */
-  public void prepareNarrow(LuaModule only) {
+  public void prepareRestricted(LuaModule only) {
     long lua = state.main();
     int top = LuaApi.top(lua);
     LuaApi.createTable(lua, 0, 1);
     only.push(state, lua);
-    watch(lua, top + 2);
+    rejectMissingFields(lua, top + 2);
     protect(lua);
     LuaValues.setField(lua, top + 1, only.name());
-    offerAliases(lua, top + 1, only);
-    watch(lua, top + 1);
+    exposeAliases(lua, top + 1, only);
+    rejectMissingFields(lua, top + 1);
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 3);
   }
 
   /**
-   * Switches to the restricted globals built by {@link #prepareNarrow}, until {@link #widen} is
+   * Switches to the restricted globals built by {@link #prepareRestricted}, until {@link #restoreGlobals} is
    * called.
    */
-  public void narrow() {
-    showGlobals(FIRST_BACKING_TABLE - 3);
+  public void restrictGlobals() {
+    switchGlobals(FIRST_BACKING_TABLE - 3);
   }
 
-  /** Restores the full set of globals after {@link #narrow}. */
-  public void widen() {
-    showGlobals(FIRST_BACKING_TABLE + globals);
+  /** Restores the full set of globals after {@link #restrictGlobals}. */
+  public void restoreGlobals() {
+    switchGlobals(FIRST_BACKING_TABLE + globals);
   }
 
-  private void showGlobals(int registered) {
+  private void switchGlobals(int registered) {
     long lua = state.main();
     int top = LuaApi.top(lua);
     pushGlobalsMeta(lua);
@@ -310,7 +310,7 @@ public final class Sandbox {
     LuaApi.remove(lua, -2);
   }
 
-  private void watch(long lua, int table) {
+  private void rejectMissingFields(long lua, int table) {
     LuaApi.createTable(lua, 0, 1);
     LuaApi.pushClosure(lua, missingAddress, 0);
     LuaValues.setField(lua, LuaApi.top(lua) - 1, "__index");
@@ -321,7 +321,7 @@ public final class Sandbox {
    * Looks up the table at the given stack index among the read-only proxies. Returns its position
    * in {@link #readOnly}, or -1 if it is not a proxy.
    */
-  private int numberOf(long lua, int index) {
+  private int proxyIndexOf(long lua, int index) {
     if (LuaApi.type(lua, index) != LuaApi.TYPE_TABLE) {
       return -1;
     }
@@ -335,8 +335,8 @@ public final class Sandbox {
   }
 
   /** Replaces a read-only proxy on the stack with its backing table. */
-  private void unwrap(long lua, int index, int number) {
-    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + number);
+  private void unwrap(long lua, int index, int proxyIndex) {
+    LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE + proxyIndex);
     LuaApi.replace(lua, index);
   }
 
@@ -344,10 +344,10 @@ public final class Sandbox {
     if (LuaApi.type(lua, 1) != LuaApi.TYPE_TABLE) {
       throw LuaError.raisedBy(nativeNext);
     }
-    int number = numberOf(lua, 1);
+    int proxyIndex = proxyIndexOf(lua, 1);
     LuaApi.setTop(lua, 2);
-    if (number >= 0) {
-      unwrap(lua, 1, number);
+    if (proxyIndex >= 0) {
+      unwrap(lua, 1, proxyIndex);
     }
     // Use a protected call, because Lua's next raises an error for a key that is not in the table.
     LuaApi.pushClosure(lua, nativeNext, 0);
@@ -363,7 +363,7 @@ public final class Sandbox {
       throw LuaError.raisedBy(nativePairs);
     }
     LuaApi.setTop(lua, 1);
-    if (numberOf(lua, 1) >= 0) {
+    if (proxyIndexOf(lua, 1) >= 0) {
       LuaApi.pushClosure(lua, nextAddress, 0);
     } else {
       LuaApi.pushClosure(lua, nativeNext, 0);
@@ -374,20 +374,20 @@ public final class Sandbox {
   }
 
   private int rawGet(long lua) {
-    int number = numberOf(lua, 1);
+    int proxyIndex = proxyIndexOf(lua, 1);
     if (LuaApi.type(lua, 1) != LuaApi.TYPE_TABLE || LuaApi.top(lua) < 2) {
       throw LuaError.raisedBy(nativeRawGet);
     }
     LuaApi.setTop(lua, 2);
-    if (number >= 0) {
-      unwrap(lua, 1, number);
+    if (proxyIndex >= 0) {
+      unwrap(lua, 1, proxyIndex);
     }
     LuaApi.rawGet(lua, 1);
     return 1;
   }
 
   private int rawSet(long lua) {
-    if (numberOf(lua, 1) >= 0) {
+    if (proxyIndexOf(lua, 1) >= 0) {
       throw LuaError.plain(READ_ONLY);
     }
     if (LuaApi.type(lua, 1) != LuaApi.TYPE_TABLE || LuaApi.top(lua) < 3 || !isKey(lua, 2)) {
@@ -408,8 +408,8 @@ public final class Sandbox {
     if (LuaApi.top(lua) == 0) {
       throw LuaError.raisedBy(nativeGetMetatable);
     }
-    int number = numberOf(lua, 1);
-    if (number >= 0) {
+    int proxyIndex = proxyIndexOf(lua, 1);
+    if (proxyIndex >= 0) {
       if (LuaApi.toPointer(lua, 1) == globalsPointer) {
         LuaApi.rawGetAt(lua, LuaApi.REGISTRY, FIRST_BACKING_TABLE - 2);
       } else {
@@ -433,7 +433,7 @@ public final class Sandbox {
   }
 
   private int setMetatable(long lua) {
-    if (numberOf(lua, 1) >= 0) {
+    if (proxyIndexOf(lua, 1) >= 0) {
       throw LuaError.plain(READ_ONLY);
     }
     int type = LuaApi.type(lua, 2);
@@ -475,7 +475,7 @@ public final class Sandbox {
   }
 
   private int insert(long lua) {
-    if (numberOf(lua, 1) >= 0) {
+    if (proxyIndexOf(lua, 1) >= 0) {
       throw LuaError.plain(READ_ONLY);
     }
     int arguments = LuaApi.top(lua);

@@ -15,7 +15,7 @@ class LuaBinaryTest {
   /** The offset of {@code e_machine} in the ELF header. */
   private static final int MACHINE = 18;
 
-  @TempDir Path folder;
+  @TempDir Path directory;
 
   @Test
   void shouldLoadTheLibraryFromMemoryWithoutADirectory() throws IOException {
@@ -24,25 +24,25 @@ class LuaBinaryTest {
 
   @Test
   void shouldSkipAnUnusableDirectoryAndDeleteTheExtractedFile() throws IOException {
-    List<Path> folders = List.of(folder.resolve("missing"), folder);
-    assertThat(LuaBinary.loadFromFolder(LuaBinary.read(), folders, List.of()).find("lua_newstate"))
+    List<Path> directories = List.of(directory.resolve("missing"), directory);
+    assertThat(LuaBinary.loadFromDirectory(LuaBinary.read(), directories, List.of()).find("lua_newstate"))
         .isPresent();
-    assertThat(folder).isEmptyDirectory();
+    assertThat(directory).isEmptyDirectory();
   }
 
   @Test
   void shouldReportWhyEachLocationFailed() throws IOException {
-    Path file = Files.createFile(folder.resolve("file"));
+    Path file = Files.createFile(directory.resolve("file"));
     byte[] foreign = LuaBinary.read();
     foreign[MACHINE] ^= 1;
     assertThatThrownBy(() ->
-            LuaBinary.loadFromFolder(foreign, List.of(file, folder), List.of("from memory: no")))
+            LuaBinary.loadFromDirectory(foreign, List.of(file, directory), List.of("from memory: no")))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("cannot load the Lua library from memory: no; or from " + file + ": ")
         .hasMessageEndingWith(
             "; or from "
-                + folder
+                + directory
                 + ": the system does not allow loading code from there (mounted noexec?)");
-    assertThat(folder).isDirectoryNotContaining("glob:**lua*");
+    assertThat(directory).isDirectoryNotContaining("glob:**lua*");
   }
 }

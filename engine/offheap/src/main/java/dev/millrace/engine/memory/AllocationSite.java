@@ -16,7 +16,7 @@ import java.util.stream.Collectors;
  */
 record AllocationSite(String text) {
   /** Placeholder for a call site that was not recorded. */
-  static final AllocationSite NOT_NOTED =
+  static final AllocationSite NOT_RECORDED =
       new AllocationSite("\n    (not noted: -Dmillrace.memory.sites=true notes every call)");
 
   private static final int DEPTH = 6;

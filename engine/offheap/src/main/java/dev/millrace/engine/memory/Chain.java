@@ -29,26 +29,26 @@ final class Chain {
     return first;
   }
 
-  long after(long piece) {
-    return rawLong(piece + links + NEXT);
+  long after(long node) {
+    return rawLong(node + links + NEXT);
   }
 
-  boolean holdsOthersThan(long piece) {
-    return first != piece || after(piece) != 0;
+  boolean holdsOthersThan(long node) {
+    return first != node || after(node) != 0;
   }
 
-  void add(long piece) {
-    rawPutLong(piece + links, 0);
-    rawPutLong(piece + links + NEXT, first);
+  void add(long node) {
+    rawPutLong(node + links, 0);
+    rawPutLong(node + links + NEXT, first);
     if (first != 0) {
-      rawPutLong(first + links, piece);
+      rawPutLong(first + links, node);
     }
-    first = piece;
+    first = node;
   }
 
-  void remove(long piece) {
-    long previous = rawLong(piece + links);
-    long next = after(piece);
+  void remove(long node) {
+    long previous = rawLong(node + links);
+    long next = after(node);
     if (previous == 0) {
       first = next;
     } else {

@@ -27,7 +27,7 @@ final class CheckedHeap {
   private static final long QUARANTINE_BYTES = 1 << 20;
 
   /** Recording a call site is slow, so after this many calls only one in 16 is recorded. */
-  private static final int SITES_AT_FIRST = 256;
+  private static final int SITES_UNSAMPLED = 256;
 
   private static final int SITES_ONE_IN = Boolean.getBoolean("millrace.memory.sites") ? 1 : 16;
 
@@ -99,9 +99,9 @@ final class CheckedHeap {
 
   private AllocationSite site() {
     calls++;
-    return calls <= SITES_AT_FIRST || calls % SITES_ONE_IN == 0
+    return calls <= SITES_UNSAMPLED || calls % SITES_ONE_IN == 0
         ? AllocationSite.here()
-        : AllocationSite.NOT_NOTED;
+        : AllocationSite.NOT_RECORDED;
   }
 
   void releaseQuarantine() {
@@ -144,7 +144,7 @@ final class CheckedHeap {
    * Attaches this state to the allocator that has taken over the blocks. The next thread that
    * allocates or frees becomes the owner.
    */
-  void belongTo(SlabAllocator newAllocator) {
+  void attachTo(SlabAllocator newAllocator) {
     allocator = newAllocator;
     owner = null;
   }

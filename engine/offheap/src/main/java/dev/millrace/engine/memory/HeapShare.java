@@ -11,7 +11,7 @@ public final class HeapShare {
   private static final long BYTES_MAX = Runtime.getRuntime().maxMemory() / 16;
 
   /** Approximate heap cost of one subscription, watched key or blocked key. */
-  private static final int REMEMBERED_BYTES = 100;
+  private static final int ENTRY_BYTES = 100;
 
   private HeapShare() {}
 
@@ -20,12 +20,12 @@ public final class HeapShare {
    *
    * @throws MemoryRefusedError if they would exceed the limit
    */
-  public static void requireToRemember(long things) {
-    require(things * REMEMBERED_BYTES, "per-command server state");
+  public static void requireEntries(long count) {
+    require(count * ENTRY_BYTES, "per-command server state");
   }
 
   /** Whether {@code bytes} is within the limit. */
-  public static boolean holds(long bytes) {
+  public static boolean fits(long bytes) {
     return bytes <= BYTES_MAX;
   }
 
@@ -36,7 +36,7 @@ public final class HeapShare {
    * @throws MemoryRefusedError if it is too large
    */
   public static void require(long bytes, String what) {
-    if (!holds(bytes)) {
+    if (!fits(bytes)) {
       throw new MemoryRefusedError(what + " of " + bytes + " bytes is too large for the Java heap");
     }
   }

@@ -20,7 +20,7 @@ public abstract class KeyHashing {
     }
 
     @Override
-    public boolean tellsSlots() {
+    public boolean encodesSlot() {
       return false;
     }
   }
@@ -31,5 +31,5 @@ public abstract class KeyHashing {
   public abstract long hash(long address, long length);
 
   /** Whether a hash encodes the key's cluster slot; see {@link SlotHashing#slotOf}. */
-  public abstract boolean tellsSlots();
+  public abstract boolean encodesSlot();
 }

@@ -26,10 +26,10 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
 final class LargeBlocks {
   static final int HEADER_BYTES = 64;
   private static final int LINKS = 8;
-  private static final int PLACE = 24;
+  private static final int SLOT_SIZE = 24;
 
   /** A block that shrinks to a quarter of its slot moves to a smaller slot. */
-  private static final int SMALLEST_PART = 4;
+  private static final int SHRINK_DIVISOR = 4;
 
   private final PreparedPages prepared;
   private final SharedRegions shared = new SharedRegions();
@@ -61,11 +61,11 @@ final class LargeBlocks {
 
   long allocate(long bytes, BlockUse use) {
     long pageBytes = pageBytesFor(bytes);
-    boolean alone =
+    boolean ownMapping =
         use == BlockUse.TABLE
             ? pageBytes >= Pages.HUGE_PAGE_BYTES
-            : pageBytes > SharedRegions.PLACE_BYTES_MAX;
-    return alone ? map(pageBytes) : place(pageBytes, use);
+            : pageBytes > SharedRegions.SLOT_BYTES_MAX;
+    return ownMapping ? map(pageBytes) : allocateInSlot(pageBytes, use);
   }
 
   Loans loans() {
@@ -80,8 +80,8 @@ final class LargeBlocks {
     long base = block - HEADER_BYTES;
     long pageBytes = rawLong(base);
     reservedBytes -= pageBytes;
-    if (rawLong(base + PLACE) != 0) {
-      shared.giveBack(base, pageBytes);
+    if (rawLong(base + SLOT_SIZE) != 0) {
+      shared.free(base, pageBytes);
     } else {
       mappings.remove(base);
       Pages.unmap(base, pageBytes);
@@ -97,14 +97,14 @@ final class LargeBlocks {
     if (pageBytes == oldPageBytes) {
       return block;
     }
-    long place = rawLong(base + PLACE);
-    if (!suits(place, pageBytes)) {
+    long slotBytes = rawLong(base + SLOT_SIZE);
+    if (!canStay(slotBytes, pageBytes)) {
       long moved = allocate(bytes, BlockUse.OVERWRITTEN);
       Memory.rawCopy(block, moved, Math.min(oldPageBytes, pageBytes) - HEADER_BYTES);
       free(block);
       return moved;
     }
-    if (place == 0) {
+    if (slotBytes == 0) {
       base = resizeMapping(base, oldPageBytes, pageBytes);
     } else if (pageBytes < oldPageBytes) {
       Pages.discard(base + pageBytes, oldPageBytes - pageBytes);
@@ -135,7 +135,7 @@ final class LargeBlocks {
   void unmapAll() {
     unmapUnlent();
     reservedBytes = 0;
-    loans.holderLeft();
+    loans.releaseReference();
   }
 
   private void unmapUnlent() {
@@ -165,17 +165,17 @@ final class LargeBlocks {
   /**
    * Whether a resized block can stay where it is.
    *
-   * @param place the size of the block's slot in a shared region, or 0 if the block has its own
+   * @param slotBytes the size of the block's slot in a shared region, or 0 if the block has its own
    *     mapping
    * @param pageBytes the block's new size, rounded up to whole pages
    */
-  private static boolean suits(long place, long pageBytes) {
-    return place == 0
-        ? pageBytes > SharedRegions.PLACE_BYTES_MAX / SMALLEST_PART
-        : pageBytes <= place && SharedRegions.placeBytesFor(pageBytes) > place / SMALLEST_PART;
+  private static boolean canStay(long slotBytes, long pageBytes) {
+    return slotBytes == 0
+        ? pageBytes > SharedRegions.SLOT_BYTES_MAX / SHRINK_DIVISOR
+        : pageBytes <= slotBytes && SharedRegions.slotBytesFor(pageBytes) > slotBytes / SHRINK_DIVISOR;
   }
 
-  private long place(long pageBytes, BlockUse use) {
+  private long allocateInSlot(long pageBytes, BlockUse use) {
     long base;
     try {
       base = shared.take(pageBytes, use);
@@ -184,7 +184,7 @@ final class LargeBlocks {
       // alone may still fit, so give it a mapping of its own.
       return mapped(Pages.mapAligned(pageBytes, SlabHeap.SLAB_BYTES), pageBytes);
     }
-    rawPutLong(base + PLACE, SharedRegions.placeBytesFor(pageBytes));
+    rawPutLong(base + SLOT_SIZE, SharedRegions.slotBytesFor(pageBytes));
     return begin(base, pageBytes);
   }
 
@@ -208,7 +208,7 @@ final class LargeBlocks {
       return base;
     }
     long moved = prepared.take(pageBytes);
-    Pages.moveOver(base, oldPageBytes, moved, pageBytes);
+    Pages.remap(base, oldPageBytes, moved, pageBytes);
     mappings.moved(moved);
     return moved;
   }

@@ -5,7 +5,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 /**
  * A large block that other threads read in place; see {@link SlabAllocator#lend}.
  *
- * <p>Owned by: the thread of its allocator; {@link #giveBack} is thread-safe.
+ * <p>Owned by: the thread of its allocator; {@link #release} is thread-safe.
  */
 public final class Loan {
   private final Loans lender;
@@ -25,10 +25,10 @@ public final class Loan {
    * Signals that a thread has finished reading the block. Call this exactly once for each time that
    * {@link SlabAllocator#lend} returned this loan.
    */
-  public void giveBack() {
+  public void release() {
     int left = borrowers.decrementAndGet();
     assert left >= 0 : "given back more often than lent";
-    lender.holderLeft();
+    lender.releaseReference();
   }
 
   void lend(long lent) {
@@ -36,7 +36,7 @@ public final class Loan {
     borrowers.incrementAndGet();
   }
 
-  boolean isOut() {
+  boolean isOutstanding() {
     return borrowers.get() > 0;
   }
 }

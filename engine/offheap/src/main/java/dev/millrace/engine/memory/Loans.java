@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Finding a block's loan takes a linear search. There are at most {@link #BLOCKS_MAX} loans, so
  * the search is still cheaper than copying the block.
  *
- * <p>Owned by: the thread of its allocator; {@link #holderLeft} is thread-safe.
+ * <p>Owned by: the thread of its allocator; {@link #releaseReference} is thread-safe.
  */
 final class Loans {
   static final int BLOCKS_MAX = 256;
@@ -67,11 +67,11 @@ final class Loans {
 
   /** Whether any block starting in this range is lent, including freed blocks. */
   boolean isAnyLent(long address, long bytes) {
-    return firstOut(current, address, bytes) != null || firstOut(orphaned, address, bytes) != null;
+    return firstOutstanding(current, address, bytes) != null || firstOutstanding(orphaned, address, bytes) != null;
   }
 
   /**
-   * Frees a block. For a lent block, the free is deferred until {@link #settle} finds the loan
+   * Frees a block. For a lent block, the free is deferred until {@link #freeReturned} finds the loan
    * returned.
    */
   void free(long block) {
@@ -85,9 +85,9 @@ final class Loans {
   }
 
   /** Completes the deferred frees of blocks that have been returned. */
-  void settle() {
+  void freeReturned() {
     for (int i = orphaned.size() - 1; i >= 0; i--) {
-      if (!orphaned.get(i).isOut()) {
+      if (!orphaned.get(i).isOutstanding()) {
         Loan loan = orphaned.remove(i);
         free.accept(loan.block());
         current.add(loan);
@@ -99,20 +99,20 @@ final class Loans {
    * Called when a loan is returned or the allocator closes. Unmaps the remaining memory once the
    * allocator is closed and all loans are returned.
    */
-  void holderLeft() {
+  void releaseReference() {
     if (holders.decrementAndGet() == 0) {
       unmap.run();
     }
   }
 
   private @Nullable Loan loanOf(long block) {
-    return firstOut(current, block, 1);
+    return firstOutstanding(current, block, 1);
   }
 
-  private static @Nullable Loan firstOut(List<Loan> loans, long address, long bytes) {
+  private static @Nullable Loan firstOutstanding(List<Loan> loans, long address, long bytes) {
     for (int i = 0; i < loans.size(); i++) {
       Loan loan = loans.get(i);
-      if (loan.block() >= address && loan.block() < address + bytes && loan.isOut()) {
+      if (loan.block() >= address && loan.block() < address + bytes && loan.isOutstanding()) {
         return loan;
       }
     }
@@ -121,7 +121,7 @@ final class Loans {
 
   private @Nullable Loan unused() {
     for (int i = 0; i < current.size(); i++) {
-      if (!current.get(i).isOut()) {
+      if (!current.get(i).isOutstanding()) {
         return current.get(i);
       }
     }

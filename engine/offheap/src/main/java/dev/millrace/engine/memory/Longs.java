@@ -23,7 +23,7 @@ public final class Longs implements AutoCloseable {
   }
 
   /** Ensures capacity for one more value, so that the next {@link #add} cannot fail. */
-  public void makeRoom() {
+  public void ensureCapacity() {
     if (size == capacity) {
       grow();
     }
@@ -31,25 +31,25 @@ public final class Longs implements AutoCloseable {
 
   /** Appends a value. */
   public void add(long value) {
-    makeRoom();
+    ensureCapacity();
     Memory.putLong(base + Long.BYTES * size, value);
     size++;
   }
 
   /** Returns the value at a zero-based index. */
-  public long get(long place) {
-    assert place >= 0 && place < size : place + " of " + size;
-    return Memory.getLong(base + Long.BYTES * place);
+  public long get(long index) {
+    assert index >= 0 && index < size : index + " of " + size;
+    return Memory.getLong(base + Long.BYTES * index);
   }
 
   /** Replaces the value at a zero-based index. */
-  public void set(long place, long value) {
-    assert place >= 0 && place < size : place + " of " + size;
-    Memory.putLong(base + Long.BYTES * place, value);
+  public void set(long index, long value) {
+    assert index >= 0 && index < size : index + " of " + size;
+    Memory.putLong(base + Long.BYTES * index, value);
   }
 
   /** Truncates the array to {@code newSize} values. */
-  public void cut(long newSize) {
+  public void truncate(long newSize) {
     assert newSize >= 0 && newSize <= size : newSize + " of " + size;
     size = newSize;
   }

@@ -126,16 +126,16 @@ public final class Memory {
    * so the CPU can run the reads in parallel. The result has no meaning, and only keeps the reads
    * from being optimized away.
    */
-  public static long loadAhead(long[] blocks, int count) {
-    long mixture = 0;
+  public static long prefetch(long[] blocks, int count) {
+    long sum = 0;
     for (int i = 0; i < count; i++) {
       long block = blocks[i];
       // Read the second cache line only if it is in the same page, because the next page may be
       // unmapped.
       long next = (block + LINE_BYTES) & -LINE_BYTES;
-      mixture += getLong(block) + rawLong((next & PAGE_MASK) == 0 ? block : next);
+      sum += getLong(block) + rawLong((next & PAGE_MASK) == 0 ? block : next);
     }
-    return mixture;
+    return sum;
   }
 
   /**

@@ -27,7 +27,7 @@ public final class Pages {
   private static final long NO_MEMORY = -12;
   private static final int PRIO_PROCESS = 0;
   private static final int CALLING_THREAD = 0;
-  private static final int NICEST = 19;
+  private static final int NICE_MAX = 19;
 
   private static final SystemCall MMAP = SystemCall.returningLong("mmap");
   private static final SystemCall MUNMAP = SystemCall.returningInt("munmap");
@@ -134,7 +134,7 @@ public final class Pages {
    * Moves a mapping's pages to {@code to} without copying them. The target must already be mapped
    * with length {@code newBytes}.
    */
-  static void moveOver(long from, long oldBytes, long to, long newBytes) {
+  static void remap(long from, long oldBytes, long to, long newBytes) {
     long result =
         MREMAP.call(
             from, roundUp(oldBytes), roundUp(newBytes), MREMAP_MAYMOVE | MREMAP_FIXED, to, 0);
@@ -183,8 +183,8 @@ public final class Pages {
   }
 
   /** Gives the calling thread the lowest priority; setpriority is per-thread on Linux. */
-  static void giveWay() {
-    long result = SETPRIORITY.call(PRIO_PROCESS, CALLING_THREAD, NICEST);
+  static void lowerThreadPriority() {
+    long result = SETPRIORITY.call(PRIO_PROCESS, CALLING_THREAD, NICE_MAX);
     assert result == 0 : "setpriority: " + SystemCall.describe(result);
   }
 

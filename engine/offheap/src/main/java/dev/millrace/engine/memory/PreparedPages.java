@@ -26,7 +26,7 @@ final class PreparedPages {
    * Bytes prefaulted per background task, so that a large hash table does not hold up the
    * prefaulting of slab memory.
    */
-  private static final long TURN_BYTES = 4 * Pages.HUGE_PAGE_BYTES;
+  private static final long TASK_BYTES = 4 * Pages.HUGE_PAGE_BYTES;
 
   private static final boolean HUGE_PAGES =
       !"false".equals(System.getProperty("millrace.memory.hugePages"));
@@ -36,7 +36,7 @@ final class PreparedPages {
 
   private final @Nullable Mapping[] kept = new Mapping[KEPT];
   private final boolean preparesAhead;
-  private int turn;
+  private int nextIndex;
   private boolean used;
 
   /**
@@ -44,11 +44,11 @@ final class PreparedPages {
    * mapping's address in {@link #state}.
    */
   private static final class Mapping {
-    private static final long UNDERWAY = 0;
+    private static final long IN_PROGRESS = 0;
     private static final long CANCELLED = 1;
 
     final long bytes;
-    private final AtomicLong state = new AtomicLong(UNDERWAY);
+    private final AtomicLong state = new AtomicLong(IN_PROGRESS);
 
     Mapping(long bytes) {
       this.bytes = bytes;
@@ -65,7 +65,7 @@ final class PreparedPages {
       return address == CANCELLED ? 0 : address;
     }
 
-    void giveBack() {
+    void release() {
       long address = takeOver();
       if (address != 0) {
         Pages.unmap(address, bytes);
@@ -73,7 +73,7 @@ final class PreparedPages {
     }
 
     boolean isDone() {
-      return state.get() != UNDERWAY;
+      return state.get() != IN_PROGRESS;
     }
 
     void begin() {
@@ -87,15 +87,15 @@ final class PreparedPages {
     }
 
     private void touch(long address, long from) {
-      long to = Math.min(bytes, from + TURN_BYTES);
+      long to = Math.min(bytes, from + TASK_BYTES);
       // Fault the pages in by writing to each one. madvise could do that too, but would block the
       // allocator's mmap calls while it runs.
-      for (long at = from; at < to && state.get() == UNDERWAY; at += Pages.PAGE_BYTES) {
+      for (long at = from; at < to && state.get() == IN_PROGRESS; at += Pages.PAGE_BYTES) {
         Memory.rawPutLong(address + at, 0);
       }
-      if (to < bytes && state.get() == UNDERWAY) {
+      if (to < bytes && state.get() == IN_PROGRESS) {
         THREAD.execute(() -> touch(address, to));
-      } else if (!state.compareAndSet(UNDERWAY, address)) {
+      } else if (!state.compareAndSet(IN_PROGRESS, address)) {
         Pages.unmap(address, bytes);
       }
     }
@@ -122,13 +122,13 @@ final class PreparedPages {
         return mapping.isDone();
       }
     }
-    Mapping older = kept[turn];
+    Mapping older = kept[nextIndex];
     if (older != null) {
-      older.giveBack();
+      older.release();
     }
     Mapping mapping = new Mapping(bytes);
-    kept[turn] = mapping;
-    turn = (turn + 1) % KEPT;
+    kept[nextIndex] = mapping;
+    nextIndex = (nextIndex + 1) % KEPT;
     used = true;
     THREAD.execute(mapping::begin);
     return false;
@@ -166,7 +166,7 @@ final class PreparedPages {
       Mapping mapping = kept[i];
       if (mapping != null && mapping.bytes > Pages.HUGE_PAGE_BYTES) {
         kept[i] = null;
-        THREAD.execute(mapping::giveBack);
+        THREAD.execute(mapping::release);
       }
     }
   }
@@ -176,15 +176,15 @@ final class PreparedPages {
     for (int i = 0; i < KEPT; i++) {
       Mapping mapping = kept[i];
       if (mapping != null) {
-        mapping.giveBack();
+        mapping.release();
         kept[i] = null;
       }
     }
     if (used) {
       // Wait twice for the background thread. A task that is running now may queue a follow-up
       // task, which only the second wait covers.
-      awaitTurn();
-      awaitTurn();
+      awaitQueuedTasks();
+      awaitQueuedTasks();
     }
   }
 
@@ -194,12 +194,12 @@ final class PreparedPages {
         .name("prepared-pages")
         .daemon()
         .unstarted(() -> {
-          Pages.giveWay();
+          Pages.lowerThreadPriority();
           work.run();
         });
   }
 
-  private static void awaitTurn() {
+  private static void awaitQueuedTasks() {
     try {
       THREAD.submit(() -> {}).get();
     } catch (InterruptedException e) {

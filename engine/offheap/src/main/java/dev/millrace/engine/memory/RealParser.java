@@ -119,19 +119,19 @@ public final class RealParser {
   }
 
   private void word(long address, int from, int length) {
-    if (spells(address, from, length, "infinity")) {
+    if (matchesWord(address, from, length, "infinity")) {
       value = Double.POSITIVE_INFINITY;
       consumed = from + 8;
-    } else if (spells(address, from, length, "inf")) {
+    } else if (matchesWord(address, from, length, "inf")) {
       value = Double.POSITIVE_INFINITY;
       consumed = from + 3;
-    } else if (spells(address, from, length, "nan")) {
+    } else if (matchesWord(address, from, length, "nan")) {
       value = Double.NaN;
       consumed = from + 3;
     }
   }
 
-  private static boolean spells(long address, int from, int length, String word) {
+  private static boolean matchesWord(long address, int from, int length, String word) {
     if (length - from < word.length()) {
       return false;
     }

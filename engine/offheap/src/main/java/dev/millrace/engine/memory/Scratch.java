@@ -13,7 +13,7 @@ public final class Scratch implements AutoCloseable {
   private Region region = new Region(BYTES_MIN);
 
   /** Returns the address of {@code bytes} uninitialized bytes, invalidating earlier addresses. */
-  public long room(long bytes) {
+  public long reserve(long bytes) {
     if (bytes > region.bytes()) {
       region = region.exchange(bytes);
     }

@@ -107,25 +107,25 @@ final class Shadow {
     }
   }
 
-  private int requireLive(long address, String deed) {
+  private int requireLive(long address, String action) {
     long distance = address - first;
     long index = distance < 0 ? -1 : distance / blockBytes;
     if (index < 0 || index >= states.length || index * blockBytes != distance) {
       throw new MemoryFaultError(
           MemoryFaultError.Fault.NOT_AN_ALLOCATION,
-          hex(address) + " is " + deed + ", but no allocation begins there" + nearest(address));
+          hex(address) + " is " + action + ", but no allocation begins there" + nearest(address));
     }
     int i = (int) index;
     if (states[i] == FREED) {
-      boolean again = "freed".equals(deed);
+      boolean again = "freed".equals(action);
       throw new MemoryFaultError(
           again ? MemoryFaultError.Fault.DOUBLE_FREE : MemoryFaultError.Fault.USE_AFTER_FREE,
-          hex(address) + " is " + deed + (again ? " again" : " after its free") + history(i));
+          hex(address) + " is " + action + (again ? " again" : " after its free") + history(i));
     }
     if (states[i] == NEVER) {
       throw new MemoryFaultError(
           MemoryFaultError.Fault.NOT_AN_ALLOCATION,
-          hex(address) + " is " + deed + ", but was never allocated");
+          hex(address) + " is " + action + ", but was never allocated");
     }
     return i;
   }

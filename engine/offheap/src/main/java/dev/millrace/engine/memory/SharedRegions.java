@@ -29,9 +29,9 @@ import java.util.Arrays;
  * <p>Owned by: the thread of its allocator.
  */
 final class SharedRegions {
-  static final long PLACE_BYTES_MAX = 8L << 20;
+  static final long SLOT_BYTES_MAX = 8L << 20;
 
-  private static final long PLACE_BYTES_MIN = SlabHeap.SLAB_BYTES;
+  private static final long SLOT_BYTES_MIN = SlabHeap.SLAB_BYTES;
   private static final long REGION_BYTES = 64L << 20;
   private static final int KINDS = 6;
 
@@ -43,28 +43,28 @@ final class SharedRegions {
 
   private static final int KIND = 0;
   private static final int USED = 4;
-  private static final int OF_KIND = 8;
-  private static final int OF_ALL = 24;
+  private static final int KIND_LINKS = 8;
+  private static final int ALL_LINKS = 24;
   private static final int FREE = 64;
 
   private final Chain[] withRoom = new Chain[KINDS];
-  private final Chain all = new Chain(OF_ALL);
+  private final Chain all = new Chain(ALL_LINKS);
   private final long[] kept = new long[KINDS_KEPT];
   private final long[] keptBytes = new long[KINDS_KEPT];
 
   SharedRegions() {
     for (int kind = 0; kind < KINDS; kind++) {
-      withRoom[kind] = new Chain(OF_KIND);
+      withRoom[kind] = new Chain(KIND_LINKS);
     }
   }
 
-  /** The smallest slot size that fits {@code bytes}, up to {@link #PLACE_BYTES_MAX}. */
-  static long placeBytesFor(long bytes) {
-    return PLACE_BYTES_MIN << kindFor(bytes);
+  /** The smallest slot size that fits {@code bytes}, up to {@link #SLOT_BYTES_MAX}. */
+  static long slotBytesFor(long bytes) {
+    return SLOT_BYTES_MIN << kindFor(bytes);
   }
 
   private static int kindFor(long bytes) {
-    return 64 - Long.numberOfLeadingZeros((bytes - 1) / PLACE_BYTES_MIN);
+    return 64 - Long.numberOfLeadingZeros((bytes - 1) / SLOT_BYTES_MIN);
   }
 
   /**
@@ -93,20 +93,20 @@ final class SharedRegions {
     if (used == capacity(kind)) {
       withRoom[kind].remove(region);
     }
-    return region + index * (PLACE_BYTES_MIN << kind);
+    return region + index * (SLOT_BYTES_MIN << kind);
   }
 
   private long takeKept(int kind, long bytes, BlockUse use) {
-    long place = kept[kind];
+    long slot = kept[kind];
     long touched = keptBytes[kind];
     kept[kind] = 0;
     if (touched > bytes) {
-      Pages.discard(place + bytes, touched - bytes);
+      Pages.discard(slot + bytes, touched - bytes);
     }
     if (use != BlockUse.OVERWRITTEN) {
-      Memory.rawFill(place, Math.min(touched, bytes), (byte) 0);
+      Memory.rawFill(slot, Math.min(touched, bytes), (byte) 0);
     }
-    return place;
+    return slot;
   }
 
   /**
@@ -115,21 +115,21 @@ final class SharedRegions {
    * @param touchedBytes how many bytes at the start of the slot were used, rounded up to whole
    *     pages
    */
-  void giveBack(long place, long touchedBytes) {
-    int kind = rawInt((place & -REGION_BYTES) + KIND);
+  void free(long slot, long touchedBytes) {
+    int kind = rawInt((slot & -REGION_BYTES) + KIND);
     if (kind < KINDS_KEPT && kept[kind] == 0) {
-      kept[kind] = place;
+      kept[kind] = slot;
       keptBytes[kind] = touchedBytes;
     } else {
-      release(place, touchedBytes);
+      release(slot, touchedBytes);
     }
   }
 
-  private void release(long place, long touchedBytes) {
-    Pages.discard(place, touchedBytes);
-    long region = place & -REGION_BYTES;
+  private void release(long slot, long touchedBytes) {
+    Pages.discard(slot, touchedBytes);
+    long region = slot & -REGION_BYTES;
     int kind = rawInt(region + KIND);
-    long index = (place - region) / (PLACE_BYTES_MIN << kind);
+    long index = (slot - region) / (SLOT_BYTES_MIN << kind);
     long word = region + FREE + index / Long.SIZE * Long.BYTES;
     rawPutLong(word, rawLong(word) | 1L << index);
     int used = rawInt(region + USED);
@@ -184,7 +184,7 @@ final class SharedRegions {
 
   /** Usable slots per region; slot 0 holds the header. */
   private static int capacity(int kind) {
-    return (int) (REGION_BYTES / PLACE_BYTES_MIN >>> kind) - 1;
+    return (int) (REGION_BYTES / SLOT_BYTES_MIN >>> kind) - 1;
   }
 
   private long open(int kind) {

@@ -30,7 +30,7 @@ public final class SlabAllocator implements AutoCloseable {
   private PreparedPages prepared;
   private LargeBlocks large;
   private long usedBytes;
-  private long roomBytes = Long.MAX_VALUE;
+  private long softLimitBytes = Long.MAX_VALUE;
   private boolean closed;
 
   public SlabAllocator() {
@@ -130,8 +130,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /** Completes the deferred frees of blocks whose {@link Loan} has been returned. */
-  public void settleLoans() {
-    large.loans().settle();
+  public void freeReturnedLoans() {
+    large.loans().freeReturned();
   }
 
   /**
@@ -247,13 +247,13 @@ public final class SlabAllocator implements AutoCloseable {
    * not enforce the limit. Its owner is expected to free memory above the limit, for example by
    * evicting keys.
    */
-  public void room(long bytes) {
-    roomBytes = bytes;
+  public void softLimit(long bytes) {
+    softLimitBytes = bytes;
   }
 
-  /** Whether a block of this length fits the {@link #room soft limit}; for optional allocations. */
+  /** Whether a block of this length fits the {@link #softLimit soft limit}; for optional allocations. */
   public boolean hasRoomFor(long bytes) {
-    return accountedBytes(bytes) <= roomBytes - usedBytes;
+    return accountedBytes(bytes) <= softLimitBytes - usedBytes;
   }
 
   /** Allocated bytes, rounded up to size classes or, for large blocks, to whole pages. */
@@ -307,8 +307,8 @@ public final class SlabAllocator implements AutoCloseable {
     prepared = otherPrepared;
     usedBytes = otherUsed;
     if (Memory.CHECKED) {
-      checkedHeap().belongTo(this);
-      other.checkedHeap().belongTo(other);
+      checkedHeap().attachTo(this);
+      other.checkedHeap().attachTo(other);
     }
   }
 

@@ -49,7 +49,7 @@ final class SlabHeap {
   private static final int SIZE_CLASS = 0;
   private static final int CAPACITY = 4;
   private static final int USED = 8;
-  private static final int CUT = 12;
+  private static final int BUMP = 12;
   private static final int FREED = 16;
   private static final int PREVIOUS = 24;
   private static final int NEXT = 32;
@@ -102,15 +102,15 @@ final class SlabHeap {
   long allocate(int sizeClass) {
     long header = withRoom[sizeClass];
     if (header == 0) {
-      header = withRoom[DRAINING + sizeClass] == 0 ? openSlab(sizeClass) : takeBack(sizeClass);
+      header = withRoom[DRAINING + sizeClass] == 0 ? openSlab(sizeClass) : reuseDrainingSlab(sizeClass);
     }
     long block = rawLong(header + FREED);
     if (block != 0) {
       rawPutLong(header + FREED, rawLong(block));
     } else {
-      int cut = rawInt(header + CUT);
-      rawPutInt(header + CUT, cut + 1);
-      block = header + HEADER_BYTES + (long) cut * SizeClass.bytes(sizeClass);
+      int bump = rawInt(header + BUMP);
+      rawPutInt(header + BUMP, bump + 1);
+      block = header + HEADER_BYTES + (long) bump * SizeClass.bytes(sizeClass);
     }
     int used = rawInt(header + USED) + 1;
     rawPutInt(header + USED, used);
@@ -196,7 +196,7 @@ final class SlabHeap {
   }
 
   /** Takes a slab that defragmentation was emptying, and uses it for new allocations again. */
-  private long takeBack(int sizeClass) {
+  private long reuseDrainingSlab(int sizeClass) {
     long header = withRoom[DRAINING + sizeClass];
     leaveList(header, sizeClass);
     link(header, sizeClass);
@@ -264,7 +264,7 @@ final class SlabHeap {
     rawPutInt(header + SIZE_CLASS, sizeClass);
     rawPutInt(header + CAPACITY, capacity);
     rawPutInt(header + USED, 0);
-    rawPutInt(header + CUT, 0);
+    rawPutInt(header + BUMP, 0);
     rawPutLong(header + FREED, 0);
     link(header, sizeClass);
     slabs++;

@@ -39,7 +39,7 @@ public final class SlotHashing extends KeyHashing {
   }
 
   @Override
-  public boolean tellsSlots() {
+  public boolean encodesSlot() {
     return true;
   }
 

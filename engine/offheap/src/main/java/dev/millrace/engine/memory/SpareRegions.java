@@ -14,7 +14,7 @@ public final class SpareRegions implements AutoCloseable {
   private static final long BYTES_MAX = 16L << 20;
 
   /** A cached region is reused only if it is at most this many times as large as requested. */
-  private static final int LENGTHS = 4;
+  private static final int OVERSIZE_FACTOR_MAX = 4;
 
   private final ArrayDeque<Region> kept = new ArrayDeque<>();
   private long keptBytes;
@@ -24,7 +24,7 @@ public final class SpareRegions implements AutoCloseable {
     // Prefer the most recently released region, which may still be in the CPU cache.
     for (var newest = kept.descendingIterator(); newest.hasNext(); ) {
       Region region = newest.next();
-      if (region.bytes() >= bytes && region.bytes() <= LENGTHS * bytes) {
+      if (region.bytes() >= bytes && region.bytes() <= OVERSIZE_FACTOR_MAX * bytes) {
         newest.remove();
         keptBytes -= region.bytes();
         return region;
@@ -36,7 +36,7 @@ public final class SpareRegions implements AutoCloseable {
   }
 
   /** Adds an unused region to the cache. */
-  public void give(Region region) {
+  public void release(Region region) {
     kept.addLast(region);
     keptBytes += region.bytes();
     while (keptBytes > BYTES_MAX) {

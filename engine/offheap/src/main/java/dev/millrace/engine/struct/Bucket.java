@@ -125,14 +125,14 @@ final class Bucket {
    * reads from being optimized away.
    */
   static long touchEntries(long head) {
-    long mixture = 0;
+    long sink = 0;
     for (int i = 1; i <= slots(head); i++) {
       long slot = slot(head, i);
       if (slot != 0) {
-        mixture ^= Memory.getByte(slot & ADDRESS_MASK);
+        sink ^= Memory.getByte(slot & ADDRESS_MASK);
       }
     }
-    return mixture;
+    return sink;
   }
 
   static int count(long head) {

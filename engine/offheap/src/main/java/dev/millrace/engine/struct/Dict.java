@@ -103,8 +103,8 @@ public final class Dict extends DictTables implements AutoCloseable {
     if (visits == 0) {
       if (next != current) {
         rehash(1);
-      } else if (size >= growAbove - (growAbove >>> PREPARED_SHARE)) {
-        growSoon();
+      } else if (size >= growAbove - (growAbove >>> PREFAULT_MARGIN_LOG2)) {
+        maybeGrow();
       }
     }
     DictTable table = tableOf(hash);
@@ -476,7 +476,7 @@ public final class Dict extends DictTables implements AutoCloseable {
       if (walks == null) {
         throw new IllegalStateException("a dict under a walk cannot be put away");
       }
-      walks.tablesOf(walk, this);
+      walks.updateTables(walk, this);
       walkVersion = walk.version();
     }
     Memory.putLong(state, current.base);

@@ -103,7 +103,7 @@ public final class DictClear extends DictSource {
     }
     Bucket.visit(head, free);
     Bucket.freeChildren(memory, head);
-    table.passed(memory, index);
+    table.releaseUpTo(memory, index);
   }
 
   @Override

@@ -8,7 +8,7 @@ final class DictSample {
    * All entries are equally likely to be drawn, as long as no bucket chain has more entries than
    * this. Even at maximum load, fewer than 1 % of chains do.
    */
-  private static final int FAIR = 12;
+  private static final int UNIFORM_CHAIN_MAX = 12;
 
   private static final int TRIES = 100;
 
@@ -22,7 +22,7 @@ final class DictSample {
       int count = Bucket.count(head);
       // Pick a random position in the chain, and start over if there is no entry at that position.
       // This rejection sampling avoids favouring the entries of short chains.
-      int draw = random.nextInt(Math.max(FAIR, count));
+      int draw = random.nextInt(Math.max(UNIFORM_CHAIN_MAX, count));
       if (draw < count) {
         return Bucket.entryAt(head, draw);
       }
@@ -70,10 +70,10 @@ final class DictSample {
    * Returns a bucket by index, treating both tables of a rehash as one array. The old table's
    * remaining buckets come first, followed by the new table's buckets.
    */
-  private static long headAt(DictSource tables, long place) {
+  private static long headAt(DictSource tables, long index) {
     long inCurrent = tables.current().buckets() - tables.firstOfCurrent();
-    return place < inCurrent
-        ? tables.current().bucketAt(tables.firstOfCurrent() + place)
-        : tables.next().bucketAt(place - inCurrent);
+    return index < inCurrent
+        ? tables.current().bucketAt(tables.firstOfCurrent() + index)
+        : tables.next().bucketAt(index - inCurrent);
   }
 }

@@ -89,7 +89,7 @@ final class DictTable {
    * ascending order. The unused part of the table returns to the OS piece by piece, which avoids
    * one slow munmap when the table is freed.
    */
-  void passed(SlabAllocator memory, long index) {
+  void releaseUpTo(SlabAllocator memory, long index) {
     long end = (index + 1) << Bucket.SHIFT;
     if ((end & (DISCARD_BYTES - 1)) == 0) {
       // Release exactly one huge page. The table starts 64 bytes into its first page, after the

@@ -22,7 +22,7 @@ abstract class DictTables extends DictSource {
    * Prefaulting of the next larger table starts when the entry count is within 1/16 of the growth
    * threshold. This constant is log2(16).
    */
-  static final int PREPARED_SHARE = 4;
+  static final int PREFAULT_MARGIN_LOG2 = 4;
 
   /** After shrinking there are at most this many entries per bucket. */
   private static final int SHRUNK_LOAD = 3;
@@ -121,7 +121,7 @@ abstract class DictTables extends DictSource {
    * the threshold. If the new table is large, growth waits until it has been prefaulted in the
    * background, or until the count is 1/8 over the threshold.
    */
-  final void growSoon() {
+  final void maybeGrow() {
     int log2 = Math.min(current.log2 + 1, MAX_LOG2);
     if (!memory.hasRoomFor(DictTable.bytes(log2)) && size - growAbove < growAbove >>> 1) {
       return;
@@ -192,7 +192,7 @@ abstract class DictTables extends DictSource {
     long end = Math.min(current.buckets(), moved + buckets);
     while (moved < end) {
       moveBucket(moved);
-      current.passed(memory, moved);
+      current.releaseUpTo(memory, moved);
       moved++;
     }
     if (moved > current.mask) {

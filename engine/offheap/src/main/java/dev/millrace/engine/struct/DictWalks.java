@@ -126,7 +126,7 @@ public final class DictWalks {
    * Gives a running snapshot the current addresses of the dict's tables, which a rehash may have
    * changed. Called just before {@link Dict#store} saves the dict.
    */
-  void tablesOf(DictWalk walk, DictTables dict) {
+  void updateTables(DictWalk walk, DictTables dict) {
     if (walk.source() instanceof Stored tables) {
       tables.set(dict.current, dict.next, dict.moved);
     }

@@ -58,7 +58,7 @@ public final class HyperLogLog {
   }
 
   /** Whether a string has a valid HyperLogLog header and length. */
-  public static boolean isOne(long address, long bytes) {
+  public static boolean hasValidHeader(long address, long bytes) {
     if (bytes < HEADER_BYTES || Memory.getInt(address) != MAGIC) {
       return false;
     }
@@ -81,7 +81,7 @@ public final class HyperLogLog {
   }
 
   /** Invalidates the cached estimate. */
-  public static void forgetCached(long address) {
+  public static void invalidateCache(long address) {
     long last = address + CARDINALITY_OFFSET + 7;
     Memory.putByte(last, (byte) (Memory.getByte(last) | 0x80));
   }

@@ -113,10 +113,10 @@ public final class Intset {
    * Adds a number that is not in the set yet. The caller must first grow the allocation to the size
    * that {@link #bytesWith} returns.
    *
-   * @param place the result of {@link #find} for this number
+   * @param findResult the result of {@link #find} for this number
    */
-  public static void add(long set, int place, long number) {
-    assert place < 0 : "present already";
+  public static void add(long set, int findResult, long number) {
+    assert findResult < 0 : "present already";
     int count = count(set);
     int width = width(set);
     int wider = widthOf(number);
@@ -124,7 +124,7 @@ public final class Intset {
       widen(set, count, width, wider, number < 0);
       put(set, number < 0 ? 0 : count, wider, number);
     } else {
-      int index = -1 - place;
+      int index = -1 - findResult;
       long at = set + NUMBERS + (long) index * width;
       Memory.copy(at, at + width, (long) (count - index) * width);
       put(set, index, width, number);
@@ -154,7 +154,7 @@ public final class Intset {
   }
 
   /** Fully validates untrusted bytes as an intset, without reading out of bounds. */
-  public static boolean isSound(long set, long bytes) {
+  public static boolean isValid(long set, long bytes) {
     if (bytes < EMPTY_BYTES) {
       return false;
     }

@@ -14,7 +14,7 @@ public final class ListpackValidation {
    * Validates the total length, the element count, and every element with its backlen field. Never
    * reads out of bounds.
    */
-  public static boolean isSound(long lp, long bytes) {
+  public static boolean isValid(long lp, long bytes) {
     if (bytes < Listpack.EMPTY_BYTES
         || (Memory.getInt(lp) & 0xFFFFFFFFL) != bytes
         || bytes > Integer.MAX_VALUE
@@ -25,7 +25,7 @@ public final class ListpackValidation {
     int count = 0;
     int pos = Listpack.HEADER_BYTES;
     while (pos != end) {
-      int length = soundElementBytes(lp, pos, end);
+      int length = validElementBytes(lp, pos, end);
       if (length == 0) {
         return false;
       }
@@ -40,7 +40,7 @@ public final class ListpackValidation {
    * Returns the element's size, or 0 if the element overruns the listpack or has a wrong backlen
    * field.
    */
-  private static int soundElementBytes(long lp, int pos, int end) {
+  private static int validElementBytes(long lp, int pos, int end) {
     int head = Memory.getByte(lp + pos) & 0xFF;
     int headBytes = head == Listpack.STRING_32 ? 5 : 2;
     if (head > Listpack.INT_64 || (head >= 0xE0 && end - pos < headBytes)) {

@@ -182,7 +182,7 @@ public final class Quicklist extends QuicklistChain {
       return;
     }
     int needed = Listpack.encodedBytes(address, bytes);
-    long node = roomAtEnd(first, needed);
+    long node = reserveAtEnd(first, needed);
     if (node == 0) {
       if (needed + Listpack.EMPTY_BYTES > nodeBytes) {
         linkAtEnd(first, plain(address, bytes));
@@ -193,7 +193,7 @@ public final class Quicklist extends QuicklistChain {
     }
     long lp = QuicklistNode.content(node);
     if (first) {
-      QuicklistNode.beginsAt(node, Listpack.prepend(lp, address, bytes));
+      QuicklistNode.setListpackStart(node, Listpack.prepend(lp, address, bytes));
     } else {
       Listpack.insert(lp, Listpack.end(lp), address, bytes);
     }
@@ -203,13 +203,13 @@ public final class Quicklist extends QuicklistChain {
   /** Like {@link #push(boolean, long, int)}, for an integer. */
   public void push(boolean first, long number) {
     int needed = Listpack.encodedBytes(number);
-    long node = roomAtEnd(first, needed);
+    long node = reserveAtEnd(first, needed);
     if (node == 0) {
       node = newEnd(first, needed);
     }
     long lp = QuicklistNode.content(node);
     if (first) {
-      QuicklistNode.beginsAt(node, Listpack.prepend(lp, number));
+      QuicklistNode.setListpackStart(node, Listpack.prepend(lp, number));
     } else {
       Listpack.insert(lp, Listpack.end(lp), number);
     }
@@ -235,7 +235,7 @@ public final class Quicklist extends QuicklistChain {
    * Reserves space for a new element in the head or tail node, and returns that node. Returns 0 if
    * the list is empty or the node is too full.
    */
-  private long roomAtEnd(boolean first, int needed) {
+  private long reserveAtEnd(boolean first, int needed) {
     long node = first ? head : tail;
     if (node == 0 || !canFit(node, needed)) {
       return 0;
@@ -358,9 +358,9 @@ public final class Quicklist extends QuicklistChain {
     aboutToChange(node);
     length--;
     if (QuicklistNode.count(node) == 1) {
-      long on = forward ? QuicklistNode.next(node) : QuicklistNode.previous(node);
+      long neighbour = forward ? QuicklistNode.next(node) : QuicklistNode.previous(node);
       free(node);
-      at.enter(on, forward ? 0 : -1);
+      at.enter(neighbour, forward ? 0 : -1);
       return;
     }
     Listpack.remove(at.content, at.position, 1);

@@ -220,7 +220,7 @@ abstract class QuicklistChain {
     }
     if (needed > usable) {
       QuicklistNode.gap(node, 0);
-      return withRoom(node, needed, bytesMax);
+      return grow(node, needed, bytesMax);
     }
     // If this is the list's only node, it can grow at both ends. In that case, leave half of the
     // spare space before the listpack.
@@ -237,20 +237,20 @@ abstract class QuicklistChain {
       return node;
     }
     long needed = needed(node, growth);
-    long roomy = node;
+    long grown = node;
     if (needed > memory.usableBytes(node)) {
       QuicklistNode.gap(node, 0);
-      roomy = withRoom(node, needed, bytesMax);
+      grown = grow(node, needed, bytesMax);
     }
-    long spare = memory.usableBytes(roomy) - needed;
-    QuicklistNode.gap(roomy, growth + (QuicklistNode.next(roomy) == 0 ? spare / 2 : spare));
-    return roomy;
+    long spare = memory.usableBytes(grown) - needed;
+    QuicklistNode.gap(grown, growth + (QuicklistNode.next(grown) == 0 ? spare / 2 : spare));
+    return grown;
   }
 
-  private long withRoom(long node, long needed, int bytesMax) {
-    long most = QuicklistNode.HEADER_BYTES + (long) bytesMax;
+  private long grow(long node, long needed, int bytesMax) {
+    long limit = QuicklistNode.HEADER_BYTES + (long) bytesMax;
     return moved(
-        node, memory.reallocate(node, Math.max(needed, Math.min(needed + needed / 4, most))));
+        node, memory.reallocate(node, Math.max(needed, Math.min(needed + needed / 4, limit))));
   }
 
   /** Shrinks a half-empty node; returns the node, which may have moved. */

@@ -92,7 +92,7 @@ final class QuicklistNode {
    * Records the listpack's new start address. A prepend moves the start down, into the free space
    * before the listpack.
    */
-  static void beginsAt(long node, long listpack) {
+  static void setListpackStart(long node, long listpack) {
     Memory.putInt(node + KIND, Math.toIntExact(PACKED - (listpack - node - HEADER_BYTES)));
   }
 

@@ -117,7 +117,7 @@ public final class RegisterUnion {
    * Returns the index of the first non-zero register at or after {@code from}, or the register
    * count if there is none.
    */
-  public int nextRaised(int from) {
+  public int nextNonZero(int from) {
     int index = from;
     while (index < REGISTERS && register(index) == 0) {
       index = words[index >>> 3] == 0 ? (index | 7) + 1 : index + 1;

@@ -6,7 +6,7 @@ import dev.millrace.engine.memory.Memory;
  * Updates the registers of a sparse {@link HyperLogLog}, producing the same bytes as Redis: the run
  * containing the register is split, and nearby adjacent runs with equal values are merged.
  *
- * <p>Usage: {@link #locate} a register, check {@link #wouldRaise}, reserve {@link #ROOM_BYTES} more
+ * <p>Usage: {@link #locate} a register, check {@link #wouldRaise}, reserve {@link #GROWTH_BYTES_MAX} more
  * bytes, then {@link #raise}. Searches in ascending register order resume from the previous
  * position, so a merge takes one pass.
  *
@@ -14,7 +14,7 @@ import dev.millrace.engine.memory.Memory;
  */
 public final class SparseRegisters {
   /** The maximum growth in bytes from raising one register. */
-  public static final int ROOM_BYTES = 3;
+  public static final int GROWTH_BYTES_MAX = 3;
 
   private static final int ZEROS_SHORT_MAX = 64;
   private static final int VALUE_MAX = 32;

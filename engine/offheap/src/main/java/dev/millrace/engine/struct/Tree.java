@@ -102,7 +102,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     if (root == 0) {
       createRoot();
     } else if (height > 0 && TreeNode.count(root) == TreeNode.INNER_SLOTS) {
-      raise();
+      addLevel();
     }
     long leaf = descend(prefix, sought, true);
     int index = position(leaf, prefix, sought, false);
@@ -216,7 +216,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     if (root == 0) {
       return 0;
     }
-    return countOfBefore(target);
+    return countItemsBefore(target);
   }
 
   /**
@@ -264,7 +264,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
     if (index == TreeNode.count(leaf) && next != 0) {
       cursor.set(next, 0, rankOfLeaf + index);
     }
-    return cursor.isOn();
+    return cursor.isOnItem();
   }
 
   /** Moves the cursor to the first item. Returns false if the tree is empty. */

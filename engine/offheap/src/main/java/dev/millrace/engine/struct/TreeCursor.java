@@ -30,19 +30,19 @@ public final class TreeCursor {
   }
 
   /** Whether the cursor points at an item. */
-  public boolean isOn() {
+  public boolean isOnItem() {
     return leaf != 0 && index >= 0 && index < TreeNode.count(leaf);
   }
 
-  /** Returns the current item's sort prefix. Requires {@link #isOn()}. */
+  /** Returns the current item's sort prefix. Requires {@link #isOnItem()}. */
   public long prefix() {
-    assert isOn() : "the cursor is on no slot";
+    assert isOnItem() : "the cursor is on no slot";
     return TreeNode.prefix(TreeNode.leafSlot(leaf, index));
   }
 
-  /** Returns the current item. Requires {@link #isOn()}. */
+  /** Returns the current item. Requires {@link #isOnItem()}. */
   public long item() {
-    assert isOn() : "the cursor is on no slot";
+    assert isOnItem() : "the cursor is on no slot";
     return TreeNode.item(TreeNode.leafSlot(leaf, index));
   }
 
@@ -105,6 +105,6 @@ public final class TreeCursor {
 
   @Override
   public String toString() {
-    return "TreeCursor{rank=" + rank + ", on=" + isOn() + "}";
+    return "TreeCursor{rank=" + rank + ", on=" + isOnItem() + "}";
   }
 }

@@ -31,7 +31,7 @@ final class TreeNode {
   private static final int NEXT = 16;
   private static final int ITEM = 8;
   private static final int CHILD = 16;
-  private static final int BELOW = 24;
+  private static final int SUBTREE_SIZE = 24;
 
   private TreeNode() {}
 
@@ -130,28 +130,28 @@ final class TreeNode {
     Memory.putLong(innerSlot(inner, index) + CHILD, child);
   }
 
-  static long below(long inner, int index) {
-    return Memory.getLong(innerSlot(inner, index) + BELOW);
+  static long subtreeSize(long inner, int index) {
+    return Memory.getLong(innerSlot(inner, index) + SUBTREE_SIZE);
   }
 
-  static void below(long inner, int index, long slots) {
-    Memory.putLong(innerSlot(inner, index) + BELOW, slots);
+  static void subtreeSize(long inner, int index, long slots) {
+    Memory.putLong(innerSlot(inner, index) + SUBTREE_SIZE, slots);
   }
 
   /**
    * Sets an inner node's key, child pointer and subtree size at an index. The child must not be
    * empty.
    */
-  static void setChild(long inner, int index, long child, boolean childIsLeaf, long below) {
+  static void setChild(long inner, int index, long child, boolean childIsLeaf, long subtreeSize) {
     long slot = innerSlot(inner, index);
     long first = slot(child, 0, childIsLeaf);
     set(slot, prefix(first), item(first));
     Memory.putLong(slot + CHILD, child);
-    Memory.putLong(slot + BELOW, below);
+    Memory.putLong(slot + SUBTREE_SIZE, subtreeSize);
   }
 
   /** Updates the key that an inner node stores for a child, by copying the child's first key. */
-  static void takeFirst(long inner, int index, long child, boolean childIsLeaf) {
+  static void updateKey(long inner, int index, long child, boolean childIsLeaf) {
     long first = slot(child, 0, childIsLeaf);
     set(innerSlot(inner, index), prefix(first), item(first));
   }
@@ -180,7 +180,7 @@ final class TreeNode {
    *
    * @return the signed change in the left subtree's size
    */
-  static long share(long left, long right, int inLeft, boolean leaf) {
+  static long redistribute(long left, long right, int inLeft, boolean leaf) {
     int leftCount = count(left);
     int rightCount = count(right);
     int moved = inLeft - leftCount;
@@ -205,7 +205,7 @@ final class TreeNode {
   static long sum(long inner, int from, int to) {
     long sum = 0;
     for (int i = from; i < to; i++) {
-      sum += below(inner, i);
+      sum += subtreeSize(inner, i);
     }
     return sum;
   }

@@ -55,11 +55,11 @@ abstract class TreeNodes {
   }
 
   /** Adds a level to the tree: a new root whose only child is the old root. */
-  final void raise() {
-    long raised = newInner();
-    TreeNode.setChild(raised, 0, root, height == 0, size);
-    TreeNode.count(raised, 1);
-    root = raised;
+  final void addLevel() {
+    long newRoot = newInner();
+    TreeNode.setChild(newRoot, 0, root, height == 0, size);
+    TreeNode.count(newRoot, 1);
+    root = newRoot;
     height++;
   }
 
@@ -127,7 +127,7 @@ abstract class TreeNodes {
   }
 
   /** Implements {@link Tree#countBefore} for a non-empty tree. */
-  final long countOfBefore(Tree.Target target) {
+  final long countItemsBefore(Tree.Target target) {
     long node = root;
     long before = 0;
     for (int level = 0; level <= height; level++) {
@@ -154,15 +154,15 @@ abstract class TreeNodes {
   /**
    * Finds the leaf in which a search key belongs, and records the path from the root.
    *
-   * @param making true before an insert. Full inner nodes are then split on the way down, so that
+   * @param forInsert true before an insert. Full inner nodes are then split on the way down, so that
    *     there is room for a new leaf. The caller must ensure that the root is not full
    */
-  final long descend(long prefix, Tree.Target target, boolean making) {
+  final long descend(long prefix, Tree.Target target, boolean forInsert) {
     long node = root;
     for (int level = 0; level < height; level++) {
       int index = childOf(node, prefix, target);
       long child = TreeNode.child(node, index);
-      if (making && level + 1 < height && TreeNode.count(child) == TreeNode.INNER_SLOTS) {
+      if (forInsert && level + 1 < height && TreeNode.count(child) == TreeNode.INNER_SLOTS) {
         boolean last = index == TreeNode.count(node) - 1;
         int kept =
             last && childOf(child, prefix, target) == TreeNode.INNER_SLOTS - 1
@@ -185,11 +185,11 @@ abstract class TreeNodes {
     long node = root;
     for (int level = 0; level < height; level++) {
       int index = 0;
-      long below = TreeNode.below(node, 0);
-      while (left >= below) {
-        left -= below;
+      long subtreeSize = TreeNode.subtreeSize(node, 0);
+      while (left >= subtreeSize) {
+        left -= subtreeSize;
         index++;
-        below = TreeNode.below(node, index);
+        subtreeSize = TreeNode.subtreeSize(node, index);
       }
       path[level] = node;
       indexes[level] = index;
@@ -201,16 +201,16 @@ abstract class TreeNodes {
 
   private void splitInner(long parent, int index, long left, int kept) {
     long right = newInner();
-    TreeNode.share(left, right, kept, false);
+    TreeNode.redistribute(left, right, kept, false);
     linkSplit(parent, index, right, false);
   }
 
   private static void linkSplit(long parent, int index, long right, boolean leaf) {
     int inRight = TreeNode.count(right);
-    long below = leaf ? inRight : TreeNode.sum(right, 0, inRight);
-    TreeNode.below(parent, index, TreeNode.below(parent, index) - below);
+    long subtreeSize = leaf ? inRight : TreeNode.sum(right, 0, inRight);
+    TreeNode.subtreeSize(parent, index, TreeNode.subtreeSize(parent, index) - subtreeSize);
     TreeNode.open(parent, index + 1, false);
-    TreeNode.setChild(parent, index + 1, right, leaf, below);
+    TreeNode.setChild(parent, index + 1, right, leaf, subtreeSize);
   }
 
   /**
@@ -235,7 +235,7 @@ abstract class TreeNodes {
     TreeNode.open(target, at, true);
     TreeNode.set(TreeNode.leafSlot(target, at), prefix, item);
     for (int level = 0; level < height; level++) {
-      TreeNode.below(path[level], indexes[level], TreeNode.below(path[level], indexes[level]) + 1);
+      TreeNode.subtreeSize(path[level], indexes[level], TreeNode.subtreeSize(path[level], indexes[level]) + 1);
     }
     size++;
     if (at == 0) {
@@ -261,7 +261,7 @@ abstract class TreeNodes {
    */
   private int splitLeaf(long left, int at) {
     if (height == 0) {
-      raise();
+      addLevel();
       path[0] = root;
       indexes[0] = 0;
     }
@@ -277,7 +277,7 @@ abstract class TreeNodes {
     }
     long right = TreeNode.newLeaf(memory, TreeNode.LEAF_SLOTS);
     nodeBytes += leafBytes(TreeNode.LEAF_SLOTS);
-    TreeNode.share(left, right, kept, true);
+    TreeNode.redistribute(left, right, kept, true);
     TreeNode.previous(right, left);
     TreeNode.next(right, next);
     TreeNode.next(left, right);
@@ -296,7 +296,7 @@ abstract class TreeNodes {
   final void firstChanged(long leaf) {
     long node = leaf;
     for (int level = height - 1; level >= 0; level--) {
-      TreeNode.takeFirst(path[level], indexes[level], node, level == height - 1);
+      TreeNode.updateKey(path[level], indexes[level], node, level == height - 1);
       if (indexes[level] != 0) {
         return;
       }
@@ -317,12 +317,12 @@ abstract class TreeNodes {
       int at = indexes[level];
       boolean isLeaf = level == height - 1;
       int count = TreeNode.count(node);
-      TreeNode.below(parent, at, TreeNode.below(parent, at) - n);
+      TreeNode.subtreeSize(parent, at, TreeNode.subtreeSize(parent, at) - n);
       if (count == 0) {
         free(node, isLeaf);
         TreeNode.close(parent, at, 1, false);
       } else {
-        TreeNode.takeFirst(parent, at, node, isLeaf);
+        TreeNode.updateKey(parent, at, node, isLeaf);
         if (count < (isLeaf ? LEAF_MIN : INNER_MIN)) {
           balance(parent, at, isLeaf);
         }
@@ -356,14 +356,14 @@ abstract class TreeNodes {
     long right = TreeNode.child(parent, at + 1);
     int total = TreeNode.count(left) + TreeNode.count(right);
     boolean merged = total <= (leaf ? LEAF_MERGED : INNER_MERGED);
-    long moved = TreeNode.share(left, right, merged ? total : total / 2, leaf);
-    TreeNode.below(parent, at, TreeNode.below(parent, at) + moved);
+    long moved = TreeNode.redistribute(left, right, merged ? total : total / 2, leaf);
+    TreeNode.subtreeSize(parent, at, TreeNode.subtreeSize(parent, at) + moved);
     if (merged) {
       free(right, leaf);
       TreeNode.close(parent, at + 1, 1, false);
     } else {
-      TreeNode.below(parent, at + 1, TreeNode.below(parent, at + 1) - moved);
-      TreeNode.takeFirst(parent, at + 1, right, leaf);
+      TreeNode.subtreeSize(parent, at + 1, TreeNode.subtreeSize(parent, at + 1) - moved);
+      TreeNode.updateKey(parent, at + 1, right, leaf);
     }
   }
 

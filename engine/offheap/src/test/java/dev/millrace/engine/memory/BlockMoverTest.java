@@ -31,8 +31,8 @@ class BlockMoverTest {
    * Fragments the memory: allocates many blocks, and then frees random ones until the given number
    * remain. Each remaining block is tagged with its index in the list.
    */
-  private void keep(int kept, int of) {
-    for (int i = 0; i < of; i++) {
+  private void fragment(int kept, int total) {
+    for (int i = 0; i < total; i++) {
       blocks.add(memory.allocate(BYTES));
     }
     Collections.shuffle(blocks, new SplittableRandom(7));
@@ -47,7 +47,7 @@ class BlockMoverTest {
 
   @Test
   void shouldFreeAllReclaimableSlabsInOnePass() {
-    keep(2_000, 20_000);
+    fragment(2_000, 20_000);
     long used = memory.usedBytes();
     long packed = memory.reservedBytes() - memory.reclaimableBytes();
     assertThat(packed).isLessThan(memory.reservedBytes() / 8);
@@ -65,7 +65,7 @@ class BlockMoverTest {
 
   @Test
   void shouldMoveBlocksOnlyToFreeWholeSlabs() {
-    keep(18_000, 20_000);
+    fragment(18_000, 20_000);
     long before = memory.reservedBytes();
     blocks.replaceAll(mover::compact);
     memory.trim();
@@ -74,7 +74,7 @@ class BlockMoverTest {
 
   @Test
   void shouldMoveNothingIfNoSlabCanBeFreed() {
-    keep(5_000, 5_000);
+    fragment(5_000, 5_000);
     blocks.replaceAll(mover::compact);
     assertThat(mover.hits()).isZero();
     assertThat(memory.reclaimableBytes()).isZero();
@@ -82,7 +82,7 @@ class BlockMoverTest {
 
   @Test
   void shouldReuseSlabsAfterAnAbortedDefragmentation() {
-    keep(1_000, 10_000);
+    fragment(1_000, 10_000);
     long reserved = memory.reservedBytes();
     assertThat(blocks.stream().filter(mover::shouldMove).count()).isGreaterThan(800);
     while (blocks.size() < 10_000) {
@@ -101,7 +101,7 @@ class BlockMoverTest {
   @Test
   void shouldDisableHugePagesForAPartlyReleasedMemoryMapping() throws IOException {
     Assumptions.assumeTrue(Files.exists(Path.of("/sys/kernel/mm/transparent_hugepage")));
-    keep(1, 4_000);
+    fragment(1, 4_000);
     assertThat(flagsOfMapping(blocks.getFirst())).contains(" nh");
     while (blocks.size() < 4_000) {
       blocks.add(memory.allocate(BYTES));

@@ -64,15 +64,15 @@ class CheckedMemoryTest {
       for (int i = 0; i < 1000; i++) {
         blocks.add(allocateHere(allocator, 16));
       }
-      List<String> told = new ArrayList<>();
+      List<String> messages = new ArrayList<>();
       for (long block : blocks) {
-        told.add(
+        messages.add(
             catchThrowableOfType(MemoryFaultError.class, () -> Memory.getByte(block + 16))
                 .getMessage());
       }
-      assertThat(told.subList(0, 256)).allMatch(message -> message.contains("allocateHere"));
-      assertThat(told).filteredOn(message -> message.contains("allocateHere")).hasSize(302);
-      assertThat(told)
+      assertThat(messages.subList(0, 256)).allMatch(message -> message.contains("allocateHere"));
+      assertThat(messages).filteredOn(message -> message.contains("allocateHere")).hasSize(302);
+      assertThat(messages)
           .filteredOn(message -> !message.contains("allocateHere"))
           .allMatch(message -> message.contains("-Dmillrace.memory.sites=true"));
       blocks.forEach(allocator::free);

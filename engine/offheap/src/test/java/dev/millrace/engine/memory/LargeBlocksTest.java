@@ -83,8 +83,8 @@ class LargeBlocksTest {
   }
 
   private static long randomBytes(SplittableRandom random) {
-    long most = random.nextInt(40) == 0 ? 20 * MIB : 300 * KIB;
-    return SizeClass.MAX_BYTES + 1 + random.nextLong(most);
+    long max = random.nextInt(40) == 0 ? 20 * MIB : 300 * KIB;
+    return SizeClass.MAX_BYTES + 1 + random.nextLong(max);
   }
 
   private static long lastLong(Block block) {
@@ -109,18 +109,18 @@ class LargeBlocksTest {
     SharedRegions regions = new SharedRegions();
     SplittableRandom random = new SplittableRandom(4);
     long before = mappings();
-    long[] places = new long[200_000];
-    for (int i = 0; i < places.length; i++) {
-      places[i] = regions.take(33 * KIB + random.nextLong(267 * KIB), BlockUse.ZEROS);
+    long[] addresses = new long[200_000];
+    for (int i = 0; i < addresses.length; i++) {
+      addresses[i] = regions.take(33 * KIB + random.nextLong(267 * KIB), BlockUse.ZEROS);
     }
-    assertThat(places).doesNotHaveDuplicates();
+    assertThat(addresses).doesNotHaveDuplicates();
     assertThat(mappings() - before).isLessThan(1200);
     // Free and reallocate 90 % of the blocks. The number of memory mappings must stay low, because
     // the new blocks reuse the freed space.
-    for (int i = 0; i < places.length; i++) {
+    for (int i = 0; i < addresses.length; i++) {
       if (random.nextInt(10) > 0) {
-        regions.giveBack(places[i], Pages.PAGE_BYTES);
-        places[i] = regions.take(33 * KIB, BlockUse.ZEROS);
+        regions.free(addresses[i], Pages.PAGE_BYTES);
+        addresses[i] = regions.take(33 * KIB, BlockUse.ZEROS);
       }
     }
     assertThat(mappings() - before).isLessThan(1200);

@@ -25,7 +25,7 @@ class LoansTest {
   private record Borrowed(Loan loan, long block, long mark) {
     void giveBack() {
       assertThat(Memory.rawLong(block)).isEqualTo(mark);
-      loan.giveBack();
+      loan.release();
     }
   }
 
@@ -61,7 +61,7 @@ class LoansTest {
       } else if (dice == 2 && !borrowed.isEmpty()) {
         borrowed.remove(random.nextInt(borrowed.size())).giveBack();
       } else {
-        memory.settleLoans();
+        memory.freeReturnedLoans();
       }
       for (long block : owned) {
         assertThat(memory.isLent(block))
@@ -71,7 +71,7 @@ class LoansTest {
     owned.forEach(memory::free);
     assertThat(memory.usedBytes()).isZero();
     borrowed.forEach(Borrowed::giveBack);
-    memory.settleLoans();
+    memory.freeReturnedLoans();
     assertThat(memory.reservedBytes()).isZero();
   }
 

@@ -19,7 +19,7 @@ class LongsTest {
       numbers.set(7, -1);
       assertThat(numbers.get(7)).isEqualTo(-1);
       assertThat(numbers.get(NUMBERS - 1)).isEqualTo((NUMBERS - 1L) * (NUMBERS - 1L));
-      numbers.cut(3);
+      numbers.truncate(3);
       numbers.add(5);
       assertThat(numbers.size()).isEqualTo(4);
       assertThat(numbers.get(3)).isEqualTo(5);

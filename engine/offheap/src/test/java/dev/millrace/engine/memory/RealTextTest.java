@@ -15,12 +15,12 @@ class RealTextTest {
   private static final int ROUNDS = 200_000;
   private static final MathContext SEVENTEEN = new MathContext(17, RoundingMode.HALF_EVEN);
 
-  private final Region room = new Region(4096);
+  private final Region region = new Region(4096);
   private final RealParser parser = new RealParser();
 
   @AfterEach
   void close() {
-    room.close();
+    region.close();
   }
 
   @Test
@@ -46,7 +46,7 @@ class RealTextTest {
   void shouldWriteSeventeenCorrectDigitsOfAnyDouble() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < ROUNDS; i++) {
-      double value = drawn(random);
+      double value = randomDouble(random);
       if (Double.isFinite(value) && value != 0) {
         BigDecimal exact = new BigDecimal(value).round(SEVENTEEN);
         assertThat(new BigDecimal(text(value))).as("%s", value).isEqualByComparingTo(exact);
@@ -59,10 +59,10 @@ class RealTextTest {
   void shouldReadBackWhatItWrote() {
     SplittableRandom random = new SplittableRandom(2);
     for (int i = 0; i < ROUNDS; i++) {
-      double value = drawn(random);
+      double value = randomDouble(random);
       if (!Double.isNaN(value)) {
-        int length = RealText.write(value, room.address());
-        parser.parse(room.address(), length);
+        int length = RealText.write(value, region.address());
+        parser.parse(region.address(), length);
         assertThat(parser.consumed()).isEqualTo(length);
         assertThat(Double.doubleToRawLongBits(parser.value()))
             .as("%s", value)
@@ -86,7 +86,7 @@ class RealTextTest {
   void shouldRoundHalfwayCasesToEven() {
     SplittableRandom random = new SplittableRandom(4);
     for (int i = 0; i < 20_000; i++) {
-      double value = Math.abs(drawn(random));
+      double value = Math.abs(randomDouble(random));
       if (Double.isFinite(value) && value < 1e300 && value > 1e-300) {
         BigDecimal middle =
             new BigDecimal(value).add(new BigDecimal(Math.nextUp(value))).divide(BigDecimal.TWO);
@@ -149,16 +149,16 @@ class RealTextTest {
 
   private void parse(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
-    Memory.put(room.address(), bytes, 0, bytes.length);
-    parser.parse(room.address(), bytes.length);
+    Memory.put(region.address(), bytes, 0, bytes.length);
+    parser.parse(region.address(), bytes.length);
   }
 
   private String text(double value) {
-    int length = RealText.write(value, room.address());
-    return new String(Memory.bytes(room.address(), length), StandardCharsets.US_ASCII);
+    int length = RealText.write(value, region.address());
+    return new String(Memory.bytes(region.address(), length), StandardCharsets.US_ASCII);
   }
 
-  private static double drawn(SplittableRandom random) {
+  private static double randomDouble(SplittableRandom random) {
     return switch (random.nextInt(5)) {
       case 0 -> Double.longBitsToDouble(random.nextLong());
       case 1 -> random.nextInt(2_000_000) / 1000.0 - 1000;

@@ -9,11 +9,11 @@ class ScratchTest {
   @Test
   void shouldStayUsableAfterMmapFails() {
     try (Scratch scratch = new Scratch()) {
-      Memory.putLong(scratch.room(Long.BYTES), 7);
+      Memory.putLong(scratch.reserve(Long.BYTES), 7);
 
-      assertThatThrownBy(() -> scratch.room(1L << 60)).isInstanceOf(MemoryRefusedError.class);
+      assertThatThrownBy(() -> scratch.reserve(1L << 60)).isInstanceOf(MemoryRefusedError.class);
 
-      assertThat(Memory.getLong(scratch.room(Long.BYTES))).isEqualTo(7);
+      assertThat(Memory.getLong(scratch.reserve(Long.BYTES))).isEqualTo(7);
     }
   }
 }

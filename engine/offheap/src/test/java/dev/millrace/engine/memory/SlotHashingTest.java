@@ -12,19 +12,19 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Tests cluster hash slots, and how the slot is embedded in a key's hash. */
 class SlotHashingTest {
   /** Copies the key into an exactly sized block, so that an out-of-bounds read fails. */
-  private static long with(String key, LongUnaryOperator wanted) {
+  private static long withKey(String key, LongUnaryOperator function) {
     byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
     try (SlabAllocator memory = new SlabAllocator()) {
       long address = memory.allocate(Math.max(1, bytes.length));
       Memory.put(address, bytes, 0, bytes.length);
-      long result = wanted.applyAsLong(address);
+      long result = function.applyAsLong(address);
       memory.free(address);
       return result;
     }
   }
 
   private static int slot(String key) {
-    return (int) with(key, address -> SlotHashing.slot(address, key.length()));
+    return (int) withKey(key, address -> SlotHashing.slot(address, key.length()));
   }
 
   /** A bitwise reference implementation of CRC16. */
@@ -41,7 +41,7 @@ class SlotHashingTest {
 
   @Test
   void shouldMatchTheCrcTestVectorInTheRedisDocs() {
-    assertThat(with("123456789", address -> Crc16.of(address, 9))).isEqualTo(0x31c3);
+    assertThat(withKey("123456789", address -> Crc16.of(address, 9))).isEqualTo(0x31c3);
   }
 
   @ParameterizedTest
@@ -99,8 +99,8 @@ class SlotHashingTest {
     SplittableRandom random = new SplittableRandom(4);
     for (int i = 0; i < 1_000; i++) {
       String key = "key:" + random.nextLong();
-      long hash = with(key, address -> SlotHashing.KEYS.hash(address, key.length()));
-      long plain = with(key, address -> KeyHashing.PLAIN.hash(address, key.length()));
+      long hash = withKey(key, address -> SlotHashing.KEYS.hash(address, key.length()));
+      long plain = withKey(key, address -> KeyHashing.PLAIN.hash(address, key.length()));
       assertThat(SlotHashing.slotOf(hash)).isEqualTo(slot(key));
       assertThat(hash << SlotHashing.SLOT_BITS).isEqualTo(plain << SlotHashing.SLOT_BITS);
     }

@@ -19,7 +19,7 @@ class SpareRegionsTest {
     try (SpareRegions spares = new SpareRegions()) {
       Region region = spares.take(300_000);
       assertThat(region.bytes()).isGreaterThanOrEqualTo(300_000);
-      spares.give(region);
+      spares.release(region);
       try (Region small = spares.take(1_000);
           Region large = spares.take(2 * MIB)) {
         assertThat(small).isNotSameAs(region);
@@ -43,7 +43,7 @@ class SpareRegionsTest {
           assertThat(region.bytes()).isBetween(bytes, 4 * bytes);
           used.add(region);
         }
-        used.forEach(spares::give);
+        used.forEach(spares::release);
         assertThat(Pages.mappedBytes() - mappedBefore).isLessThanOrEqualTo(16 * MIB);
       }
     }

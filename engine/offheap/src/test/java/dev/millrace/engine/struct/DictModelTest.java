@@ -25,7 +25,7 @@ class DictModelTest {
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void shouldMatchAHashMapUnderRandomOperations(long seed) {
     try (DictFixture fixture = new DictFixture()) {
-      new Run(seed, fixture).play();
+      new Run(seed, fixture).run();
     }
   }
 
@@ -53,7 +53,7 @@ class DictModelTest {
       this.fixture = fixture;
     }
 
-    void play() {
+    void run() {
       for (step = 0; step < STEPS; step++) {
         boolean growing = step / 4000 % 2 == 0;
         int dice = random.nextInt(100);

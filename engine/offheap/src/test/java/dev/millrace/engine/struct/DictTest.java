@@ -42,8 +42,8 @@ class DictTest {
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void scanShouldMissNoKeyDuringResizes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
-    long stay = 1L + random.nextInt(300);
-    fill(0, stay);
+    long stableKeys = 1L + random.nextInt(300);
+    fill(0, stableKeys);
     List<Long> others = new ArrayList<>();
     long nextKey = 1_000_000;
     for (int round = 0; round < 20; round++) {
@@ -64,7 +64,7 @@ class DictTest {
         steps++;
       } while (cursor != 0 && steps < 20_000);
       assertThat(cursor).as("seed %d round %d: the scan ends", seed, round).isZero();
-      for (long key = 0; key < stay; key++) {
+      for (long key = 0; key < stableKeys; key++) {
         assertThat(seen).as("seed %d round %d", seed, round).contains(key);
       }
     }
@@ -265,13 +265,13 @@ class DictTest {
     fill(0, 3072);
     finishRehash();
     long full = dict.memoryBytes();
-    fixture.memory.room(fixture.memory.usedBytes() + full);
+    fixture.memory.softLimit(fixture.memory.usedBytes() + full);
     fill(3072, 4500);
     assertThat(dict.isRehashing()).as("half as many again").isFalse();
     fill(4500, 6000);
     assertThat(dict.memoryBytes()).as("chains would get too long").isGreaterThan(2 * full);
 
-    fixture.memory.room(Long.MAX_VALUE);
+    fixture.memory.softLimit(Long.MAX_VALUE);
     fill(6000, 10_000);
     for (long key = 0; key < 10_000; key++) {
       assertThat(fixture.find(key)).isNotZero();
@@ -304,30 +304,30 @@ class DictTest {
     stored.create();
     long state = fixture.memory.allocate(Dict.STATE_BYTES);
     int reached = 0;
-    int whileMoving = 0;
-    int asked = 0;
-    int foundOfAbsent = 0;
+    int whileRehashing = 0;
+    int lookups = 0;
+    int falseHits = 0;
     for (long key = 1; key <= 3000; key++) {
       stored.insert(fixture.newEntry(key, key), fixture.hashOf(key));
       stored.store(state);
       for (long other = 1; other <= key; other += 37) {
         long hash = fixture.hashOf(other);
         boolean found = Dict.touchEntryStored(state, hash) == (byte) other;
-        asked++;
+        lookups++;
         reached += found ? 1 : 0;
-        whileMoving += found && stored.isRehashing() ? 1 : 0;
+        whileRehashing += found && stored.isRehashing() ? 1 : 0;
         long bucket = stored.tableOf(hash).bucket(hash);
         assertThat(DictState.bucket(state, hash)).isEqualTo(bucket);
         assertThat(DictState.likely(state, hash)).isEqualTo(stored.likely(hash));
         assertThat(Dict.touchStored(state, hash)).isEqualTo(Memory.getLong(bucket));
       }
-      foundOfAbsent += Dict.touchEntryStored(state, fixture.hashOf(-key)) == 0 ? 0 : 1;
+      falseHits += Dict.touchEntryStored(state, fixture.hashOf(-key)) == 0 ? 0 : 1;
     }
     // Require only 80 % hits. Prefetching compares hash fingerprints instead of keys, so it can
     // pick the wrong entry.
-    assertThat(reached).isGreaterThan(asked * 8 / 10);
-    assertThat(whileMoving).isGreaterThan(asked / 10);
-    assertThat(foundOfAbsent).isLessThan(100);
+    assertThat(reached).isGreaterThan(lookups * 8 / 10);
+    assertThat(whileRehashing).isGreaterThan(lookups / 10);
+    assertThat(falseHits).isLessThan(100);
     stored.forEach(fixture.memory::free);
     stored.close();
     fixture.memory.free(state);

@@ -46,7 +46,7 @@ class IntsetTest {
         assertThat(Intset.width(numbers.set)).as(where).isGreaterThanOrEqualTo(width);
         width = Intset.width(numbers.set);
         assertThat(numbers.list()).as(where).isEqualTo(new ArrayList<>(model));
-        assertThat(Intset.isSound(numbers.set, Intset.bytes(numbers.set))).as(where).isTrue();
+        assertThat(Intset.isValid(numbers.set, Intset.bytes(numbers.set))).as(where).isTrue();
       }
       assertThat(width).isEqualTo(8);
     }
@@ -79,19 +79,19 @@ class IntsetTest {
         numbers.add(i * 3L);
       }
       int bytes = Intset.bytes(numbers.set);
-      assertThat(Intset.isSound(numbers.set, bytes)).isTrue();
-      assertThat(Intset.isSound(numbers.set, bytes - 1)).isFalse();
-      assertThat(Intset.isSound(numbers.set, 7)).isFalse();
+      assertThat(Intset.isValid(numbers.set, bytes)).isTrue();
+      assertThat(Intset.isValid(numbers.set, bytes - 1)).isFalse();
+      assertThat(Intset.isValid(numbers.set, 7)).isFalse();
       Memory.putShort(numbers.set + 8 + 6, (short) 100);
-      assertThat(Intset.isSound(numbers.set, bytes)).as("not ascending").isFalse();
+      assertThat(Intset.isValid(numbers.set, bytes)).as("not ascending").isFalse();
       Memory.putShort(numbers.set + 8 + 6, (short) 9);
       Memory.putInt(numbers.set, 3);
-      assertThat(Intset.isSound(numbers.set, bytes)).as("width of 3").isFalse();
+      assertThat(Intset.isValid(numbers.set, bytes)).as("width of 3").isFalse();
       Memory.putInt(numbers.set, 2);
       Memory.putInt(numbers.set + 4, 11);
-      assertThat(Intset.isSound(numbers.set, bytes)).as("a count too many").isFalse();
+      assertThat(Intset.isValid(numbers.set, bytes)).as("a count too many").isFalse();
       Memory.putInt(numbers.set + 4, -1);
-      assertThat(Intset.isSound(numbers.set, bytes)).as("an enormous count").isFalse();
+      assertThat(Intset.isValid(numbers.set, bytes)).as("an enormous count").isFalse();
     }
   }
 

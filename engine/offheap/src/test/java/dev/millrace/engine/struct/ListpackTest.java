@@ -160,7 +160,7 @@ class ListpackTest {
   @Test
   void shouldCountElementsWhenTheHeaderCountOverflows() {
     try (Pack pack = new Pack()) {
-      pack.room(1 << 18);
+      pack.reserve(1 << 18);
       for (int i = 0; i < 65534; i++) {
         pack.insertAt(Listpack.end(pack.lp), "7");
       }
@@ -173,7 +173,7 @@ class ListpackTest {
       assertThat(Listpack.seek(pack.lp, 65543)).isEqualTo(Listpack.last(pack.lp));
       assertThat(Listpack.seek(pack.lp, -65544)).isEqualTo(Listpack.first(pack.lp));
       assertThat(Listpack.seek(pack.lp, 65544)).isZero();
-      assertThat(ListpackValidation.isSound(pack.lp, Listpack.bytes(pack.lp))).isTrue();
+      assertThat(ListpackValidation.isValid(pack.lp, Listpack.bytes(pack.lp))).isTrue();
       Listpack.remove(pack.lp, Listpack.first(pack.lp), 1000);
       assertThat(Listpack.count(pack.lp)).isEqualTo(64544);
       assertThat(Memory.getShort(pack.lp + 4)).isEqualTo((short) 64544);
@@ -187,7 +187,7 @@ class ListpackTest {
       pack.insert(0, "a");
       other.insert(0, "b");
       other.insert(1, "-77");
-      pack.room(Listpack.bytes(other.lp));
+      pack.reserve(Listpack.bytes(other.lp));
       Listpack.append(pack.lp, other.lp);
       pack.expect(List.of("a", "b", "-77"), "appended");
       other.expect(List.of("b", "-77"), "the other");
@@ -225,7 +225,7 @@ class ListpackTest {
         // An exactly sized block, so that checked memory catches any over-read.
         long copy = memory.allocate(Math.max(cut, 1));
         Memory.put(copy, bytes, 0, cut);
-        if (ListpackValidation.isSound(copy, cut)) {
+        if (ListpackValidation.isValid(copy, cut)) {
           Element element = new Element();
           int walked = 0;
           for (int pos = Listpack.first(copy); pos != 0; pos = Listpack.next(copy, pos)) {
@@ -262,8 +262,8 @@ class ListpackTest {
     final SlabAllocator memory = new SlabAllocator();
     private final long scratch = memory.allocate(SCRATCH);
     private final Element element = new Element();
-    private int room = Listpack.EMPTY_BYTES;
-    long lp = memory.allocate(room);
+    private int capacity = Listpack.EMPTY_BYTES;
+    long lp = memory.allocate(capacity);
 
     Pack() {
       Listpack.create(lp);
@@ -275,14 +275,14 @@ class ListpackTest {
       return scratch;
     }
 
-    void room(int more) {
+    void reserve(int more) {
       int needed = Listpack.bytes(lp) + more;
-      if (needed > room) {
+      if (needed > capacity) {
         long larger = memory.allocate(needed);
         Memory.copy(lp, larger, Listpack.bytes(lp));
         memory.free(lp);
         lp = larger;
-        room = needed;
+        capacity = needed;
       }
     }
 
@@ -295,7 +295,7 @@ class ListpackTest {
       long at = scratch(text);
       int before = Listpack.bytes(lp);
       int encoded = Listpack.encodedBytes(at, text.length());
-      room(encoded);
+      reserve(encoded);
       Listpack.insert(lp, pos, at, text.length());
       assertThat(Listpack.bytes(lp)).isEqualTo(before + encoded);
       assertThat(Listpack.elementBytes(lp, pos)).isEqualTo(encoded);
@@ -306,13 +306,13 @@ class ListpackTest {
       int pos = Listpack.seek(lp, index);
       int before = Listpack.bytes(lp);
       int growth = Listpack.replaceGrowth(lp, pos, at, text.length());
-      room(Math.max(0, growth));
+      reserve(Math.max(0, growth));
       Listpack.replace(lp, pos, at, text.length());
       assertThat(Listpack.bytes(lp)).isEqualTo(before + growth);
     }
 
     void expect(List<String> model, String where) {
-      assertThat(ListpackValidation.isSound(lp, Listpack.bytes(lp))).as(where).isTrue();
+      assertThat(ListpackValidation.isValid(lp, Listpack.bytes(lp))).as(where).isTrue();
       assertThat(Listpack.count(lp)).as(where).isEqualTo(model.size());
       List<String> forward = new ArrayList<>();
       for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {

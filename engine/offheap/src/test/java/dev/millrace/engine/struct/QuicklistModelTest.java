@@ -28,7 +28,7 @@ class QuicklistModelTest {
   private final List<String> model = new ArrayList<>();
 
   @AfterEach
-  void nothingIsLeft() {
+  void closeWithoutLeaks() {
     list.freeDetached();
     while (list.freeSome(7)) {
       // Free incrementally until done.
@@ -172,7 +172,7 @@ class QuicklistModelTest {
       nodes++;
       if (!Quicklist.isPlain(node)) {
         assertThat(
-                ListpackValidation.isSound(Quicklist.content(node), Quicklist.contentBytes(node)))
+                ListpackValidation.isValid(Quicklist.content(node), Quicklist.contentBytes(node)))
             .as(where)
             .isTrue();
         assertThat(

@@ -14,10 +14,10 @@ final class TreeFixture implements AutoCloseable {
    * The ID to search for. The tree uses it to choose among items that have the same prefix (sort
    * key).
    */
-  static final class Place implements Tree.Target {
+  static final class IdTarget implements Tree.Target {
     long wanted;
 
-    Place at(long id) {
+    IdTarget at(long id) {
       wanted = id;
       return this;
     }
@@ -30,7 +30,7 @@ final class TreeFixture implements AutoCloseable {
 
   final SlabAllocator memory = new SlabAllocator();
   final Tree tree = new Tree(memory, (a, b) -> Long.compare(id(a), id(b)));
-  final Place place = new Place();
+  final IdTarget target = new IdTarget();
 
   static long id(long item) {
     return Memory.getLong(item);
@@ -52,7 +52,7 @@ final class TreeFixture implements AutoCloseable {
   }
 
   boolean remove(long prefix, long id) {
-    long item = tree.remove(prefix, place.at(id));
+    long item = tree.remove(prefix, target.at(id));
     if (item != 0) {
       memory.free(item);
     }
@@ -63,7 +63,7 @@ final class TreeFixture implements AutoCloseable {
    * Checks the tree's invariants: the order of items, the separator keys, the subtree sizes, the
    * links between leaves, the node capacities and the memory accounting.
    */
-  void requireSound() {
+  void checkInvariants() {
     if (tree.root == 0) {
       assertThat(tree.size).isZero();
       assertThat(tree.height).isZero();
@@ -101,7 +101,7 @@ final class TreeFixture implements AutoCloseable {
         assertThat(TreeNode.prefix(slot)).isEqualTo(TreeNode.prefix(below));
         assertThat(TreeNode.item(slot)).isEqualTo(TreeNode.item(below));
         long slots = visit(child, level - 1);
-        assertThat(TreeNode.below(node, i)).isEqualTo(slots);
+        assertThat(TreeNode.subtreeSize(node, i)).isEqualTo(slots);
         sum += slots;
       }
       return sum;

@@ -27,7 +27,7 @@ class TreeModelTest {
   @ValueSource(longs = {1, 2})
   void shouldAgreeWithATreeSetUnderRandomChanges(long seed) {
     try (TreeFixture fixture = new TreeFixture()) {
-      new Run(seed, fixture).play();
+      new Run(seed, fixture).run();
     }
   }
 
@@ -58,14 +58,14 @@ class TreeModelTest {
       this.prefixes = seed % 3 == 0 ? 1 : seed % 3 == 1 ? 50 : 1L << 40;
     }
 
-    Slot drawn() {
+    Slot randomSlot() {
       long prefix = random.nextLong(prefixes) - prefixes / 2;
       return new Slot(prefix, random.nextLong(prefixes > 50 ? 4 : 20_000));
     }
 
     /** Returns a key to look up: either one that is in the tree, or a random one. */
     Slot probe() {
-      Slot slot = drawn();
+      Slot slot = randomSlot();
       if (random.nextBoolean()) {
         Slot ceiling = model.ceiling(slot);
         return ceiling == null ? slot : ceiling;
@@ -73,12 +73,12 @@ class TreeModelTest {
       return slot;
     }
 
-    void play() {
+    void run() {
       for (step = 0; step < STEPS; step++) {
         boolean growing = step / 5000 % 2 == 0;
         int dice = random.nextInt(1000);
         if (dice < (growing ? 600 : 150)) {
-          insert(drawn());
+          insert(randomSlot());
         } else if (dice < 800) {
           removeOne();
         } else if (dice < 801 || (!growing && dice < 806)) {
@@ -91,11 +91,11 @@ class TreeModelTest {
           walk();
         }
         if (step % 500 == 0) {
-          fixture.requireSound();
+          fixture.checkInvariants();
         }
         assertThat(tree.size()).as(where()).isEqualTo(model.size());
       }
-      fixture.requireSound();
+      fixture.checkInvariants();
     }
 
     void insert(Slot slot) {
@@ -131,7 +131,7 @@ class TreeModelTest {
           });
       assertThat(removed).as(where()).isEqualTo(expected.stream().map(Slot::id).toList());
       expected.forEach(model::remove);
-      fixture.requireSound();
+      fixture.checkInvariants();
     }
 
     void replace() {
@@ -148,19 +148,19 @@ class TreeModelTest {
 
     void lookUp() {
       Slot slot = probe();
-      TreeFixture.Place place = fixture.place.at(slot.id);
-      boolean here = model.contains(slot);
-      long found = tree.find(slot.prefix, place);
-      assertThat(found != 0).as(where()).isEqualTo(here);
+      TreeFixture.IdTarget target = fixture.target.at(slot.id);
+      boolean present = model.contains(slot);
+      long found = tree.find(slot.prefix, target);
+      assertThat(found != 0).as(where()).isEqualTo(present);
       int rank = model.headSet(slot).size();
-      assertThat(tree.rank(slot.prefix, place)).as(where()).isEqualTo(here ? rank : -1);
-      if (here) {
+      assertThat(tree.rank(slot.prefix, target)).as(where()).isEqualTo(present ? rank : -1);
+      if (present) {
         assertThat(Memory.getLong(found)).isEqualTo(slot.id);
         assertThat(tree.rank(slot.prefix, found)).as(where()).isEqualTo(rank);
       }
-      requireAt(tree.seek(slot.prefix, place, cursor), model.ceiling(slot), rank);
-      int after = rank + (here ? 1 : 0);
-      requireAt(tree.seekAfter(slot.prefix, place, cursor), model.higher(slot), after);
+      requireAt(tree.seek(slot.prefix, target, cursor), model.ceiling(slot), rank);
+      int after = rank + (present ? 1 : 0);
+      requireAt(tree.seekAfter(slot.prefix, target, cursor), model.higher(slot), after);
       assertThat(cursor.previous()).as(where()).isEqualTo(after > 0);
       if (after > 0) {
         requireAt(true, model.floor(slot), after - 1);
@@ -179,7 +179,7 @@ class TreeModelTest {
 
     void requireAt(boolean found, @Nullable Slot expected, int rank) {
       assertThat(found).as(where()).isEqualTo(expected != null);
-      assertThat(cursor.isOn()).as(where()).isEqualTo(expected != null);
+      assertThat(cursor.isOnItem()).as(where()).isEqualTo(expected != null);
       if (!model.isEmpty()) {
         assertThat(cursor.rank()).as(where()).isEqualTo(rank);
       }
@@ -228,13 +228,13 @@ class TreeModelTest {
       long bytes = fixture.tree.memoryBytes();
       fixture.tree.create();
       assertThat(fixture.tree.size()).isZero();
-      assertThat(fixture.tree.find(3, fixture.place.at(3))).isZero();
+      assertThat(fixture.tree.find(3, fixture.target.at(3))).isZero();
       fixture.insert(7, 7);
       fixture.tree.freeSome(1, fixture.memory::free);
       fixture.tree.load(state);
-      fixture.requireSound();
+      fixture.checkInvariants();
       assertThat(fixture.tree.memoryBytes()).isEqualTo(bytes);
-      assertThat(fixture.tree.rank(4321, fixture.place.at(4321))).isEqualTo(4321);
+      assertThat(fixture.tree.rank(4321, fixture.target.at(4321))).isEqualTo(4321);
       fixture.memory.free(state);
     }
   }
@@ -247,7 +247,7 @@ class TreeModelTest {
         for (int i = 0; i < slots; i++) {
           fixture.insert((long) direction * i, i);
         }
-        fixture.requireSound();
+        fixture.checkInvariants();
         assertThat(fixture.tree.memoryBytes()).isLessThan(slots * 19L);
       }
     }

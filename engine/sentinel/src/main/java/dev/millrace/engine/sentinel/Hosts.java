@@ -15,9 +15,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the Sentinel's thread.
  */
 final class Hosts {
-  private static final int KNOWN_MAX = 10_000;
+  private static final int CACHED_MAX = 10_000;
 
-  private final Map<String, String> known = new HashMap<>();
+  private final Map<String, String> cache = new HashMap<>();
 
   private @Nullable Executor sentinel;
 
@@ -26,7 +26,7 @@ final class Hosts {
    *
    * @param executor runs tasks on the Sentinel's thread
    */
-  void settle(Executor executor) {
+  void attach(Executor executor) {
     this.sentinel = executor;
   }
 
@@ -38,34 +38,34 @@ final class Hosts {
     if (isAddress(host)) {
       return host;
     }
-    if (!known.containsKey(host)) {
+    if (!cache.containsKey(host)) {
       lookUp(host, found -> {});
     }
-    return known.getOrDefault(host, "");
+    return cache.getOrDefault(host, "");
   }
 
   /** Resolves a name, bypassing the cache. */
   void lookUp(String host, Consumer<String> then) {
-    Executor settled = sentinel;
+    Executor executor = sentinel;
     if (isAddress(host)) {
       then.accept(host);
-    } else if (settled == null) {
+    } else if (executor == null) {
       found(host, find(host), then);
     } else {
       Thread.ofVirtual()
           .name("looks up " + host)
           .start(() -> {
             String address = find(host);
-            settled.execute(() -> found(host, address, then));
+            executor.execute(() -> found(host, address, then));
           });
     }
   }
 
   private void found(String host, String address, Consumer<String> then) {
-    if (known.size() >= KNOWN_MAX) {
-      known.clear();
+    if (cache.size() >= CACHED_MAX) {
+      cache.clear();
     }
-    known.put(host, address);
+    cache.put(host, address);
     then.accept(address);
   }
 

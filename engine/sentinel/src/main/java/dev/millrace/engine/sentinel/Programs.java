@@ -25,19 +25,19 @@ final class Programs {
   private static final Logger LOG = LoggerFactory.getLogger(Programs.class);
 
   /** Java reports termination by a signal as this value plus the signal number. */
-  private static final int BY_SIGNAL = 128;
+  private static final int SIGNAL_STATUS_BASE = 128;
 
   private final Map<Long, Process> running = new HashMap<>();
   private Path directory = Path.of("");
   private @Nullable Executor sentinel;
 
   /** Sets the scripts' working directory, against which their paths are resolved. */
-  void workIn(Path path) {
+  void workingDirectory(Path path) {
     this.directory = path;
   }
 
   /** Sets the executor that delivers exit callbacks on the Sentinel's thread. */
-  void settle(Executor executor) {
+  void attach(Executor executor) {
     this.sentinel = executor;
   }
 
@@ -48,10 +48,10 @@ final class Programs {
   }
 
   /** Starts a script and returns its PID, or -1 on failure. */
-  long start(List<String> words, World.ProgramEnd ended) {
+  long start(List<String> args, World.ProgramEnd ended) {
     try {
       Process process =
-          new ProcessBuilder(command(words))
+          new ProcessBuilder(command(args))
               .directory(directory.toFile())
               .redirectInput(Redirect.from(new java.io.File("/dev/null")))
               .redirectOutput(Redirect.INHERIT)
@@ -59,22 +59,22 @@ final class Programs {
               .start();
       long id = process.pid();
       running.put(id, process);
-      Executor teller = Objects.requireNonNull(sentinel);
+      Executor executor = Objects.requireNonNull(sentinel);
       Thread.ofVirtual()
-          .name("waits for " + words.getFirst())
+          .name("waits for " + args.getFirst())
           .start(() -> {
-            int status = awaitEnd(process);
-            teller.execute(() -> onExit(id, status, ended));
+            int status = awaitExit(process);
+            executor.execute(() -> onExit(id, status, ended));
           });
       return id;
     } catch (IOException e) {
-      LOG.warn("Cannot start script {}: {}", words.getFirst(), e.getMessage());
+      LOG.warn("Cannot start script {}: {}", args.getFirst(), e.getMessage());
       return -1;
     }
   }
 
-  private List<String> command(List<String> words) {
-    List<String> command = new ArrayList<>(words.stream().map(Programs::fileName).toList());
+  private List<String> command(List<String> args) {
+    List<String> command = new ArrayList<>(args.stream().map(Programs::fileName).toList());
     command.set(0, directory.resolve(command.getFirst()).toString());
     return command;
   }
@@ -84,7 +84,7 @@ final class Programs {
     return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
   }
 
-  private static int awaitEnd(Process process) {
+  private static int awaitExit(Process process) {
     while (true) {
       try {
         return process.waitFor();
@@ -96,8 +96,8 @@ final class Programs {
 
   private void onExit(long id, int status, World.ProgramEnd ended) {
     running.remove(id);
-    boolean bySignal = status > BY_SIGNAL;
-    ended.ended(bySignal ? 0 : status, bySignal ? status - BY_SIGNAL : 0);
+    boolean bySignal = status > SIGNAL_STATUS_BASE;
+    ended.ended(bySignal ? 0 : status, bySignal ? status - SIGNAL_STATUS_BASE : 0);
   }
 
   /** Kills a script that has timed out. */

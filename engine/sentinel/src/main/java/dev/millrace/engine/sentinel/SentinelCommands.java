@@ -41,37 +41,37 @@ final class SentinelCommands implements CommandGroup {
 
   @Override
   public void declare(CommandTable table) {
-    table.add(SentinelDeclarations.sentinel(this::answer));
+    table.add(SentinelDeclarations.sentinel(this::dispatch));
     table.add(SentinelDeclarations.role().handledBy(this::role));
     table.add(SentinelDeclarations.publish().handledBy(this::publish));
   }
 
   /** Delivers a reply either immediately or later to a blocked client. */
-  private static final class Answer implements Consumer<Reply> {
-    private @Nullable Reply given;
+  private static final class PendingReply implements Consumer<Reply> {
+    private @Nullable Reply immediate;
     private @Nullable Waiting client;
 
     @Override
     public void accept(Reply reply) {
       if (client == null) {
-        given = reply;
+        immediate = reply;
       } else {
         client.end(waiting -> write(waiting.reply(), reply));
       }
     }
   }
 
-  private void answer(Call call) {
-    List<String> words = new ArrayList<>();
+  private void dispatch(Call call) {
+    List<String> args = new ArrayList<>();
     for (int i = 1; i < call.argc(); i++) {
-      words.add(call.text(i));
+      args.add(call.text(i));
     }
-    Answer answer = new Answer();
-    sentinel.answer(words, answer);
-    if (answer.given == null) {
-      answer.client = Waiting.begin(clients.get(), call);
+    PendingReply pending = new PendingReply();
+    sentinel.handle(args, pending);
+    if (pending.immediate == null) {
+      pending.client = Waiting.begin(clients.get(), call);
     } else {
-      write(call.reply(), answer.given);
+      write(call.reply(), pending.immediate);
     }
   }
 

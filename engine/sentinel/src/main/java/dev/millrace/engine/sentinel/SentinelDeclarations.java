@@ -23,7 +23,7 @@ final class SentinelDeclarations {
     return Argument.of(name, "string");
   }
 
-  private static Command.Builder one(String name, int arity, String since, String summary) {
+  private static Command.Builder constantTime(String name, int arity, String since, String summary) {
     return Command.named(name)
         .arity(arity)
         .group("sentinel")
@@ -34,26 +34,26 @@ final class SentinelDeclarations {
         .summary(summary);
   }
 
-  private static Command.Builder all(String name, int arity, String since, String summary) {
-    return one(name, arity, since, summary).complexity("O(N) in the number of instances returned.");
+  private static Command.Builder linearTime(String name, int arity, String since, String summary) {
+    return constantTime(name, arity, since, summary).complexity("O(N) in the number of instances returned.");
   }
 
   /** Declares SENTINEL, with one handler for all subcommands. */
-  static Command.Builder sentinel(CommandHandler answer) {
+  static Command.Builder sentinel(CommandHandler handler) {
     Command.Builder container =
-        one("sentinel", -2, "2.8.4", "Groups the Sentinel subcommands.")
+        constantTime("sentinel", -2, "2.8.4", "Groups the Sentinel subcommands.")
             .complexity("Depends on subcommand.");
     for (Command.Builder each : subcommands()) {
-      container.subcommand(each.handledBy(answer));
+      container.subcommand(each.handledBy(handler));
     }
     return container;
   }
 
   private static Command.Builder[] subcommands() {
     return new Command.Builder[] {
-      one("ckquorum", 3, "2.8.4", "Checks whether enough Sentinels are reachable for a failover.")
+      constantTime("ckquorum", 3, "2.8.4", "Checks whether enough Sentinels are reachable for a failover.")
           .arguments(MASTER),
-      one("config", -3, "6.2.0", "Reads or changes the global Sentinel configuration.")
+      constantTime("config", -3, "6.2.0", "Reads or changes the global Sentinel configuration.")
           .arguments(
               Argument.oneOf(
                   "set_or_get",
@@ -61,28 +61,28 @@ final class SentinelDeclarations {
                       .after("SET")
                       .multiple(),
                   text("parameter").after("GET").multiple())),
-      all("debug", -2, "7.0.0", "Reads or changes Sentinel's internal timing parameters.")
+      linearTime("debug", -2, "7.0.0", "Reads or changes Sentinel's internal timing parameters.")
           .arguments(
               Argument.block("parameter_value", text("parameter"), text("value")).multiple()),
-      one("failover", -3, "2.8.4", "Forces a failover of a master to one of its replicas.")
+      constantTime("failover", -3, "2.8.4", "Forces a failover of a master to one of its replicas.")
           .arguments(MASTER, Argument.token("coordinated", "COORDINATED").optional()),
-      one("get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
+      constantTime("get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
           .arguments(MASTER),
-      one("is-primary-down-by-addr", 6, "8.0.0", "Valkey's name for IS-MASTER-DOWN-BY-ADDR.")
+      constantTime("is-primary-down-by-addr", 6, "8.0.0", "Valkey's name for IS-MASTER-DOWN-BY-ADDR.")
           .arguments(
               text("ip"),
               Argument.of("port", "integer"),
               Argument.of("current-epoch", "integer"),
               text("runid")),
-      one("primary", 3, "8.0.0", "Valkey's name for MASTER.").arguments(MASTER),
-      all("primaries", 2, "8.0.0", "Valkey's name for MASTERS."),
-      one("flushconfig", 2, "2.8.4", "Writes the configuration file."),
-      one("get-master-addr-by-name", 3, "2.8.4", "Returns the current address of a master.")
+      constantTime("primary", 3, "8.0.0", "Valkey's name for MASTER.").arguments(MASTER),
+      linearTime("primaries", 2, "8.0.0", "Valkey's name for MASTERS."),
+      constantTime("flushconfig", 2, "2.8.4", "Writes the configuration file."),
+      constantTime("get-master-addr-by-name", 3, "2.8.4", "Returns the current address of a master.")
           .arguments(MASTER),
-      one("help", 2, "6.2.0", "Lists the subcommands."),
-      all("info-cache", -3, "3.2.0", "Returns the cached INFO of masters and their replicas.")
+      constantTime("help", 2, "6.2.0", "Lists the subcommands."),
+      linearTime("info-cache", -3, "3.2.0", "Returns the cached INFO of masters and their replicas.")
           .arguments(text("nodename").multiple()),
-      one(
+      constantTime(
               "is-master-down-by-addr",
               6,
               "2.8.4",
@@ -92,26 +92,26 @@ final class SentinelDeclarations {
               Argument.of("port", "integer"),
               Argument.of("current-epoch", "integer"),
               text("runid")),
-      one("master", 3, "2.8.4", "Returns the state of a master.").arguments(MASTER),
-      all("masters", 2, "2.8.4", "Returns the state of all masters."),
-      one("monitor", 6, "2.8.4", "Starts monitoring a master.")
+      constantTime("master", 3, "2.8.4", "Returns the state of a master.").arguments(MASTER),
+      linearTime("masters", 2, "2.8.4", "Returns the state of all masters."),
+      constantTime("monitor", 6, "2.8.4", "Starts monitoring a master.")
           .arguments(
               text("name"),
               text("ip"),
               Argument.of("port", "integer"),
               Argument.of("quorum", "integer")),
-      one("myid", 2, "6.2.0", "Returns the ID of this Sentinel."),
-      all("pending-scripts", 2, "2.8.4", "Lists the running and queued scripts."),
-      one("remove", 3, "2.8.4", "Stops monitoring a master.").arguments(MASTER),
-      all("replicas", 3, "5.0.0", "Returns the state of a master's replicas.").arguments(MASTER),
-      all("reset", 3, "2.8.4", "Resets the state of matching masters, keeping their addresses.")
+      constantTime("myid", 2, "6.2.0", "Returns the ID of this Sentinel."),
+      linearTime("pending-scripts", 2, "2.8.4", "Lists the running and queued scripts."),
+      constantTime("remove", 3, "2.8.4", "Stops monitoring a master.").arguments(MASTER),
+      linearTime("replicas", 3, "5.0.0", "Returns the state of a master's replicas.").arguments(MASTER),
+      linearTime("reset", 3, "2.8.4", "Resets the state of matching masters, keeping their addresses.")
           .arguments(Argument.of("pattern", "pattern")),
-      all("sentinels", 3, "2.8.4", "Lists the other Sentinels that monitor a master.")
+      linearTime("sentinels", 3, "2.8.4", "Lists the other Sentinels that monitor a master.")
           .arguments(MASTER),
-      one("set", -5, "2.8.4", "Changes the monitoring settings of a master.")
+      constantTime("set", -5, "2.8.4", "Changes the monitoring settings of a master.")
           .arguments(
               MASTER, Argument.block("option_value", text("option"), text("value")).multiple()),
-      one("simulate-failure", -3, "3.2.0", "Simulates a crash of this Sentinel during a failover.")
+      constantTime("simulate-failure", -3, "3.2.0", "Simulates a crash of this Sentinel during a failover.")
           .arguments(
               Argument.oneOf(
                       "mode",
@@ -120,7 +120,7 @@ final class SentinelDeclarations {
                       Argument.token("help", "HELP"))
                   .optional()
                   .multiple()),
-      all("slaves", 3, "2.8.0", "The older name of SENTINEL REPLICAS.").arguments(MASTER)
+      linearTime("slaves", 3, "2.8.0", "The older name of SENTINEL REPLICAS.").arguments(MASTER)
     };
   }
 

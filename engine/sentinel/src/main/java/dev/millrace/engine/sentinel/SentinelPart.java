@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The plugin that runs a server as a Sentinel, without a dataset.
  *
- * <p>Every server instantiates this class, just to ask {@code joins} whether the plugin applies. So
+ * <p>Every server instantiates this class, just to ask {@code appliesTo} whether the plugin applies. So
  * the class creates its components only in Sentinel mode.
  */
 public final class SentinelPart implements ServerPart {
@@ -30,7 +30,7 @@ public final class SentinelPart implements ServerPart {
   private @Nullable Clients clients;
 
   @Override
-  public boolean joins(Mode mode) {
+  public boolean appliesTo(Mode mode) {
     return mode == Mode.SENTINEL;
   }
 
@@ -38,7 +38,7 @@ public final class SentinelPart implements ServerPart {
   public void declare(Declarations directives) {
     world = new SystemWorld();
     sentinel = new Sentinel(world);
-    directives.lines("sentinel", this::configure).writtenAs(sentinel::lines);
+    directives.lines("sentinel", this::configure).setLineSupplier(sentinel::lines);
   }
 
   private SystemWorld world() {
@@ -50,7 +50,7 @@ public final class SentinelPart implements ServerPart {
   }
 
   private void configure(List<List<String>> lines, Path directory) throws LineRefusedException {
-    world().workIn(directory);
+    world().workingDirectory(directory);
     try {
       sentinel().configure(lines);
     } catch (ConfigurationError refused) {
@@ -59,7 +59,7 @@ public final class SentinelPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext server) throws IOException {
+  public void initialize(PartContext server) throws IOException {
     String file = server.config().file();
     if (file == null) {
       throw new IOException("Sentinel needs a config file on disk to save its state: specify one");
@@ -69,7 +69,7 @@ public final class SentinelPart implements ServerPart {
           "Sentinel config file " + file + " is not writable; Sentinel needs it to save its state");
     }
     clients = server.clients();
-    world().settle(server, Path.of(file));
+    world().attach(server, Path.of(file));
     server.executor().execute(sentinel()::start);
   }
 

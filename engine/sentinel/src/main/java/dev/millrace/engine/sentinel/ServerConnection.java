@@ -35,9 +35,9 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
   private final DuplexSocket socket;
   private final Executor sentinel;
   private final Listener listener;
-  private final ArrayDeque<Consumer<Reply>> unanswered = new ArrayDeque<>();
+  private final ArrayDeque<Consumer<Reply>> pending = new ArrayDeque<>();
   private boolean subscribed;
-  private boolean over;
+  private boolean closed;
 
   /**
    * Creates the connection without opening it.
@@ -77,14 +77,14 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
   }
 
   private void onReply(Reply reply) {
-    if (over) {
+    if (closed) {
       return;
     }
     boolean pushed = isPushed(reply);
     // A subscription confirmation is both a push and the reply to SUBSCRIBE.
-    Consumer<Reply> asked = pushed && subscribed ? null : unanswered.poll();
-    if (asked != null) {
-      asked.accept(reply);
+    Consumer<Reply> callback = pushed && subscribed ? null : pending.poll();
+    if (callback != null) {
+      callback.accept(reply);
     }
     if (pushed) {
       subscribed = true;
@@ -102,17 +102,17 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
   @Override
   public void lost(String why) {
     sentinel.execute(() -> {
-      if (!over) {
-        over = true;
+      if (!closed) {
+        closed = true;
         listener.lost(why);
       }
     });
   }
 
   @Override
-  public void send(List<String> words, Consumer<Reply> answered) {
-    unanswered.add(answered);
-    socket.send(RequestWriter.encode(StandardCharsets.ISO_8859_1, words));
+  public void send(List<String> args, Consumer<Reply> onReply) {
+    pending.add(onReply);
+    socket.send(RequestWriter.encode(StandardCharsets.ISO_8859_1, args));
   }
 
   @Override
@@ -122,7 +122,7 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
 
   @Override
   public void close() {
-    over = true;
+    closed = true;
     socket.close();
   }
 }

@@ -43,15 +43,15 @@ final class SystemWorld implements World {
   private @Nullable OffExecutor files;
 
   /** Sets the scripts' working directory, against which their paths are resolved. */
-  void workIn(Path directory) {
-    programs.workIn(directory);
+  void workingDirectory(Path directory) {
+    programs.workingDirectory(directory);
   }
 
   /** Completes the wiring once the server exists; {@code path} is its config file. */
-  void settle(PartContext server, Path path) {
+  void attach(PartContext server, Path path) {
     context = server;
-    hosts.settle(server.executor());
-    programs.settle(server.executor());
+    hosts.attach(server.executor());
+    programs.attach(server.executor());
     file = path;
     files = new BackgroundThread(server.executor());
   }
@@ -149,8 +149,8 @@ final class SystemWorld implements World {
   }
 
   @Override
-  public long start(List<String> words, ProgramEnd ended) {
-    return programs.start(words, ended);
+  public long start(List<String> args, ProgramEnd ended) {
+    return programs.start(args, ended);
   }
 
   @Override

@@ -46,7 +46,7 @@ import redis.clients.jedis.exceptions.JedisException;
 @Tag("server")
 @Tag("long")
 class FailoverWithClientsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
   private static final int WRITES = 100;
 
   @TempDir private Path directory;
@@ -78,11 +78,11 @@ class FailoverWithClientsTest {
             SentinelProcess.ours(directives),
             SentinelProcess.stock(directives));
     await()
-        .atMost(PATIENCE)
-        .untilAsserted(() -> assertThat(sentinels).allSatisfy(FailoverWithClientsTest::knowsAll));
+        .atMost(TIMEOUT)
+        .untilAsserted(() -> assertThat(sentinels).allSatisfy(FailoverWithClientsTest::assertDiscoveryComplete));
   }
 
-  private static void knowsAll(SentinelProcess sentinel) {
+  private static void assertDiscoveryComplete(SentinelProcess sentinel) {
     Object master = sentinel.client().call("SENTINEL", "MASTER", "main");
     assertThat(master)
         .asInstanceOf(MAP)
@@ -124,10 +124,10 @@ class FailoverWithClientsTest {
       assertThat(promoted.client().call("EXISTS", key)).as(key).isEqualTo(1L);
     }
 
-    final String copies = promoted.infoField("stats", "sync_full");
+    final String fullSyncs = promoted.infoField("stats", "sync_full");
     master.restart();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         // Ignore connection errors: Sentinel disconnects a server's clients when demoting the
         // server.
         .ignoreExceptions()
@@ -139,7 +139,7 @@ class FailoverWithClientsTest {
                 .isEqualTo(promoted.digest());
           }
         });
-    assertThat(promoted.infoField("stats", "sync_full")).isEqualTo(copies);
+    assertThat(promoted.infoField("stats", "sync_full")).isEqualTo(fullSyncs);
   }
 
   private int masterPort() {
@@ -154,7 +154,7 @@ class FailoverWithClientsTest {
   private void awaitWrites() {
     Set<String> known = Set.copyOf(confirmed);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> {
           for (Thread writer : writers) {
             assertThat(
@@ -179,10 +179,10 @@ class FailoverWithClientsTest {
     try (RedisSentinelClient client =
         RedisSentinelClient.builder().masterName("main").sentinels(addresses).build()) {
       for (int i = 0; !done; i++) {
-        try (Pipeline both = client.pipelined()) {
-          both.set("jedis:" + i, "v");
-          Response<Long> replicas = both.waitReplicas(1, 1000);
-          both.sync();
+        try (Pipeline pipeline = client.pipelined()) {
+          pipeline.set("jedis:" + i, "v");
+          Response<Long> replicas = pipeline.waitReplicas(1, 1000);
+          pipeline.sync();
           if (replicas.get() >= 1) {
             confirmed.add("jedis:" + i);
           }

@@ -15,14 +15,14 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(180)
 @Tag("server")
 class LiveFailoverTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Test
   void shouldPromoteTheReplicaWhenTheMasterIsKilled() {
     try (LiveServer master = LiveServer.start();
         LiveServer replica = LiveServer.start("--replicaof", "127.0.0.1 " + master.port())) {
       master.client().text("SET", "k", "v");
-      await().atMost(PATIENCE).until(() -> replica.client().text("EXISTS", "k").equals("1"));
+      await().atMost(TIMEOUT).until(() -> replica.client().text("EXISTS", "k").equals("1"));
       List<String> directives =
           List.of(
               "monitor main 127.0.0.1 " + master.port() + " 1",
@@ -30,14 +30,14 @@ class LiveFailoverTest {
               "failover-timeout main 10000");
       try (SentinelProcess sentinel = SentinelProcess.ours(directives)) {
         await()
-            .atMost(PATIENCE)
-            .until(() -> ask(sentinel, "REPLICAS").contains("master-link-status=ok"));
+            .atMost(TIMEOUT)
+            .until(() -> query(sentinel, "REPLICAS").contains("master-link-status=ok"));
 
         master.kill();
 
         await()
-            .atMost(PATIENCE)
-            .until(() -> ask(sentinel, "GET-MASTER-ADDR-BY-NAME").contains(", " + replica.port()));
+            .atMost(TIMEOUT)
+            .until(() -> query(sentinel, "GET-MASTER-ADDR-BY-NAME").contains(", " + replica.port()));
         // Reconnect, because Sentinel disconnects the clients of a promoted replica.
         try (RespClient client = RespClient.connect(replica.port())) {
           assertThat(client.text("APPEND", "k", "w")).isEqualTo("2");
@@ -46,7 +46,7 @@ class LiveFailoverTest {
     }
   }
 
-  private static String ask(SentinelProcess sentinel, String subcommand) {
+  private static String query(SentinelProcess sentinel, String subcommand) {
     return RespClient.render(sentinel.client().call("SENTINEL", subcommand, "main"));
   }
 }

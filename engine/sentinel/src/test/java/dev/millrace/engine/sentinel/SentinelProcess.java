@@ -17,17 +17,17 @@ public final class SentinelProcess implements AutoCloseable {
   private final ServerProcess process;
   private final RespClient client;
 
-  private SentinelProcess(List<String> program, List<String> directives, String others)
+  private SentinelProcess(List<String> program, List<String> directives, String extraConfig)
       throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
-    StringBuilder lines = new StringBuilder("bind 127.0.0.1\nport " + port + "\n" + others);
+    StringBuilder lines = new StringBuilder("bind 127.0.0.1\nport " + port + "\n" + extraConfig);
     directives.forEach(directive -> lines.append("sentinel ").append(directive).append('\n'));
     Files.writeString(file, lines);
     List<String> command = new ArrayList<>(program);
     command.addAll(List.of(file.toString(), "--sentinel"));
     process =
         new ServerProcess("sentinel", port, new ProcessBuilder(command), directory.resolve("log"));
-    process.awaitAnswer();
+    process.awaitReady();
     client = RespClient.connect(port);
     client.call("HELLO", "3");
   }
@@ -43,19 +43,19 @@ public final class SentinelProcess implements AutoCloseable {
   }
 
   /** Starts a stock Sentinel with additional configuration lines. */
-  static SentinelProcess stock(List<String> directives, String others) {
-    return start(List.of(Program.require("redis-server").toString()), directives, others);
+  static SentinelProcess stock(List<String> directives, String extraConfig) {
+    return start(List.of(Program.require("redis-server").toString()), directives, extraConfig);
   }
 
   /** Starts a Millrace Sentinel with additional configuration lines. */
-  static SentinelProcess ours(List<String> directives, String others) {
-    return start(LiveServer.program(), directives, others);
+  static SentinelProcess ours(List<String> directives, String extraConfig) {
+    return start(LiveServer.program(), directives, extraConfig);
   }
 
   private static SentinelProcess start(
-      List<String> program, List<String> directives, String others) {
+      List<String> program, List<String> directives, String extraConfig) {
     try {
-      return new SentinelProcess(program, directives, others);
+      return new SentinelProcess(program, directives, extraConfig);
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     } catch (InterruptedException e) {

@@ -42,7 +42,7 @@ class SentinelServerTest {
     stock.close();
   }
 
-  private static String answer(SentinelProcess sentinel, String command) {
+  private static String reply(SentinelProcess sentinel, String command) {
     return RespClient.render(sentinel.client().call((Object[]) command.split(" ")));
   }
 
@@ -66,15 +66,15 @@ class SentinelServerTest {
         "ACL WHOAMI"
       })
   void shouldReplyLikeAStockSentinel(String command) {
-    assertThat(answer(ours, command)).isEqualTo(answer(stock, command));
+    assertThat(reply(ours, command)).isEqualTo(reply(stock, command));
   }
 
   @Test
   void shouldHaveTheStockSentinelCommandsAndValkeyAliases() {
-    TreeSet<String> expected = words(answer(stock, "COMMAND LIST"));
+    TreeSet<String> expected = words(reply(stock, "COMMAND LIST"));
     List.of("get-primary-addr-by-name", "is-primary-down-by-addr", "primaries", "primary")
         .forEach(name -> expected.add("sentinel|" + name));
-    assertThat(words(answer(ours, "COMMAND LIST"))).isEqualTo(expected);
+    assertThat(words(reply(ours, "COMMAND LIST"))).isEqualTo(expected);
   }
 
   private static TreeSet<String> words(String list) {

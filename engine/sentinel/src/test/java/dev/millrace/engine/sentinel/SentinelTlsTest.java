@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("server")
 class SentinelTlsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir private Path directory;
 
@@ -28,13 +28,13 @@ class SentinelTlsTest {
     Certificates certificates = new Certificates(directory);
     int serverPort = ServerProcess.freePort();
     List<String> directives = List.of("monitor main 127.0.0.1 " + serverPort + " 2");
-    try (LiveServer master = LiveServer.start(certificates.serving(serverPort));
+    try (LiveServer master = LiveServer.start(certificates.serverArguments(serverPort));
         SentinelProcess ours = SentinelProcess.ours(directives, tls(certificates));
         SentinelProcess stock = SentinelProcess.stock(directives, tls(certificates))) {
       assertThat(master.client().text("PING")).isEqualTo("PONG");
       for (SentinelProcess each : List.of(ours, stock)) {
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .untilAsserted(() -> {
               String peers = RespClient.render(each.client().call("SENTINEL", "SENTINELS", "main"));
               assertThat(peers).contains("voted-leader").doesNotContain("disconnected", "s_down");
@@ -47,7 +47,7 @@ class SentinelTlsTest {
 
   /** The configuration lines that enable TLS on a Sentinel. */
   private static String tls(Certificates certificates) throws Exception {
-    String[] arguments = certificates.serving(ServerProcess.freePort(), "--tls-replication", "yes");
+    String[] arguments = certificates.serverArguments(ServerProcess.freePort(), "--tls-replication", "yes");
     StringBuilder lines = new StringBuilder();
     for (int i = 0; i < arguments.length; i += 2) {
       lines.append(arguments[i].substring(2)).append(' ').append(arguments[i + 1]).append('\n');

@@ -60,7 +60,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private final TreeMap<String, AclUser> users = new TreeMap<>();
 
   private final AclUser defaultUser;
-  private Runnable onOpenness = () -> {};
+  private Runnable authListener = () -> {};
 
   /**
    * Starts with only the unrestricted {@code default} user, whose password is {@code requirepass}.
@@ -91,7 +91,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     this.describe = describe;
     this.defaultUser = new AclUser(DEFAULT, false);
     users.put(DEFAULT, defaultUser);
-    defaultUser.become(unlimited());
+    defaultUser.copyFrom(unlimited());
     if (settings.requirepass.isSet()) {
       defaultPassword(settings.requirepass.bytes());
     }
@@ -116,8 +116,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    * Sets a listener that runs whenever authentication may have become required or optional for new
    * clients ({@link #isOpen}).
    */
-  public void onOpennessChange(Runnable listener) {
-    this.onOpenness = listener;
+  public void onAuthRequirementChange(Runnable listener) {
+    this.authListener = listener;
   }
 
   // Authentication
@@ -140,7 +140,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     if (password.length > 0) {
       defaultUser.passwords.add(Passwords.hash(password));
     }
-    onOpenness.run();
+    authListener.run();
   }
 
   /** Handles AUTH without a user name. */
@@ -160,11 +160,11 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   public void authenticate(Client client, byte[] name, byte[] password, String command) {
     String userName = new String(name, StandardCharsets.ISO_8859_1);
     AclUser user = users.get(userName);
-    boolean right =
+    boolean valid =
         user != null
             && user.enabled
-            && (user.noPassword || Passwords.fits(user.passwords, password));
-    if (user == null || !right) {
+            && (user.noPassword || Passwords.matches(user.passwords, password));
+    if (user == null || !valid) {
       logDenial(client, Denial.AUTH, command, userName);
       throw WRONG_PASSWORD;
     }
@@ -307,21 +307,21 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    *     still gets its reply first
    * @throws CommandError with Redis's text for the first rule that cannot be applied
    */
-  void set(String name, List<String> words, Client caller) {
+  void set(String name, List<String> args, Client caller) {
     if (Rules.hasBlanks(name)) {
       throw new CommandError("ERR Usernames can't contain spaces or null characters");
     }
     List<String> joined;
     try {
-      joined = Rules.join(words);
+      joined = Rules.join(args);
     } catch (Rules.UnmatchedException unmatched) {
       throw new CommandError(
           "ERR Unmatched parenthesis in acl selector starting at '"
               + unmatched.getMessage()
               + "'.");
     }
-    AclUser known = users.get(name);
-    AclUser changed = known == null ? rules.newUser(name) : known.copy();
+    AclUser existing = users.get(name);
+    AclUser changed = existing == null ? rules.newUser(name) : existing.copy();
     try {
       for (String rule : joined) {
         try {
@@ -331,31 +331,31 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
               "ERR Error in ACL SETUSER modifier '" + rule + "': " + refused.reason());
         }
       }
-      if (known == null) {
-        changed.become(changed.copy());
+      if (existing == null) {
+        changed.copyFrom(changed.copy());
         users.put(name, changed);
       } else {
-        replace(known, changed, caller);
+        replace(existing, changed, caller);
       }
     } finally {
-      sweep();
+      freeUnusedPatterns();
     }
-    onOpenness.run();
+    authListener.run();
   }
 
   /**
    * Updates a user in place. Disconnects any of the user's clients that are subscribed to a channel
    * that is now forbidden.
    */
-  private void replace(AclUser known, AclUser changed, @Nullable Client caller) {
+  private void replace(AclUser existing, AclUser changed, @Nullable Client caller) {
     for (Client client : List.copyOf(clients.all())) {
-      if (client.user() == known
+      if (client.user() == existing
           && client.isSubscriber()
-          && !pubSub.listensOnlyTo(client, changed::allowsChannel)) {
-        end(client, caller);
+          && !pubSub.allSubscriptionsMatch(client, changed::allowsChannel)) {
+        disconnect(client, caller);
       }
     }
-    known.become(changed);
+    existing.copyFrom(changed);
   }
 
   /**
@@ -375,7 +375,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
         disconnectClientsOf(user, caller);
       }
     }
-    sweep();
+    freeUnusedPatterns();
     return deleted;
   }
 
@@ -384,12 +384,12 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
       if (client.user() == user) {
         client.user(defaultUser);
         client.authenticate(false);
-        end(client, caller);
+        disconnect(client, caller);
       }
     }
   }
 
-  private static void end(Client client, @Nullable Client caller) {
+  private static void disconnect(Client client, @Nullable Client caller) {
     Connection connection = client.connection();
     client.closeAfterReply();
     if (client != caller && connection != null) {
@@ -397,7 +397,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     }
   }
 
-  private void sweep() {
+  private void freeUnusedPatterns() {
     Set<String> used = new HashSet<>();
     for (AclUser user : users.values()) {
       for (Selector selector : user.all()) {
@@ -416,17 +416,17 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    * @param lines the tokenized lines, each starting with {@code user}
    */
   public void configure(List<List<String>> lines) throws AclException {
-    new UserLines(rules, commands.version()).ofConfiguration(lines).forEach(this::put);
-    onOpenness.run();
+    new UserLines(rules, commands.version()).parseConfiguration(lines).forEach(this::put);
+    authListener.run();
   }
 
   private void put(AclUser user) {
-    AclUser known = users.get(user.name());
-    if (known == null) {
-      user.become(user.copy());
+    AclUser existing = users.get(user.name());
+    if (existing == null) {
+      user.copyFrom(user.copy());
       users.put(user.name(), user);
     } else {
-      known.become(user);
+      existing.copyFrom(user);
     }
   }
 
@@ -440,26 +440,26 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    */
   public void load(String content, String file, @Nullable Client caller) throws AclException {
     try {
-      Map<String, AclUser> loaded = new UserLines(rules, commands.version()).ofFile(content, file);
+      Map<String, AclUser> loaded = new UserLines(rules, commands.version()).parseFile(content, file);
       loaded.putIfAbsent(DEFAULT, unlimited());
       replaceUsers(loaded, caller);
     } finally {
-      sweep();
+      freeUnusedPatterns();
     }
-    onOpenness.run();
+    authListener.run();
   }
 
   private void replaceUsers(Map<String, AclUser> loaded, @Nullable Client caller) {
-    for (AclUser known : List.copyOf(users.values())) {
-      AclUser changed = loaded.get(known.name());
+    for (AclUser existing : List.copyOf(users.values())) {
+      AclUser changed = loaded.get(existing.name());
       // Update the user in place, so that its clients can stay connected. With redis-version 7.0,
       // do this only for the default user: Redis 7.0 disconnects the clients of all other users,
       // even if their rules are unchanged.
-      if (changed != null && (known == defaultUser || !commands.version().isRedis70())) {
-        replace(known, changed, caller);
+      if (changed != null && (existing == defaultUser || !commands.version().isRedis70())) {
+        replace(existing, changed, caller);
       } else {
-        users.remove(known.name());
-        disconnectClientsOf(known, caller);
+        users.remove(existing.name());
+        disconnectClientsOf(existing, caller);
       }
     }
     loaded.forEach((name, user) -> {

@@ -40,7 +40,7 @@ final class AccessLog {
       this.client = client;
     }
 
-    boolean isLike(Entry other) {
+    boolean matches(Entry other) {
       return reason == other.reason
           && context.equals(other.context)
           && Math.abs(millis - other.millis) <= GROUPED_MILLIS
@@ -64,7 +64,7 @@ final class AccessLog {
     Iterator<Entry> known = entries.iterator();
     for (int i = 0; i < GROUPING_SCAN_MAX && known.hasNext(); i++) {
       Entry before = known.next();
-      if (before.isLike(entry)) {
+      if (before.matches(entry)) {
         known.remove();
         entry.count += before.count;
         entry.id = before.id;

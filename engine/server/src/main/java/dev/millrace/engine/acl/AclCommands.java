@@ -91,15 +91,15 @@ public final class AclCommands implements CommandGroup {
         "    The user of this connection.");
   }
 
-  private static List<String> words(Call call, int from) {
-    List<String> words = new ArrayList<>();
+  private static List<String> args(Call call, int from) {
+    List<String> args = new ArrayList<>();
     for (int i = from; i < call.argc(); i++) {
-      words.add(call.text(i));
+      args.add(call.text(i));
     }
-    return words;
+    return args;
   }
 
-  private static CommandError wrongUse(Call call) {
+  private static CommandError usageError(Call call) {
     return new CommandError(
         "ERR unknown subcommand or wrong number of arguments for '"
             + call.text(1)
@@ -108,7 +108,7 @@ public final class AclCommands implements CommandGroup {
 
   private void categories(Call call) {
     if (call.argc() > 3) {
-      throw wrongUse(call);
+      throw usageError(call);
     }
     if (call.argc() == 2) {
       List<String> listed = Categories.listed(call.version());
@@ -137,12 +137,12 @@ public final class AclCommands implements CommandGroup {
   }
 
   private void set(Call call) {
-    access.set(call.text(2), words(call, 3), call.client());
+    access.set(call.text(2), args(call, 3), call.client());
     call.reply().ok();
   }
 
   private void delete(Call call) {
-    call.reply().integer(access.delete(words(call, 2), call.client()));
+    call.reply().integer(access.delete(args(call, 2), call.client()));
   }
 
   private void list(Call call) {
@@ -191,7 +191,7 @@ public final class AclCommands implements CommandGroup {
 
   private void password(Call call) {
     if (call.argc() > 3) {
-      throw wrongUse(call);
+      throw usageError(call);
     }
     long bits = call.argc() == 3 ? call.longArgument(2) : BITS;
     if (bits <= 0 || bits > BITS_MAX) {
@@ -228,13 +228,13 @@ public final class AclCommands implements CommandGroup {
   }
 
   private static void denied(Call call, String what) {
-    String who = !call.repliesAsRedis70() ? "User " + call.text(2) : "This user";
-    call.reply().bulk(who + " has no permissions to " + what);
+    String subject = !call.repliesAsRedis70() ? "User " + call.text(2) : "This user";
+    call.reply().bulk(subject + " has no permissions to " + what);
   }
 
   private void log(Call call) {
     if (call.argc() > 3) {
-      throw wrongUse(call);
+      throw usageError(call);
     }
     if (call.argc() == 3 && call.is(2, RESET)) {
       access.log().clear();
@@ -250,7 +250,7 @@ public final class AclCommands implements CommandGroup {
       reply.map(showsIdentity ? 10 : 7);
       reply.bulk("count");
       reply.integer(entry.count);
-      field(reply, "reason", entry.reason.word());
+      field(reply, "reason", entry.reason.label());
       field(reply, "context", entry.context);
       field(reply, "object", entry.object);
       field(reply, "username", entry.user);

@@ -75,7 +75,7 @@ public final class AclUser implements User {
   }
 
   /** Copies all state except the name from another user. */
-  void become(AclUser other) {
+  void copyFrom(AclUser other) {
     enabled = other.enabled;
     noPassword = other.noPassword;
     sanitizing = other.sanitizing;
@@ -89,7 +89,7 @@ public final class AclUser implements User {
 
   AclUser copy() {
     AclUser copy = new AclUser(name, false);
-    copy.become(this);
+    copy.copyFrom(this);
     return copy;
   }
 
@@ -109,10 +109,10 @@ public final class AclUser implements User {
     for (int i = 0; i < selectors.size() && denial != Denial.NONE; i++) {
       Selector selector = selectors.get(i);
       Denial other = selector.check(command, request, at);
-      boolean moreTelling =
+      boolean moreSpecific =
           other.compareTo(denial) > 0
               || (other == denial && selector.deniedArgument() > deniedArgument);
-      if (other == Denial.NONE || moreTelling) {
+      if (other == Denial.NONE || moreSpecific) {
         denial = other;
         deniedArgument = selector.deniedArgument();
       }

@@ -37,14 +37,14 @@ public final class Categories {
    * The ACL categories of Redis 8's modules. Most have no commands in Millrace, but are accepted
    * because existing ACL files use them.
    */
-  private static final List<String> OF_MODULES =
+  private static final List<String> MODULE_CATEGORIES =
       List.of("bloom", "cms", "cuckoo", "json", "search", "tdigest", "timeseries", "topk");
 
   private Categories() {}
 
   /** Returns a command's ACL categories in COMMAND INFO order, with module categories last. */
   public static List<String> of(Command command) {
-    return Stream.concat(ALL.stream(), OF_MODULES.stream())
+    return Stream.concat(ALL.stream(), MODULE_CATEGORIES.stream())
         .filter(command.categories()::contains)
         .toList();
   }
@@ -61,6 +61,6 @@ public final class Categories {
   /** Whether this lower-case category name is valid in an ACL rule or in ACL CAT. */
   static boolean exists(String category, RedisVersion version) {
     return listed(version).contains(category)
-        || (!version.isRedis70() && OF_MODULES.contains(category));
+        || (!version.isRedis70() && MODULE_CATEGORIES.contains(category));
   }
 }

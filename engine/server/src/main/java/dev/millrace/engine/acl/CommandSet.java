@@ -36,7 +36,7 @@ final class CommandSet {
   CommandSet(CommandSet other) {
     bits.or(other.bits);
     other.firstArguments.forEach(
-        (number, words) -> firstArguments.put(number, new ArrayList<>(words)));
+        (number, args) -> firstArguments.put(number, new ArrayList<>(args)));
     rules.addAll(other.rules);
     future = other.future;
     everything = other.everything;
@@ -62,10 +62,10 @@ final class CommandSet {
     return firstArguments.getOrDefault(command.number(), List.of());
   }
 
-  void allowFirstArgument(Command command, String word) {
-    List<String> words = firstArguments.computeIfAbsent(command.number(), _ -> new ArrayList<>());
-    if (words.stream().noneMatch(word::equalsIgnoreCase)) {
-      words.add(word);
+  void allowFirstArgument(Command command, String arg) {
+    List<String> args = firstArguments.computeIfAbsent(command.number(), _ -> new ArrayList<>());
+    if (args.stream().noneMatch(arg::equalsIgnoreCase)) {
+      args.add(arg);
     }
   }
 

@@ -11,21 +11,21 @@ enum Denial {
   AUTH("auth"),
   CHANNEL("channel");
 
-  private final String word;
+  private final String label;
 
-  Denial(String word) {
-    this.word = word;
+  Denial(String label) {
+    this.label = label;
   }
 
   /** The reason as shown in ACL LOG. */
-  String word() {
-    return word;
+  String label() {
+    return label;
   }
 
   /** The error text of Redis 7.2 and later. */
   String text(String user, Command command) {
     return this == COMMAND
         ? "User " + user + " has no permissions to run the '" + command.fullName() + "' command"
-        : "No permissions to access a " + word;
+        : "No permissions to access a " + label;
   }
 }

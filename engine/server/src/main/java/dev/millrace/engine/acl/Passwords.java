@@ -15,8 +15,8 @@ final class Passwords {
   static String hash(byte[] password) {
     try {
       return HexFormat.of().formatHex(MessageDigest.getInstance("SHA-256").digest(password));
-    } catch (NoSuchAlgorithmException everyPlatformHasIt) {
-      throw new IllegalStateException(everyPlatformHasIt);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
     }
   }
 
@@ -33,12 +33,12 @@ final class Passwords {
   /**
    * Whether the password matches one of the hashes. Compares against all of them in constant time.
    */
-  static boolean fits(Set<String> hashes, byte[] password) {
+  static boolean matches(Set<String> hashes, byte[] password) {
     byte[] given = hash(password).getBytes(StandardCharsets.US_ASCII);
-    boolean fits = false;
+    boolean matches = false;
     for (String each : hashes) {
-      fits |= MessageDigest.isEqual(given, each.getBytes(StandardCharsets.US_ASCII));
+      matches |= MessageDigest.isEqual(given, each.getBytes(StandardCharsets.US_ASCII));
     }
-    return fits;
+    return matches;
   }
 }

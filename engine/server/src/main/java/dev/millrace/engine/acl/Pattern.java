@@ -18,12 +18,12 @@ record Pattern(String text, long address, int permissions) {
   static final int ALL = READ | WRITE;
 
   boolean matches(long string, int length) {
-    return GlobPattern.isEverything(address, text.length())
+    return GlobPattern.matchesAll(address, text.length())
         || GlobPattern.matches(address, text.length(), string, length);
   }
 
   /** Whether the pattern matches every key and grants the wanted permissions. */
-  boolean isEverythingFor(int wanted) {
+  boolean grantsAllKeys(int wanted) {
     return (permissions & wanted) == wanted && text.equals("*");
   }
 
@@ -31,7 +31,7 @@ record Pattern(String text, long address, int permissions) {
    * Whether the pattern's text equals the given bytes. PSUBSCRIBE permissions use this literal
    * comparison.
    */
-  boolean is(long string, int length) {
+  boolean equalsLiteral(long string, int length) {
     return text.length() == length && Memory.equal(address, string, length);
   }
 

@@ -16,7 +16,7 @@ final class RuleException extends Exception {
   }
 
   /** Formats the error with the offending rule. Passwords and password hashes are redacted. */
-  String about(String rule) {
+  String messageFor(String rule) {
     String shown = "><#!".indexOf(rule.charAt(0)) < 0 ? rule : rule.charAt(0) + "(redacted)";
     return "Error in applying operation '" + shown + "': " + reason();
   }

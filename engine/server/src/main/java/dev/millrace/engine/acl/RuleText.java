@@ -26,11 +26,11 @@ final class RuleText {
 
   /** The rules of a user, without its name. */
   String of(AclUser user) {
-    List<String> words = new ArrayList<>(flags(user));
-    user.passwords.forEach(hash -> words.add("#" + hash));
-    words.add(of(user.root));
-    user.selectors.forEach(selector -> words.add("(" + of(selector) + ")"));
-    return String.join(" ", words);
+    List<String> tokens = new ArrayList<>(flags(user));
+    user.passwords.forEach(hash -> tokens.add("#" + hash));
+    tokens.add(of(user.root));
+    user.selectors.forEach(selector -> tokens.add("(" + of(selector) + ")"));
+    return String.join(" ", tokens);
   }
 
   /** Formats a user's flags as rules. */
@@ -49,20 +49,20 @@ final class RuleText {
   }
 
   private String of(Selector selector) {
-    List<String> words = new ArrayList<>();
+    List<String> tokens = new ArrayList<>();
     String keys = keys(selector);
     if (!keys.isEmpty()) {
-      words.add(keys);
+      tokens.add(keys);
     }
     if (!selector.allChannels) {
-      words.add("resetchannels");
+      tokens.add("resetchannels");
     }
     String channels = channels(selector);
     if (!channels.isEmpty()) {
-      words.add(channels);
+      tokens.add(channels);
     }
-    words.add(commands(selector));
-    return String.join(" ", words);
+    tokens.add(commands(selector));
+    return String.join(" ", tokens);
   }
 
   static String keys(Selector selector) {
@@ -86,8 +86,8 @@ final class RuleText {
       wanted.rules().forEach(rule -> text.append(' ').append(rule));
       return text.toString();
     }
-    CommandSet told = new CommandSet();
-    told.setAll(!additive, commands.all());
+    CommandSet emitted = new CommandSet();
+    emitted.setAll(!additive, commands.all());
     CommandSet left = new CommandSet(wanted);
     Set<String> applied = new HashSet<>();
     for (String best = closest(left, additive, applied);
@@ -95,13 +95,13 @@ final class RuleText {
         best = closest(left, additive, applied)) {
       applied.add(best);
       text.append(additive ? " +@" : " -@").append(best);
-      told.setCategory(best, additive, commands.all());
+      emitted.setCategory(best, additive, commands.all());
       left.setCategory(best, !additive, commands.all());
     }
     for (Command command : commands.shown()) {
-      appendException(command, wanted, told, text);
+      appendException(command, wanted, emitted, text);
       for (Command child : command.subcommands().values()) {
-        appendException(child, wanted, told, text);
+        appendException(child, wanted, emitted, text);
       }
     }
     return text.toString();
@@ -150,16 +150,16 @@ final class RuleText {
   }
 
   private static void appendException(
-      Command command, CommandSet wanted, CommandSet told, StringBuilder text) {
+      Command command, CommandSet wanted, CommandSet emitted, StringBuilder text) {
     boolean allowed = wanted.contains(command);
-    if (allowed != told.contains(command)) {
+    if (allowed != emitted.contains(command)) {
       text.append(allowed ? " +" : " -").append(command.fullName());
-      told.set(command, allowed);
+      emitted.set(command, allowed);
     }
     if (!allowed) {
-      for (String word : wanted.firstArguments(command)) {
+      for (String arg : wanted.firstArguments(command)) {
         text.append(" +").append(command.fullName()).append('|');
-        text.append(word.toLowerCase(Locale.ROOT));
+        text.append(arg.toLowerCase(Locale.ROOT));
       }
     }
   }

@@ -59,22 +59,22 @@ final class Rules {
    *
    * @throws UnmatchedException if a parenthesis is not closed
    */
-  static List<String> join(List<String> words) throws UnmatchedException {
+  static List<String> join(List<String> tokens) throws UnmatchedException {
     List<String> rules = new ArrayList<>();
     StringBuilder open = null;
     String first = "";
-    for (String word : words) {
+    for (String token : tokens) {
       if (open != null) {
-        open.append(' ').append(word);
-        if (word.endsWith(")")) {
+        open.append(' ').append(token);
+        if (token.endsWith(")")) {
           rules.add(open.toString());
           open = null;
         }
-      } else if (word.startsWith("(") && !word.endsWith(")")) {
-        open = new StringBuilder(word);
-        first = word;
+      } else if (token.startsWith("(") && !token.endsWith(")")) {
+        open = new StringBuilder(token);
+        first = token;
       } else {
-        rules.add(word);
+        rules.add(token);
       }
     }
     if (open != null) {
@@ -87,8 +87,8 @@ final class Rules {
   static final class UnmatchedException extends Exception {
     private static final long serialVersionUID = 1L;
 
-    UnmatchedException(String word) {
-      super(word, null, false, false);
+    UnmatchedException(String token) {
+      super(token, null, false, false);
     }
   }
 
@@ -204,13 +204,13 @@ final class Rules {
         if (selector.allChannels) {
           throw new RuleException(AFTER_ALL_CHANNELS);
         }
-        String text = withoutBlanks(rule.substring(1));
+        String text = requireNoBlanks(rule.substring(1));
         if (selector.channels.stream().noneMatch(each -> each.text().equals(text))) {
           selector.channels.add(patterns.pattern(text, Pattern.ALL));
         }
       }
       case '+', '-' -> {
-        if (!isOfAbsentFeature(rule.substring(1))) {
+        if (!isUnsupportedCommand(rule.substring(1))) {
           applyCommand(selector, rule.charAt(0) == '+', rule.substring(1));
           selector.commands.record(rule);
         }
@@ -238,7 +238,7 @@ final class Rules {
     if (permissions == 0) {
       throw new RuleException(RuleException.SYNTAX);
     }
-    String text = withoutBlanks(rule.substring(from));
+    String text = requireNoBlanks(rule.substring(from));
     for (int i = 0; i < selector.keys.size(); i++) {
       Pattern known = selector.keys.get(i);
       if (known.text().equals(text)) {
@@ -262,11 +262,11 @@ final class Rules {
   /**
    * Whether a name or pattern contains whitespace or NUL, and so cannot be written to an ACL file.
    */
-  static boolean hasBlanks(String word) {
-    return word.chars().anyMatch(c -> c == ' ' || (c >= '\t' && c <= '\r') || c == 0);
+  static boolean hasBlanks(String token) {
+    return token.chars().anyMatch(c -> c == ' ' || (c >= '\t' && c <= '\r') || c == 0);
   }
 
-  private static String withoutBlanks(String pattern) throws RuleException {
+  private static String requireNoBlanks(String pattern) throws RuleException {
     if (hasBlanks(pattern)) {
       throw new RuleException(RuleException.SYNTAX);
     }
@@ -288,18 +288,18 @@ final class Rules {
       return;
     }
     String before = name.substring(0, bar);
-    String word = name.substring(bar + 1);
+    String token = name.substring(bar + 1);
     Command command = lookUp(before);
     if (before.indexOf('|') >= 0) {
       throw new RuleException(NESTED_FIRST_ARGUMENT);
     }
-    if (word.isEmpty()) {
+    if (token.isEmpty()) {
       throw new RuleException(RuleException.SYNTAX);
     }
     if (command.isContainer()) {
       selector.commands.set(lookUp(name), true);
     } else {
-      selector.commands.allowFirstArgument(command, word);
+      selector.commands.allowFirstArgument(command, token);
     }
   }
 
@@ -307,7 +307,7 @@ final class Rules {
    * Whether a rule names a Redis 8 or Valkey 9 command that Millrace does not implement. Such rules
    * are ignored, so that ACL files from those servers still load.
    */
-  private boolean isOfAbsentFeature(String name) {
+  private boolean isUnsupportedCommand(String name) {
     String command = name.replaceFirst("[|].*", "");
     return !commands.version().isRedis70()
         && commands.find(command) == null

@@ -69,12 +69,12 @@ final class Selector {
   }
 
   private boolean allowsFirstArgument(Command command, Request request, int at) {
-    List<String> words = commands.firstArguments(command);
-    if (words.isEmpty() || request.argc() < at + 2) {
+    List<String> allowedArgs = commands.firstArguments(command);
+    if (allowedArgs.isEmpty() || request.argc() < at + 2) {
       return false;
     }
     String given = request.text(at + 1);
-    return words.stream().anyMatch(given::equalsIgnoreCase);
+    return allowedArgs.stream().anyMatch(given::equalsIgnoreCase);
   }
 
   private boolean allowsKeys(Command command, Request request, int at) {
@@ -118,7 +118,7 @@ final class Selector {
    * Whether this selector allows the call and also grants read access to every key in the keyspace.
    */
   boolean allowsReadingAllKeys(Command command, Request request, int at) {
-    return (allKeys || keys.stream().anyMatch(each -> each.isEverythingFor(Pattern.READ)))
+    return (allKeys || keys.stream().anyMatch(each -> each.grantsAllKeys(Pattern.READ)))
         && check(command, request, at) == Denial.NONE;
   }
 
@@ -129,7 +129,7 @@ final class Selector {
   boolean allowsReadingByName(Command command, Request request, int key) {
     return keys.stream()
             .filter(each -> (each.permissions() & Pattern.READ) != 0)
-            .anyMatch(each -> each.is(request.address(key), request.length(key)))
+            .anyMatch(each -> each.equalsLiteral(request.address(key), request.length(key)))
         && check(command, request, 0) == Denial.NONE;
   }
 
@@ -202,7 +202,7 @@ final class Selector {
     }
     for (int i = 0; i < channels.size(); i++) {
       Pattern pattern = channels.get(i);
-      if (isPattern ? pattern.is(address, length) : pattern.matches(address, length)) {
+      if (isPattern ? pattern.equalsLiteral(address, length) : pattern.matches(address, length)) {
         return true;
       }
     }

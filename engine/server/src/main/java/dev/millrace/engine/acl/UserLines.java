@@ -28,10 +28,10 @@ final class UserLines {
    * @param lines the tokenized lines, each starting with {@code user}
    * @throws AclException on the first error
    */
-  Collection<AclUser> ofConfiguration(List<List<String>> lines) throws AclException {
+  Collection<AclUser> parseConfiguration(List<List<String>> lines) throws AclException {
     Map<String, AclUser> users = new LinkedHashMap<>();
-    for (List<String> words : lines) {
-      String name = words.get(1);
+    for (List<String> tokens : lines) {
+      String name = tokens.get(1);
       if (Rules.hasBlanks(name)) {
         throw new AclException(
             "Spaces not allowed in ACL usernames. Pass the name, here '"
@@ -39,31 +39,31 @@ final class UserLines {
                 + "', and each rule as separate arguments, not as one quoted string");
       }
       if (users.containsKey(name)) {
-        throw inDeclaration(
+        throw declarationError(
             name, "Duplicate user found. A user can only be defined once in config files");
       }
-      users.put(name, declared(name, words.subList(2, words.size())));
+      users.put(name, parseUser(name, tokens.subList(2, tokens.size())));
     }
     return users.values();
   }
 
-  private AclUser declared(String name, List<String> words) throws AclException {
+  private AclUser parseUser(String name, List<String> tokens) throws AclException {
     AclUser user = rules.newUser(name);
     try {
-      for (String rule : Rules.join(words)) {
+      for (String rule : Rules.join(tokens)) {
         try {
           rules.apply(user, rule);
         } catch (RuleException refused) {
-          throw inDeclaration(name, refused.about(rule));
+          throw declarationError(name, refused.messageFor(rule));
         }
       }
     } catch (Rules.UnmatchedException unmatched) {
-      throw inDeclaration(name, RuleException.SYNTAX);
+      throw declarationError(name, RuleException.SYNTAX);
     }
     return user;
   }
 
-  private static AclException inDeclaration(String name, String reason) {
+  private static AclException declarationError(String name, String reason) {
     return new AclException("Error in user declaration '" + name + "': " + reason);
   }
 
@@ -73,7 +73,7 @@ final class UserLines {
    * @param file the file name, for error messages
    * @throws AclException listing all errors in the file
    */
-  Map<String, AclUser> ofFile(String content, String file) throws AclException {
+  Map<String, AclUser> parseFile(String content, String file) throws AclException {
     Map<String, AclUser> users = new TreeMap<>();
     StringBuilder errors = new StringBuilder();
     String[] lines = content.split("\n", -1);
@@ -96,13 +96,13 @@ final class UserLines {
 
   private void loadLine(
       String line, int number, String file, Map<String, AclUser> into, StringBuilder errors) {
-    List<String> words = List.of(line.split("[ \t]+"));
+    List<String> tokens = List.of(line.split("[ \t]+"));
     String where = file + ":" + number;
-    if (!words.get(0).equals("user") || words.size() < 2) {
+    if (!tokens.get(0).equals("user") || tokens.size() < 2) {
       errors.append(where).append(" should start with user keyword followed by the username. ");
       return;
     }
-    String name = words.get(1);
+    String name = tokens.get(1);
     if (Rules.hasBlanks(name)) {
       errors.append("'" + where + ": username '" + name + "' contains invalid characters. ");
       return;
@@ -113,7 +113,7 @@ final class UserLines {
     }
     AclUser user = rules.newUser(name);
     try {
-      for (String rule : Rules.join(words.subList(2, words.size()))) {
+      for (String rule : Rules.join(tokens.subList(2, tokens.size()))) {
         applyLoaded(user, rule, where, errors);
       }
     } catch (Rules.UnmatchedException unmatched) {
@@ -130,7 +130,7 @@ final class UserLines {
       errors
           .append(where)
           .append(": ")
-          .append(namesRule ? refused.about(rule) : refused.reason())
+          .append(namesRule ? refused.messageFor(rule) : refused.reason())
           .append(". ");
     }
   }

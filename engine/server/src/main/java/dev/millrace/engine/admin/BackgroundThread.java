@@ -20,16 +20,16 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
   private static final int TASKS_MAX = 64;
 
   private final ExecutorService thread;
-  private final Executor back;
+  private final Executor callbackExecutor;
 
   /**
    * The thread starts lazily with the first task.
    *
-   * @param back runs completion callbacks on the executor thread
+   * @param callbackExecutor runs completion callbacks on the executor thread
    */
-  public BackgroundThread(Environment environment, Executor back) {
+  public BackgroundThread(Environment environment, Executor callbackExecutor) {
 
-    this.back = back;
+    this.callbackExecutor = callbackExecutor;
     this.thread =
         environment.newPool(
             1,
@@ -38,29 +38,29 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
   }
 
   /** Creates an instance that uses a real operating system thread, not a simulated one. */
-  public BackgroundThread(Executor back) {
-    this(Environment.SYSTEM, back);
+  public BackgroundThread(Executor callbackExecutor) {
+    this(Environment.SYSTEM, callbackExecutor);
   }
 
   @Override
-  public <T> void run(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> then) {
+  public <T> void run(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> callback) {
     try {
-      thread.execute(() -> call(work, then));
+      thread.execute(() -> call(work, callback));
     } catch (RejectedExecutionException full) {
-      back.execute(() -> then.accept(null, full));
+      callbackExecutor.execute(() -> callback.accept(null, full));
     }
   }
 
-  private <T> void call(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> then) {
+  private <T> void call(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> callback) {
     T result;
     try {
       result = work.call();
     } catch (Exception e) {
-      Exception failure = FileTrouble.inWords(e);
-      back.execute(() -> then.accept(null, failure));
+      Exception failure = FileTrouble.withReadableMessage(e);
+      callbackExecutor.execute(() -> callback.accept(null, failure));
       return;
     }
-    back.execute(() -> then.accept(result, null));
+    callbackExecutor.execute(() -> callback.accept(result, null));
   }
 
   /** Rejects new tasks; queued tasks still run. */

@@ -213,11 +213,11 @@ public final class CommandCommands implements CommandGroup {
       if (!keys.isEmpty() || mayHaveNone) {
         return keys;
       }
-    } catch (CommandError unclear) {
+    } catch (CommandError invalid) {
       if (mayHaveNone) {
         return List.of();
       }
-      throw unclear;
+      throw invalid;
     }
     throw KeyFinder.INVALID_ARGUMENTS;
   }

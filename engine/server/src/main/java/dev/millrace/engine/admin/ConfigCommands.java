@@ -103,7 +103,7 @@ public final class ConfigCommands implements CommandGroup {
       throw CommandError.SYNTAX;
     }
     List<String> namesAndValues = arguments(call);
-    if (loading.getAsBoolean() && namesFixed(namesAndValues)) {
+    if (loading.getAsBoolean() && anyFixedWhileLoading(namesAndValues)) {
       throw CommandError.LOADING;
     }
     try {
@@ -116,7 +116,7 @@ public final class ConfigCommands implements CommandGroup {
   }
 
   /** Whether any of the named directives cannot be changed while a dataset is loading. */
-  private boolean namesFixed(List<String> namesAndValues) {
+  private boolean anyFixedWhileLoading(List<String> namesAndValues) {
     for (int i = 0; i < namesAndValues.size(); i += 2) {
       Directive directive = config.find(namesAndValues.get(i));
       if (directive != null && directive.isFixedWhileLoading()) {

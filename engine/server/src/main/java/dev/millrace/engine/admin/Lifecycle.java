@@ -29,7 +29,7 @@ public interface Lifecycle {
    * @param failed called on the executor thread if the shutdown fails or is aborted, and the server
    *     keeps running
    */
-  void shutdown(Shutdown how, Consumer<String> failed);
+  void shutdown(Shutdown options, Consumer<String> failed);
 
   /** Whether a shutdown is in progress. */
   boolean isShuttingDown();
@@ -41,5 +41,5 @@ public interface Lifecycle {
    * Starts the timer that limits how long a forced shutdown may take. When the timer expires, the
    * server exits even if the executor hangs. May be called from any thread.
    */
-  default void forcing() {}
+  default void startForcedExitTimer() {}
 }

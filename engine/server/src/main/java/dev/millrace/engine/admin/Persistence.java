@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 /** The operations behind SAVE, BGSAVE and BGREWRITEAOF. Called on the executor thread. */
 public interface Persistence {
   /** The outcome of a request. */
-  enum Answer {
+  enum Outcome {
     /** The operation has started. */
     STARTED,
     /** The operation will start after the current snapshot ends. */
@@ -26,19 +26,19 @@ public interface Persistence {
    * @param ended called on the executor thread, with true if the file was written; called only if
    *     this method returns STARTED or SCHEDULED
    */
-  Answer save(boolean mayWait, Consumer<Boolean> ended);
+  Outcome save(boolean mayWait, Consumer<Boolean> ended);
 
   /**
    * Saves the dataset for the SAVE command. If the save cannot start now, it is scheduled. As in
    * Redis, a failed SAVE does not make the server refuse writes.
    */
-  Answer saveInForeground(Consumer<Boolean> ended);
+  Outcome saveInForeground(Consumer<Boolean> ended);
 
   /**
    * Writes a new AOF base snapshot, once any running save has finished. With {@code appendonly no},
    * writes an AOF that consists of that snapshot only.
    */
-  Answer takeBase();
+  Outcome takeBase();
 
   /** What BGSAVE CANCEL cancelled: a running save, a scheduled save, or nothing. */
   enum Cancelled {

@@ -33,7 +33,7 @@ public final class PersistenceCommands implements CommandGroup {
   private static final CommandError SHUTDOWN_FAILED =
       new CommandError("ERR Errors trying to SHUTDOWN. Check logs.");
 
-  private static final CommandError NOT_HERE =
+  private static final CommandError IN_TRANSACTION =
       new CommandError("ERR Command not allowed inside a transaction");
 
   private static final CommandError NOTHING_TO_CANCEL =
@@ -72,27 +72,27 @@ public final class PersistenceCommands implements CommandGroup {
             .handledBy(call -> call.reply().integer(persistence.lastSaveMillis() / 1000)));
     table.add(ServerDeclarations.save().handledBy(this::save));
     table.add(ServerDeclarations.bgsave(table.version()).handledBy(this::backgroundSave));
-    table.add(ServerDeclarations.bgrewriteaof().handledBy(this::rewriteLog));
+    table.add(ServerDeclarations.bgrewriteaof().handledBy(this::rewriteAof));
     table.add(
         ServerDeclarations.shutdown()
             .arguments(
                 table.laterArguments(
                     Argument.token("safe", "SAFE").since("9.0.0").optional(),
                     Argument.token("failover", "FAILOVER").since("9.0.0").optional()))
-            .amidstScript(PersistenceCommands::mayInterruptScript)
+            .allowedWhileBusy(PersistenceCommands::mayInterruptScript)
             .handledBy(this::shutdown));
   }
 
   private void save(Call call) {
     if (call.client().mayNotBlock()) {
-      throw NOT_HERE;
+      throw IN_TRANSACTION;
     }
     SaveReply reply = new SaveReply();
-    Persistence.Answer answer = persistence.saveInForeground(reply::ended);
-    if (answer == Persistence.Answer.ALREADY) {
+    Persistence.Outcome outcome = persistence.saveInForeground(reply::ended);
+    if (outcome == Persistence.Outcome.ALREADY) {
       throw SAVING;
     }
-    if (answer != Persistence.Answer.STARTED && answer != Persistence.Answer.SCHEDULED) {
+    if (outcome != Persistence.Outcome.STARTED && outcome != Persistence.Outcome.SCHEDULED) {
       throw BUSY;
     }
     reply.begin(clients, call);
@@ -158,7 +158,7 @@ public final class PersistenceCommands implements CommandGroup {
     }
   }
 
-  private void rewriteLog(Call call) {
+  private void rewriteAof(Call call) {
     switch (persistence.takeBase()) {
       case STARTED -> call.reply().simple("Background append only file rewriting started");
       case SCHEDULED, BUSY ->
@@ -194,8 +194,8 @@ public final class PersistenceCommands implements CommandGroup {
     boolean failover = false;
     for (int i = 1; i < call.argc(); i++) {
       switch (call.text(i).toLowerCase(Locale.ROOT)) {
-        case "nosave" -> save = onlyOnce(save, false);
-        case "save" -> save = onlyOnce(save, true);
+        case "nosave" -> save = requireConsistent(save, false);
+        case "save" -> save = requireConsistent(save, true);
         case "now" -> now = true;
         case "force" -> force = true;
         case "abort" -> abort = true;
@@ -221,25 +221,25 @@ public final class PersistenceCommands implements CommandGroup {
       throw SHUTDOWN_FAILED;
     }
     Waiting waiting = Waiting.begin(clients, call);
-    Lifecycle.Shutdown how = new Lifecycle.Shutdown(save, now, force);
-    boolean unlessMaster = safe && !force;
+    Lifecycle.Shutdown options = new Lifecycle.Shutdown(save, now, force);
+    boolean refuseIfMaster = safe && !force;
     if (failover && cluster != null) {
-      cluster.failOver(() -> beginShutdown(how, unlessMaster, waiting));
+      cluster.failOver(() -> beginShutdown(options, refuseIfMaster, waiting));
     } else {
-      beginShutdown(how, unlessMaster, waiting);
+      beginShutdown(options, refuseIfMaster, waiting);
     }
   }
 
-  private void beginShutdown(Lifecycle.Shutdown how, boolean unlessMaster, Waiting waiting) {
-    if (unlessMaster && cluster != null && cluster.isMaster()) {
+  private void beginShutdown(Lifecycle.Shutdown options, boolean refuseIfMaster, Waiting waiting) {
+    if (refuseIfMaster && cluster != null && cluster.isMaster()) {
       waiting.end(client -> client.reply().error(UNSAFE));
       return;
     }
     lifecycle.shutdown(
-        how, why -> waiting.end(client -> client.reply().error(SHUTDOWN_FAILED.reply())));
+        options, reason -> waiting.end(client -> client.reply().error(SHUTDOWN_FAILED.reply())));
   }
 
-  private static Boolean onlyOnce(@Nullable Boolean before, boolean save) {
+  private static Boolean requireConsistent(@Nullable Boolean before, boolean save) {
     if (before != null && before != save) {
       throw CommandError.SYNTAX;
     }

@@ -57,7 +57,7 @@ public final class ServerCommands implements CommandGroup {
   }
 
   private static void swap(Call call) {
-    if (call.keyspace().hashing().tellsSlots()) {
+    if (call.keyspace().hashing().encodesSlot()) {
       throw ONE_DATABASE;
     }
     long first = call.longArgument(1, BAD_FIRST);

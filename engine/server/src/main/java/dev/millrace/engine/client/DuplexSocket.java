@@ -31,7 +31,7 @@ public final class DuplexSocket {
     String receive(InputStream in) throws IOException, InterruptedException;
 
     /** Called exactly once after the socket is closed, even if it never connected. */
-    void lost(String why);
+    void lost(String reason);
   }
 
   private final Socket socket;
@@ -99,7 +99,7 @@ public final class DuplexSocket {
 
   private void run(Receiver receiver) {
     Thread writer = null;
-    String why;
+    String reason;
     try {
       if (endpoint != null) {
         endpoint.connect(socket);
@@ -108,17 +108,17 @@ public final class DuplexSocket {
       peerIp = NetUtil.toAddressString(socket.getInetAddress());
       localIp = NetUtil.toAddressString(socket.getLocalAddress());
       writer = Thread.ofVirtual().name(threadName + " writer").start(() -> write(streams.out()));
-      why = receiver.receive(streams.in());
+      reason = receiver.receive(streams.in());
     } catch (IOException | RuntimeException e) {
-      why = String.valueOf(e.getMessage());
+      reason = String.valueOf(e.getMessage());
     } catch (InterruptedException e) {
-      why = "interrupted";
+      reason = "interrupted";
     }
     if (writer != null) {
       writer.interrupt();
     }
     closeSocket();
-    receiver.lost(why);
+    receiver.lost(reason);
   }
 
   private void write(OutputStream out) {

@@ -17,12 +17,12 @@ import java.util.function.LongSupplier;
 final class PollingInput extends InputStream {
   private final Environment environment;
   private final InputStream in;
-  private final LongSupplier silenceMillisMax;
+  private final LongSupplier timeoutMillis;
 
-  PollingInput(Environment environment, InputStream in, LongSupplier silenceMillisMax) {
+  PollingInput(Environment environment, InputStream in, LongSupplier timeoutMillis) {
     this.environment = environment;
     this.in = in;
-    this.silenceMillisMax = silenceMillisMax;
+    this.timeoutMillis = timeoutMillis;
   }
 
   @Override
@@ -39,7 +39,7 @@ final class PollingInput extends InputStream {
         return in.read(into, offset, length);
       } catch (SocketTimeoutException e) {
         long silentNanos = environment.nanoTime() - startNanos;
-        if (silentNanos >= TimeUnit.MILLISECONDS.toNanos(silenceMillisMax.getAsLong())) {
+        if (silentNanos >= TimeUnit.MILLISECONDS.toNanos(timeoutMillis.getAsLong())) {
           throw e;
         }
       }

@@ -21,7 +21,7 @@ public final class Transport {
   private final int bufferBytes;
   private final boolean keepAlive;
   private final int readMillis;
-  private final @Nullable LongSupplier silenceMillisMax;
+  private final @Nullable LongSupplier dynamicTimeoutMillis;
 
   private Transport(
       Machine machine,
@@ -29,13 +29,13 @@ public final class Transport {
       int bufferBytes,
       boolean keepAlive,
       int readMillis,
-      @Nullable LongSupplier silenceMillisMax) {
+      @Nullable LongSupplier dynamicTimeoutMillis) {
     this.machine = machine;
     this.layer = layer;
     this.bufferBytes = bufferBytes;
     this.keepAlive = keepAlive;
     this.readMillis = readMillis;
-    this.silenceMillisMax = silenceMillisMax;
+    this.dynamicTimeoutMillis = dynamicTimeoutMillis;
   }
 
   /** Plain TCP with a buffer of this size in each direction; reads never time out. */
@@ -50,7 +50,7 @@ public final class Transport {
 
   /** Returns a copy with TCP keepalive enabled. */
   public Transport withKeepAlive() {
-    return new Transport(machine, layer, bufferBytes, true, readMillis, silenceMillisMax);
+    return new Transport(machine, layer, bufferBytes, true, readMillis, dynamicTimeoutMillis);
   }
 
   /** Returns a copy with a fixed read timeout. */
@@ -74,8 +74,8 @@ public final class Transport {
     connected.setSoTimeout(readMillis);
     Socket layered = layer.over(connected);
     InputStream in = layered.getInputStream();
-    if (silenceMillisMax != null) {
-      in = new PollingInput(machine.environment(), in, silenceMillisMax);
+    if (dynamicTimeoutMillis != null) {
+      in = new PollingInput(machine.environment(), in, dynamicTimeoutMillis);
     }
     return new Streams(
         new BufferedInputStream(in, bufferBytes),
@@ -87,7 +87,7 @@ public final class Transport {
    * Machine#SYSTEM}.
    */
   public Transport on(Machine other) {
-    return new Transport(other, layer, bufferBytes, keepAlive, readMillis, silenceMillisMax);
+    return new Transport(other, layer, bufferBytes, keepAlive, readMillis, dynamicTimeoutMillis);
   }
 
   Socket newSocket() throws IOException {

@@ -48,8 +48,8 @@ public record Argument(
     return new Argument(name, "block", "", -1, "", List.of(), List.of(parts));
   }
 
-  public Argument after(String word) {
-    return new Argument(name, type, word, keySpecIndex, since, flags, parts);
+  public Argument after(String keyword) {
+    return new Argument(name, type, keyword, keySpecIndex, since, flags, parts);
   }
 
   public Argument since(String version) {

@@ -50,7 +50,7 @@ public final class Call {
       KeyWaiters waiters,
       Effects effects,
       Client internal,
-      Command none,
+      Command placeholder,
       RedisVersion version) {
     this.version = version;
     this.keyspace = keyspace;
@@ -59,21 +59,21 @@ public final class Call {
     this.effects = effects;
     this.client = internal;
     this.request = new Request();
-    this.command = none;
+    this.command = placeholder;
   }
 
   /** Resets the context for the next command. Called only by the dispatcher. */
-  public void begin(Client who, Request what, Command which, long millis) {
-    this.client = who;
-    this.request = what;
-    this.command = which;
+  public void begin(Client caller, Request newRequest, Command newCommand, long millis) {
+    this.client = caller;
+    this.request = newRequest;
+    this.command = newCommand;
     this.nowMillis = millis;
     this.changes = 0;
     this.replaced = false;
   }
 
   /** Saved per-command state: the fields set by {@link #begin} and by the handler. */
-  public record Moment(
+  public record SavedState(
       Client client,
       Request request,
       Command command,
@@ -82,18 +82,18 @@ public final class Call {
       boolean replaced) {}
 
   /** Saves the current command's state so that a nested command can run. */
-  public Moment moment() {
-    return new Moment(client, request, command, nowMillis, changes, replaced);
+  public SavedState saveState() {
+    return new SavedState(client, request, command, nowMillis, changes, replaced);
   }
 
-  /** Restores the state saved by {@link #moment}. */
-  public void resume(Moment moment) {
-    this.client = moment.client;
-    this.request = moment.request;
-    this.command = moment.command;
-    this.nowMillis = moment.nowMillis;
-    this.changes = moment.changes;
-    this.replaced = moment.replaced;
+  /** Restores the state saved by {@link #saveState}. */
+  public void restoreState(SavedState saved) {
+    this.client = saved.client;
+    this.request = saved.request;
+    this.command = saved.command;
+    this.nowMillis = saved.nowMillis;
+    this.changes = saved.changes;
+    this.replaced = saved.replaced;
   }
 
   /**
@@ -121,8 +121,8 @@ public final class Call {
   }
 
   /** Sets whether the server is a replica, where client writes are not propagated. */
-  public void isOnReplica(boolean is) {
-    isOnReplica = is;
+  public void isOnReplica(boolean value) {
+    isOnReplica = value;
   }
 
   /** The version that the server reports. */
@@ -247,11 +247,11 @@ public final class Call {
   }
 
   /** Parses an argument as a signed 64-bit integer, or throws the given error. */
-  public long longArgument(int argument, CommandError otherwise) {
+  public long longArgument(int argument, CommandError error) {
     long at = request.address(argument);
     int bytes = request.length(argument);
     if (!Decimal.isLong(at, bytes)) {
-      throw otherwise;
+      throw error;
     }
     return Decimal.parse(at, bytes);
   }
@@ -290,9 +290,9 @@ public final class Call {
    * Omits the MULTI/EXEC around this command's effects. Use it when the only effects are DELs of
    * expired keys, as for SCAN. Does nothing inside a transaction or script, which must stay atomic.
    */
-  public void expiredApart() {
+  public void propagateWithoutMulti() {
     if (effects.count() > 1 && !client.mayNotBlock()) {
-      effects.apart();
+      effects.withoutMulti();
     }
   }
 
@@ -357,10 +357,10 @@ public final class Call {
    */
   public void current(@Nullable Client client) {
     this.current = client;
-    boolean leaves = client != null && client.isNoTouch();
-    if (leaves != withoutTouch) {
-      withoutTouch = leaves;
-      keyspace.withoutTouch(leaves);
+    boolean noTouch = client != null && client.isNoTouch();
+    if (noTouch != withoutTouch) {
+      withoutTouch = noTouch;
+      keyspace.withoutTouch(noTouch);
     }
   }
 
@@ -385,13 +385,13 @@ public final class Call {
       int eventClass, String event, Database database, long keyAddress, int keyLength) {
     KeyEventListener listener = keyEvents;
     if (listener != null) {
-      listener.happened(eventClass, event, database, keyAddress, keyLength);
+      listener.onEvent(eventClass, event, database, keyAddress, keyLength);
     }
   }
 
   void notify(FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {
     if (keyEvents != null) {
-      keyEvents.happenedToFields(fields, event, database, keyAddress, keyLength);
+      keyEvents.onFieldEvent(fields, event, database, keyAddress, keyLength);
     }
   }
 

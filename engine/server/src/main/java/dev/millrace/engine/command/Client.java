@@ -546,10 +546,10 @@ public final class Client {
 
   /**
    * Buffers a push message for a client that has turned off replies with CLIENT REPLY. If written
-   * now, the message would be discarded with the current reply. {@link #releaseAside} writes it
+   * now, the message would be discarded with the current reply. {@link #flushDeferredMessages} writes it
    * later.
    */
-  public void putAside(long address, long bytes) {
+  public void deferMessage(long address, long bytes) {
     if (deferredMessages == null) {
       deferredMessages = new DeferredMessages();
     }
@@ -557,10 +557,10 @@ public final class Client {
   }
 
   /**
-   * Writes the push messages that {@link #putAside} has buffered. If the current reply is to be
+   * Writes the push messages that {@link #deferMessage} has buffered. If the current reply is to be
    * discarded, discard it first, or the messages would be lost with it.
    */
-  public void releaseAside() {
+  public void flushDeferredMessages() {
     if (deferredMessages != null) {
       deferredMessages.writeTo(reply);
       deferredMessages = null;

@@ -198,8 +198,8 @@ public final class Clients {
   }
 
   /** Suspends a client until {@link #resume}. Its pending commands are kept. */
-  public void suspend(Client client, Hold why) {
-    client.hold(why);
+  public void suspend(Client client, Hold reason) {
+    client.hold(reason);
   }
 
   /** Resumes a suspended client in this executor loop iteration. */

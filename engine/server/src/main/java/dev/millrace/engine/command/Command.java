@@ -42,20 +42,20 @@ public final class Command implements KnownCommand {
   private final Command[] subcommandArray;
   private final @Nullable CommandHandler handler;
   private final @Nullable Command parent;
-  private final @Nullable Judgement judgement;
+  private final @Nullable FlagResolver flagResolver;
   private final @Nullable Keys keysOf;
   private final @Nullable Preparation preparation;
-  private final Predicate<Request> amidstScript;
+  private final Predicate<Request> allowedWhileBusy;
   private final CommandStatistics statistics = new CommandStatistics();
 
   // Flags checked on every dispatch, cached so that each costs one field read.
   private final boolean write;
   private final boolean touchesData;
   private final boolean denyOom;
-  private final boolean showsItself;
+  private final boolean feedsMonitorFirst;
 
   /** Whether this command or any of its subcommands has a {@link Preparation}. */
-  private final boolean isPrepared;
+  private final boolean hasPreparation;
 
   private final int firstKey;
   private final int lastKey;
@@ -69,7 +69,7 @@ public final class Command implements KnownCommand {
    * example, a script can declare its own flags.
    */
   @FunctionalInterface
-  public interface Judgement {
+  public interface FlagResolver {
     /**
      * Returns a stand-in command whose flags apply to this request, or null if the declared flags
      * apply.
@@ -101,16 +101,16 @@ public final class Command implements KnownCommand {
     this.parent = parent;
     this.handler =
         builder.handler == null ? null : interception.around(fullName(), builder.handler);
-    this.judgement = builder.judgement;
+    this.flagResolver = builder.flagResolver;
     this.keysOf = builder.keysOf;
     this.preparation = builder.preparation;
-    this.amidstScript = builder.amidstScript;
+    this.allowedWhileBusy = builder.allowedWhileBusy;
     this.categories = categoriesOf(builder);
     this.write = flags.contains(CommandFlag.WRITE);
     this.touchesData =
         write || flags.contains(CommandFlag.READONLY) || flags.contains(CommandFlag.MAY_REPLICATE);
     this.denyOom = flags.contains(CommandFlag.DENYOOM);
-    this.showsItself = flags.contains(CommandFlag.SKIP_MONITOR);
+    this.feedsMonitorFirst = flags.contains(CommandFlag.SKIP_MONITOR);
     KeySpec first = keySpecs.isEmpty() ? null : keySpecs.get(0);
     boolean simple = first != null && first.beginIndex() > 0 && first.find() == KeySpec.Find.RANGE;
     this.firstKey = simple && first != null ? first.beginIndex() : 0;
@@ -129,8 +129,8 @@ public final class Command implements KnownCommand {
     }
     this.subcommands = java.util.Collections.unmodifiableMap(children);
     this.subcommandArray = children.values().toArray(Command[]::new);
-    this.isPrepared =
-        preparation != null || children.values().stream().anyMatch(child -> child.isPrepared);
+    this.hasPreparation =
+        preparation != null || children.values().stream().anyMatch(child -> child.hasPreparation);
   }
 
   private static Set<String> categoriesOf(Builder builder) {
@@ -234,8 +234,8 @@ public final class Command implements KnownCommand {
   }
 
   /** Whether another client may run this request while a script is busy. */
-  public boolean runsAmidstScript(Request request) {
-    return has(CommandFlag.ALLOW_BUSY) && amidstScript.test(request);
+  public boolean isAllowedWhileBusy(Request request) {
+    return has(CommandFlag.ALLOW_BUSY) && allowedWhileBusy.test(request);
   }
 
   /** True for a command that may change the keyspace. */
@@ -273,16 +273,16 @@ public final class Command implements KnownCommand {
    * may read stale data. For such a script, the result is a placeholder command that carries those
    * flags.
    */
-  public Command judged(Request request) {
-    if (judgement == null || !accepts(request.argc())) {
+  public Command resolveFlags(Request request) {
+    if (flagResolver == null || !accepts(request.argc())) {
       return this;
     }
-    Command other = judgement.of(request);
+    Command other = flagResolver.of(request);
     return other == null ? this : other;
   }
 
   /** Returns the subcommand named by the request, or this command if there is none. */
-  public Command called(Request request) {
+  public Command resolveSubcommand(Request request) {
     Command child = request.argc() < 2 ? null : subcommand(request);
     return child == null ? this : child;
   }
@@ -301,12 +301,12 @@ public final class Command implements KnownCommand {
    * The one-time initialization that must finish before the request runs; null for most commands.
    */
   public @Nullable Preparation preparation(Request request) {
-    return isPrepared ? called(request).preparation : null;
+    return hasPreparation ? resolveSubcommand(request).preparation : null;
   }
 
   /** Whether MONITOR shows this command before the commands that it invokes. True for scripts. */
-  public boolean showsItself() {
-    return showsItself;
+  public boolean feedsMonitorFirst() {
+    return feedsMonitorFirst;
   }
 
   /** ACL categories, without the at sign. */
@@ -413,10 +413,10 @@ public final class Command implements KnownCommand {
     private final List<Builder> subcommands = new ArrayList<>();
     private int member;
     private @Nullable CommandHandler handler;
-    private @Nullable Judgement judgement;
+    private @Nullable FlagResolver flagResolver;
     private @Nullable Keys keysOf;
     private @Nullable Preparation preparation;
-    private Predicate<Request> amidstScript = request -> true;
+    private Predicate<Request> allowedWhileBusy = request -> true;
 
     private Builder(String name) {
       if (!name.equals(name.toLowerCase(Locale.ROOT))) {
@@ -461,8 +461,8 @@ public final class Command implements KnownCommand {
      * Limits which requests may run while a script is busy. The command must also have {@link
      * CommandFlag#ALLOW_BUSY}.
      */
-    public Builder amidstScript(Predicate<Request> allowed) {
-      this.amidstScript = allowed;
+    public Builder allowedWhileBusy(Predicate<Request> allowed) {
+      this.allowedWhileBusy = allowed;
       return this;
     }
 
@@ -544,15 +544,15 @@ public final class Command implements KnownCommand {
       return this;
     }
 
-    /** Makes the command's flags depend on the request; see {@link Command#judged}. */
-    public Builder judgedBy(Judgement judge) {
-      this.judgement = judge;
+    /** Makes the command's flags depend on the request; see {@link Command#resolveFlags}. */
+    public Builder flagsResolvedBy(FlagResolver resolver) {
+      this.flagResolver = resolver;
       return this;
     }
 
     /** Sets a one-time initialization that must finish before the command runs. */
-    public Builder preparedBy(Preparation what) {
-      this.preparation = what;
+    public Builder preparedBy(Preparation initialization) {
+      this.preparation = initialization;
       return this;
     }
 

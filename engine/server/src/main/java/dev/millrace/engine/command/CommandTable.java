@@ -62,8 +62,8 @@ public final class CommandTable implements CommandLookup {
   }
 
   /** Sets the hook that wraps command handlers. Call before declaring any command. */
-  public CommandTable around(Interception somebody) {
-    interception = somebody;
+  public CommandTable around(Interception hook) {
+    interception = hook;
     return this;
   }
 
@@ -78,14 +78,14 @@ public final class CommandTable implements CommandLookup {
       LaterDeclarations.update(declaration);
     }
     Command command = declaration.build(interception);
-    if (!mode.keepsData() && !command.has(Trait.FOR_SENTINEL)) {
+    if (!mode.hasDataset() && !command.has(Trait.FOR_SENTINEL)) {
       return;
     }
     nextNumber = command.number(nextNumber);
     if (byName.putIfAbsent(command.name(), command) != null) {
       throw new IllegalStateException("declared twice: " + command.name());
     }
-    if (mode.keepsData() || !command.has(Trait.UNSHOWN_BY_SENTINEL)) {
+    if (mode.hasDataset() || !command.has(Trait.UNSHOWN_BY_SENTINEL)) {
       shown.add(command);
     }
     if (byName.size() * 4 > slots.length) {
@@ -110,7 +110,7 @@ public final class CommandTable implements CommandLookup {
   }
 
   /** Registers an emulated Redis module, whose commands are declared with {@link #addLater}. */
-  public void standsInFor(RedisModuleName module) {
+  public void emulateModule(RedisModuleName module) {
     if (!version.isRedis70()) {
       modules.add(module);
     }

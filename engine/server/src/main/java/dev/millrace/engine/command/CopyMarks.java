@@ -57,13 +57,13 @@ public final class CopyMarks {
   }
 
   /** Whether a key is one of these marker keys. */
-  public static boolean isMark(long address, int length) {
+  public static boolean isMarker(long address, int length) {
     return length == NAME_BYTES && Memory.equalAscii(address, TAG, PREFIX_BYTES);
   }
 
   /** Whether a command sets or deletes marker keys. Such a command may span several slots. */
   public static boolean areChangedBy(Request request) {
-    return request.argc() > 1 && isMark(request.address(1), request.length(1));
+    return request.argc() > 1 && isMarker(request.address(1), request.length(1));
   }
 
   /**

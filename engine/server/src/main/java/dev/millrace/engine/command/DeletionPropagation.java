@@ -23,7 +23,7 @@ public final class DeletionPropagation implements FieldExpiredListener {
   }
 
   /** Registers the listeners that propagate expiry and eviction in {@code keyspace}. */
-  public static void tell(Keyspace keyspace, HashType hashes, Effects effects, Call call) {
+  public static void register(Keyspace keyspace, HashType hashes, Effects effects, Call call) {
     DeletionPropagation to = new DeletionPropagation(effects, call);
     keyspace.onExpired((database, key, length) ->
         to.deleted(KeyspaceEvents.EXPIRED, "expired", database, key, length));

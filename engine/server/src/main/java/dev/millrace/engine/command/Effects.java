@@ -38,7 +38,7 @@ public final class Effects implements AutoCloseable {
   private final Region constants = new Region(SCORE_TEXT_AT + ShortRealText.MAX_LENGTH);
   private Region scratch = new Region(SCRATCH_BYTES);
   private long scratchUsed;
-  private boolean apart;
+  private boolean withoutMulti;
   private boolean renames;
   private boolean sealed;
   private @Nullable LabeledUnits labeled;
@@ -50,7 +50,7 @@ public final class Effects implements AutoCloseable {
   // The location of each command's bytes. A non-negative value is the address of an unchanged
   // request. A negative value is ~offset, where offset locates a rewritten command in the scratch
   // buffer.
-  private final Longs place = new Longs();
+  private final Longs location = new Longs();
   private final Longs length = new Longs();
 
   public Effects() {
@@ -60,18 +60,18 @@ public final class Effects implements AutoCloseable {
 
   /** The number of commands queued for propagation so far. */
   public int count() {
-    return (int) place.size();
+    return (int) location.size();
   }
 
   /** Keeps the first {@code mark} queued commands and discards the rest. */
   public void truncate(int mark) {
     assert mark <= count();
     if (mark == 0) {
-      forget();
+      clear();
     } else {
-      database.cut(mark);
-      place.cut(mark);
-      length.cut(mark);
+      database.truncate(mark);
+      location.truncate(mark);
+      length.truncate(mark);
     }
   }
 
@@ -92,8 +92,8 @@ public final class Effects implements AutoCloseable {
   }
 
   /** Sets whether {@code rename-command} has renamed any command. */
-  public void renames(boolean some) {
-    renames = some;
+  public void renames(boolean anyRenamed) {
+    renames = anyRenamed;
   }
 
   /**
@@ -170,9 +170,9 @@ public final class Effects implements AutoCloseable {
    * Propagates the queued commands without wrapping them in MULTI/EXEC. At least one command must
    * be queued.
    */
-  public void apart() {
+  public void withoutMulti() {
     assert count() > 0;
-    apart = true;
+    withoutMulti = true;
   }
 
   /**
@@ -194,7 +194,7 @@ public final class Effects implements AutoCloseable {
     if (count() == 0) {
       return;
     }
-    boolean wrapped = count() > 1 && !apart && !sealed;
+    boolean wrapped = count() > 1 && !withoutMulti && !sealed;
     if (labeled != null && !sealed) {
       flushLabeled(labeled, wrapped, sink);
       return;
@@ -241,19 +241,19 @@ public final class Effects implements AutoCloseable {
     if (count() == 0) {
       return;
     }
-    for (long i = 0; i < place.size() && !sealed; i++) {
-      long at = place.get(i);
+    for (long i = 0; i < location.size() && !sealed; i++) {
+      long at = location.get(i);
       long from = at >= 0 ? at : scratch.address() + ~at;
       sink.append((int) database.get(i), from, length.get(i));
     }
-    forget();
+    clear();
   }
 
-  private void forget() {
+  private void clear() {
     database.clear();
-    place.clear();
+    location.clear();
     length.clear();
-    apart = false;
+    withoutMulti = false;
     scratchUsed = 0;
     if (scratch.bytes() > SCRATCH_BYTES_KEPT) {
       scratch = scratch.exchange(SCRATCH_BYTES);
@@ -263,11 +263,11 @@ public final class Effects implements AutoCloseable {
   private void add(int databaseIndex, long where, long bytes) {
     // Reserve space in all three arrays first, so that a failed allocation cannot leave them
     // misaligned.
-    database.makeRoom();
-    place.makeRoom();
-    length.makeRoom();
+    database.ensureCapacity();
+    location.ensureCapacity();
+    length.ensureCapacity();
     database.add(databaseIndex);
-    place.add(where);
+    location.add(where);
     length.add(bytes);
   }
 
@@ -282,8 +282,8 @@ public final class Effects implements AutoCloseable {
     reserve(2);
     Memory.putByte(scratch.address() + scratchUsed++, (byte) '\r');
     Memory.putByte(scratch.address() + scratchUsed++, (byte) '\n');
-    long last = place.size() - 1;
-    length.set(last, scratchUsed - ~place.get(last));
+    long last = location.size() - 1;
+    length.set(last, scratchUsed - ~location.get(last));
   }
 
   private void reserve(long bytes) {
@@ -302,7 +302,7 @@ public final class Effects implements AutoCloseable {
     constants.close();
     scratch.close();
     database.close();
-    place.close();
+    location.close();
     length.close();
   }
 }

@@ -19,7 +19,7 @@ public interface HeldWrites {
         }
 
         @Override
-        public boolean has(Client client, Request request, Command command) {
+        public boolean mustWait(Client client, Request request, Command command) {
           return false;
         }
       };
@@ -28,5 +28,5 @@ public interface HeldWrites {
   boolean any();
 
   /** Whether this request must be delayed. Called only for commands that may write. */
-  boolean has(Client client, Request request, Command command);
+  boolean mustWait(Client client, Request request, Command command);
 }

@@ -11,13 +11,13 @@ public interface KeyEventListener {
    * @param eventClass one bit of {@link dev.millrace.engine.config.KeyspaceEvents}
    * @param event the event name, such as {@code lpush}
    */
-  void happened(int eventClass, String event, Database database, long keyAddress, int keyLength);
+  void onEvent(int eventClass, String event, Database database, long keyAddress, int keyLength);
 
   /**
-   * Reports which fields of a hash an event affected. Called after {@link #happened}, and only if
+   * Reports which fields of a hash an event affected. Called after {@link #onEvent}, and only if
    * {@code KeyspaceEvents.SUBKEYS} is enabled.
    */
-  default void happenedToFields(
+  default void onFieldEvent(
       FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {}
 
   /**

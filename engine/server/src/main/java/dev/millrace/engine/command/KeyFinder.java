@@ -41,9 +41,9 @@ public final class KeyFinder {
     if (command.fullName().equals("migrate")) {
       return keysOfMigrate(request, at);
     }
-    Command.Keys own = command.keysOf();
-    if (own != null) {
-      return own.of(request, at);
+    Command.Keys finder = command.keysOf();
+    if (finder != null) {
+      return finder.of(request, at);
     }
     List<Key> keys = new ArrayList<>();
     for (KeySpec spec : command.keySpecs()) {
@@ -59,12 +59,12 @@ public final class KeyFinder {
       }
       int first = first(spec, request, at);
       if (first > 0 && first < request.argc()) {
-        int least = command.has(CommandFlag.NO_MANDATORY_KEYS) ? 0 : 1;
-        if (spec.find() == KeySpec.Find.KEYNUM && !isCount(request, first, least, spec.step())) {
+        int min = command.has(CommandFlag.NO_MANDATORY_KEYS) ? 0 : 1;
+        if (spec.find() == KeySpec.Find.KEYNUM && !isCount(request, first, min, spec.step())) {
           if (spec.step() > 1) {
             throw INVALID_ARGUMENTS;
           }
-          return countedLoosely(request, first, keys);
+          return findWithLenientCount(request, first, keys);
         }
         add(spec, flags(command, spec, request, at), first, request, keys);
       }
@@ -146,13 +146,13 @@ public final class KeyFinder {
     int first = at + 3;
     int last = first;
     for (int i = at + 6; i < request.argc(); i++) {
-      String word = request.text(i).toLowerCase(Locale.ROOT);
-      if (word.equals("keys") && request.length(at + 3) == 0) {
+      String keyword = request.text(i).toLowerCase(Locale.ROOT);
+      if (keyword.equals("keys") && request.length(at + 3) == 0) {
         first = i + 1;
         last = request.argc() - 1;
         break;
       }
-      i += word.equals("auth") ? 1 : word.equals("auth2") ? 2 : 0;
+      i += keyword.equals("auth") ? 1 : keyword.equals("auth2") ? 2 : 0;
     }
     List<Key> keys = new ArrayList<>();
     for (int i = first; i <= last; i++) {
@@ -168,19 +168,19 @@ public final class KeyFinder {
     boolean backwards = spec.keywordFrom() < 0;
     int from = backwards ? request.argc() + spec.keywordFrom() : at + spec.keywordFrom();
     for (int i = from; backwards ? i > at : i < request.argc(); i += backwards ? -1 : 1) {
-      if (isWord(request, i, spec.keyword())) {
+      if (isKeyword(request, i, spec.keyword())) {
         return i + 1;
       }
     }
     return 0;
   }
 
-  private static boolean isCount(Request request, int argument, int least, int step) {
+  private static boolean isCount(Request request, int argument, int min, int step) {
     if (!Decimal.isLong(request.address(argument), request.length(argument))) {
       return false;
     }
     long count = Decimal.parse(request.address(argument), request.length(argument));
-    return count >= least && count <= (request.argc() - argument - 1) / Math.max(1, step);
+    return count >= min && count <= (request.argc() - argument - 1) / Math.max(1, step);
   }
 
   /**
@@ -188,7 +188,7 @@ public final class KeyFinder {
    * key lookup in this case, and this method imitates that lookup. It parses numkeys leniently like
    * C's {@code atoi}, lists the destination key last, and reports no key flags.
    */
-  private static List<Key> countedLoosely(Request request, int argument, List<Key> before) {
+  private static List<Key> findWithLenientCount(Request request, int argument, List<Key> before) {
     Matcher number = LEADING_NUMBER.matcher(request.text(argument));
     long count = number.find() ? Long.parseLong(number.group(1)) : 0;
     if (count < 1 || count > request.argc() - argument - 1) {
@@ -231,12 +231,12 @@ public final class KeyFinder {
     return first + (request.argc() - first) / Math.max(1, spec.limit()) + spec.lastKey();
   }
 
-  private static boolean isWord(Request request, int argument, String word) {
-    boolean same = request.length(argument) == word.length();
-    for (int i = 0; same && i < word.length(); i++) {
+  private static boolean isKeyword(Request request, int argument, String keyword) {
+    boolean same = request.length(argument) == keyword.length();
+    for (int i = 0; same && i < keyword.length(); i++) {
       same =
           Character.toLowerCase(Memory.getByte(request.address(argument) + i) & 0xff)
-              == Character.toLowerCase(word.charAt(i));
+              == Character.toLowerCase(keyword.charAt(i));
     }
     return same;
   }

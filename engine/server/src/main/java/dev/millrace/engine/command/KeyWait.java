@@ -33,7 +33,7 @@ public final class KeyWait implements Client.Blocker {
   private boolean counted;
 
   /** The head of this client's list of queue nodes, one for each key that it waits on. */
-  @Nullable Place first;
+  @Nullable Node first;
 
   KeyWait(
       KeyWaiters waiters,
@@ -88,20 +88,20 @@ public final class KeyWait implements Client.Blocker {
   }
 
   @Override
-  public void timedOut(Client who) {
-    timeoutReply.write(who);
+  public void timedOut(Client blocked) {
+    timeoutReply.write(blocked);
     countCall();
   }
 
   @Override
-  public void refused(Client who, String error) {
-    who.reply().error(error);
+  public void refused(Client blocked, String error) {
+    blocked.reply().error(error);
     countCall();
     command.statistics().ended(0, true);
   }
 
   @Override
-  public void abandoned(Client who) {
+  public void abandoned(Client blocked) {
     waiters.forget(this);
   }
 
@@ -109,18 +109,18 @@ public final class KeyWait implements Client.Blocker {
    * Records that one client waits for one key. It is a node in two linked lists: the clients that
    * wait for the key, and the keys that the client waits for.
    */
-  static final class Place {
+  static final class Node {
     final KeyWait wait;
     final WaitedKey key;
 
     /** Index of the key among the waiting command's arguments. */
     final int argument;
 
-    final @Nullable Place nextOfWait;
-    @Nullable Place nextOfKey;
-    @Nullable Place previousOfKey;
+    final @Nullable Node nextOfWait;
+    @Nullable Node nextOfKey;
+    @Nullable Node previousOfKey;
 
-    Place(KeyWait wait, WaitedKey key, int argument) {
+    Node(KeyWait wait, WaitedKey key, int argument) {
       this.wait = wait;
       this.key = key;
       this.argument = argument;
@@ -131,15 +131,15 @@ public final class KeyWait implements Client.Blocker {
   /** A key and the queue of clients blocked on it. */
   static final class WaitedKey extends KeyTable.Key<WaitedKey> {
     /**
-     * Bit mask of the value types that the queued clients wait for; see {@link KeyWaiters#holding}.
+     * Bit mask of the value types that the queued clients wait for; see {@link KeyWaiters#typeMask}.
      */
     int wanted;
 
     /** Whether the key is in the ready queue. */
     boolean ready;
 
-    @Nullable Place first;
-    @Nullable Place last;
+    @Nullable Node first;
+    @Nullable Node last;
 
     WaitedKey(int database, long hash, long address, int length) {
       super(database, hash, address, length);

@@ -1,6 +1,6 @@
 package dev.millrace.engine.command;
 
-import dev.millrace.engine.command.KeyWait.Place;
+import dev.millrace.engine.command.KeyWait.Node;
 import dev.millrace.engine.command.KeyWait.WaitedKey;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
@@ -22,7 +22,7 @@ import java.util.Set;
  *   if (call.client().mayNotBlock()) {         // inside MULTI or a script
  *     call.reply().nullArray();
  *   } else {
- *     call.waiters().await(call, 1, call.argc() - 2, KeyWaiters.holding(Entry.LIST),
+ *     call.waiters().await(call, 1, call.argc() - 2, KeyWaiters.typeMask(Entry.LIST),
  *         untilMillis, this::attempt, KeyWait.NULL_ARRAY);
  *   }
  * </pre>
@@ -78,7 +78,7 @@ public final class KeyWaiters implements AutoCloseable {
   }
 
   /** The mask for waiting on values of one type, such as {@link Entry#LIST}. */
-  public static int holding(int type) {
+  public static int typeMask(int type) {
     return 1 << type;
   }
 
@@ -93,7 +93,7 @@ public final class KeyWaiters implements AutoCloseable {
    *
    * @param firstKey argument index of the first key
    * @param count number of consecutive keys; duplicates are ignored
-   * @param wanted one or more {@link #holding} masks, or {@link #ANYTHING}
+   * @param wanted one or more {@link #typeMask} masks, or {@link #ANYTHING}
    * @param untilMillis deadline on the executor's clock; 0 for no timeout
    * @param attempt run when one of the keys is ready
    * @param timeoutReply writes the reply on timeout
@@ -108,7 +108,7 @@ public final class KeyWaiters implements AutoCloseable {
       KeyWait.TimeoutReply timeoutReply) {
     Client client = call.client();
     assert !client.mayNotBlock();
-    HeapShare.requireToRemember(count);
+    HeapShare.requireEntries(count);
     KeyWait wait = new KeyWait(this, call, firstKey, count, wanted, attempt, timeoutReply);
     Database database = call.database();
     for (int i = firstKey; i < firstKey + count; i++) {
@@ -122,20 +122,20 @@ public final class KeyWaiters implements AutoCloseable {
   }
 
   private static void queue(KeyWait wait, WaitedKey key, int argument) {
-    Place last = key.last;
+    Node last = key.last;
     if (last != null && last.wait == wait) {
       return; // duplicate key
     }
-    Place place = new Place(wait, key, argument);
-    wait.first = place;
+    Node node = new Node(wait, key, argument);
+    wait.first = node;
     key.wanted |= wait.wanted;
-    place.previousOfKey = last;
+    node.previousOfKey = last;
     if (last == null) {
-      key.first = place;
+      key.first = node;
     } else {
-      last.nextOfKey = place;
+      last.nextOfKey = node;
     }
-    key.last = place;
+    key.last = node;
   }
 
   /** Called after a key is written, deleted, expired or evicted. */
@@ -145,7 +145,7 @@ public final class KeyWaiters implements AutoCloseable {
     }
     WaitedKey key = keys.find(database.index(), keyAddress, keyLength, hash);
     if (key != null) {
-      examine(key);
+      markIfReady(key);
     }
   }
 
@@ -153,7 +153,7 @@ public final class KeyWaiters implements AutoCloseable {
   public void replaced(Database database) {
     keys.forEach(key -> {
       if (key.database == database.index()) {
-        examine(key);
+        markIfReady(key);
       }
     });
   }
@@ -165,8 +165,8 @@ public final class KeyWaiters implements AutoCloseable {
     }
   }
 
-  private void examine(WaitedKey key) {
-    if (!key.ready && ((key.wanted & held(key)) != 0 || isExpired(key))) {
+  private void markIfReady(WaitedKey key) {
+    if (!key.ready && ((key.wanted & currentTypeMask(key)) != 0 || isExpired(key))) {
       key.ready = true;
       ready.add(key);
     }
@@ -177,12 +177,12 @@ public final class KeyWaiters implements AutoCloseable {
   }
 
   /**
-   * Returns the {@link #holding} mask for the type of the key's value, or {@link #ABSENT} if the
+   * Returns the {@link #typeMask} mask for the type of the key's value, or {@link #ABSENT} if the
    * key does not exist.
    */
-  private int held(WaitedKey key) {
-    long entry = keyspace.database(key.database).glance(key.address, key.length, key.hash);
-    return entry == 0 ? ABSENT : holding(Entry.type(entry));
+  private int currentTypeMask(WaitedKey key) {
+    long entry = keyspace.database(key.database).findQuietly(key.address, key.length, key.hash);
+    return entry == 0 ? ABSENT : typeMask(Entry.type(entry));
   }
 
   /**
@@ -199,11 +199,11 @@ public final class KeyWaiters implements AutoCloseable {
    * WaitedKey#wanted} is not enough, because its bits are not cleared when a client stops waiting.
    */
   private static boolean hasWaiterForAnything(WaitedKey key) {
-    Place place = key.wanted == ANYTHING ? key.first : null;
-    while (place != null && place.wait.wanted != ANYTHING) {
-      place = place.nextOfKey;
+    Node node = key.wanted == ANYTHING ? key.first : null;
+    while (node != null && node.wait.wanted != ANYTHING) {
+      node = node.nextOfKey;
     }
-    return place != null;
+    return node != null;
   }
 
   /** Rechecks the keys of clients whose time-based retry is due ({@link KeyAttempt#becomesDue}). */
@@ -213,8 +213,8 @@ public final class KeyWaiters implements AutoCloseable {
     }
     for (KeyWait wait : timed) {
       if (wait.attempt.becomesDue(nowMillis)) {
-        for (Place place = wait.first; place != null; place = place.nextOfWait) {
-          examine(place.key);
+        for (Node node = wait.first; node != null; node = node.nextOfWait) {
+          markIfReady(node.key);
         }
       }
     }
@@ -231,15 +231,15 @@ public final class KeyWaiters implements AutoCloseable {
       if (key.first != null && isExpired(key)) {
         long _ = keyspace.database(key.database).findForWrite(key.address, key.length, key.hash);
       }
-      Place place = key.first;
-      while (place != null) {
+      Node node = key.first;
+      while (node != null) {
         // Remember the next waiter first. Serving a client removes it from this queue, and serving
         // the last client removes the queue itself.
-        Place next = place.nextOfKey;
-        if ((place.wait.wanted & held(key)) != 0) {
-          serve(server, place);
+        Node next = node.nextOfKey;
+        if ((node.wait.wanted & currentTypeMask(key)) != 0) {
+          serve(server, node);
         }
-        place = next;
+        node = next;
       }
       // Clear the flag only now. The commands that were just served may have changed this key, and
       // the flag kept those changes from adding the key to the ready queue again.
@@ -247,10 +247,10 @@ public final class KeyWaiters implements AutoCloseable {
     }
   }
 
-  private void serve(Server server, Place place) {
-    KeyWait wait = place.wait;
+  private void serve(Server server, Node node) {
+    KeyWait wait = node.wait;
     long mark = wait.client.reply().bytesPending();
-    if (server.serve(wait.client, wait, wait.attempt, place.argument)) {
+    if (server.serve(wait.client, wait, wait.attempt, node.argument)) {
       forget(wait);
       clients.unblock(wait.client, mark);
     }
@@ -261,17 +261,17 @@ public final class KeyWaiters implements AutoCloseable {
     if (wait.attempt.isTimed()) {
       timed.remove(wait);
     }
-    for (Place place = wait.first; place != null; place = place.nextOfWait) {
-      WaitedKey key = place.key;
-      if (place.previousOfKey == null) {
-        key.first = place.nextOfKey;
+    for (Node node = wait.first; node != null; node = node.nextOfWait) {
+      WaitedKey key = node.key;
+      if (node.previousOfKey == null) {
+        key.first = node.nextOfKey;
       } else {
-        place.previousOfKey.nextOfKey = place.nextOfKey;
+        node.previousOfKey.nextOfKey = node.nextOfKey;
       }
-      if (place.nextOfKey == null) {
-        key.last = place.previousOfKey;
+      if (node.nextOfKey == null) {
+        key.last = node.previousOfKey;
       } else {
-        place.nextOfKey.previousOfKey = place.previousOfKey;
+        node.nextOfKey.previousOfKey = node.previousOfKey;
       }
       if (key.first == null) {
         keys.remove(key);

@@ -28,9 +28,9 @@ public final class MigratingKeys {
   }
 
   /** Locks the keys with these hashes. Takes ownership of the array. */
-  public void lock(Keyspace of, long[] keyHashes) {
+  public void lock(Keyspace lockedKeyspace, long[] keyHashes) {
     Arrays.sort(keyHashes);
-    keyspace = of;
+    keyspace = lockedKeyspace;
     hashes = keyHashes;
   }
 
@@ -75,17 +75,17 @@ public final class MigratingKeys {
   }
 
   private boolean delays(Request request, Command declared) {
-    Command command = declared.called(request);
+    Command command = declared.resolveSubcommand(request);
     if (!command.accepts(request.argc())) {
       return false;
     }
-    Command judged = command.judged(request);
+    Command effective = command.resolveFlags(request);
     // A command that can write to keys without naming them must always wait. Examples are FLUSHALL,
     // and a script that is not read-only.
     boolean mayWriteAnyKey =
         command.has(CommandFlag.NO_MANDATORY_KEYS)
-            ? judged.isWrite() || !judged.has(CommandFlag.READONLY)
-            : judged.isWrite() && command.keySpecs().isEmpty();
+            ? effective.isWrite() || !effective.has(CommandFlag.READONLY)
+            : effective.isWrite() && command.keySpecs().isEmpty();
     return mayWriteAnyKey || command.name().equals("migrate") || namesLockedKey(request, command);
   }
 

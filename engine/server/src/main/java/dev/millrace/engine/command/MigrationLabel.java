@@ -48,15 +48,15 @@ public enum MigrationLabel {
   }
 
   /** Returns the label's text, which is written to the replication stream as a PING argument. */
-  public String argument(boolean ofTransaction) {
-    return "millrace:migration " + word + (ofTransaction ? " transaction" : "");
+  public String argument(boolean forTransaction) {
+    return "millrace:migration " + word + (forTransaction ? " transaction" : "");
   }
 
   /** The label that a PING carries, or null. */
   public static @Nullable MigrationLabel of(Request ping) {
     for (int i = 0; ping.argc() == 2 && i < ALL.size(); i++) {
       MigrationLabel label = ALL.get(i);
-      if (ping.is(1, label.plain) || label.isOfTransaction(ping)) {
+      if (ping.is(1, label.plain) || label.isTransaction(ping)) {
         return label;
       }
     }
@@ -67,7 +67,7 @@ public enum MigrationLabel {
    * Whether the writes after this PING originally ran as one transaction. If false, they were
    * independent commands, and were wrapped in MULTI/EXEC only to share one label.
    */
-  public boolean isOfTransaction(Request ping) {
+  public boolean isTransaction(Request ping) {
     return ping.is(1, transaction);
   }
 }

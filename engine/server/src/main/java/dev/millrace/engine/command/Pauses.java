@@ -126,11 +126,11 @@ public final class Pauses {
     if (ofReads(nowMillis) != Reason.NONE) {
       return Reason.CLIENT_PAUSE;
     }
-    Command called = command.called(request);
-    Command judged = called.judged(request);
+    Command called = command.resolveSubcommand(request);
+    Command effective = called.resolveFlags(request);
     boolean mayWrite =
-        judged.isWrite()
-            || judged.has(CommandFlag.MAY_REPLICATE)
+        effective.isWrite()
+            || effective.has(CommandFlag.MAY_REPLICATE)
             || (command.has(Trait.RUNS_QUEUE) && client.transaction().queuesWrite());
     if (!mayWrite) {
       return Reason.NONE;
@@ -138,10 +138,10 @@ public final class Pauses {
     if (isPaused(nowMillis)) {
       return ofWrites(nowMillis);
     }
-    if (forDisk.includes(judged)) {
+    if (forDisk.includes(effective)) {
       return Reason.DISK;
     }
-    return handoffs.any() && handoffs.has(client, request, called)
+    return handoffs.any() && handoffs.mustWait(client, request, called)
         ? Reason.SLOT_HANDOFF
         : Reason.NONE;
   }

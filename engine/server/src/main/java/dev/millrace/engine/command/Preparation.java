@@ -9,12 +9,12 @@ public interface Preparation {
    * Whether the initialization has ended, successfully or not. A command that depends on it may run
    * only then. Called on the executor thread before each such command.
    */
-  boolean isOver();
+  boolean isDone();
 
   /**
    * Starts the initialization if it has not started yet.
    *
    * @param next run on completion, on any thread
    */
-  void whenOver(Runnable next);
+  void whenDone(Runnable next);
 }

@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
  */
 public final class Redaction {
   /** The placeholder shown instead of a secret. */
-  public static final String SHOWN = "(redacted)";
+  public static final String PLACEHOLDER = "(redacted)";
 
   private static final byte[] AUTH = "auth".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] AUTH2 = "auth2".getBytes(StandardCharsets.US_ASCII);
@@ -17,7 +17,7 @@ public final class Redaction {
   private Redaction() {}
 
   /** Whether a command can have secret arguments. */
-  public static boolean concerns(Command command) {
+  public static boolean mayHaveSecrets(Command command) {
     return switch (command.fullName()) {
       case "auth", "hello", "migrate", "acl|setuser" -> true;
       default -> false;
@@ -40,9 +40,9 @@ public final class Redaction {
    * Whether an argument comes at most {@code reach} positions after the given keyword. For example,
    * the password in {@code AUTH username password} comes two positions after AUTH.
    */
-  private static boolean follows(Request request, int argument, int from, int reach, byte[] word) {
+  private static boolean follows(Request request, int argument, int from, int reach, byte[] keyword) {
     for (int before = 1; before <= reach; before++) {
-      if (argument - before >= from - 1 && request.is(argument - before, word)) {
+      if (argument - before >= from - 1 && request.is(argument - before, keyword)) {
         return true;
       }
     }

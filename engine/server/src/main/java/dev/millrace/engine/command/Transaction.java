@@ -20,7 +20,7 @@ public final class Transaction {
   private boolean queuesWrite;
   private final List<Command> kinds = new ArrayList<>();
   private @Nullable RequestBuffer queue;
-  private @Nullable TransactionQueues lender;
+  private @Nullable TransactionQueues pool;
 
   /** True between MULTI and EXEC or DISCARD. */
   public boolean isOpen() {
@@ -53,7 +53,7 @@ public final class Transaction {
     RequestBuffer target = queue;
     if (target == null) {
       target = queues.take();
-      lender = queues;
+      pool = queues;
       queue = target;
     }
     queuesWrite |= command.isWrite() || command.has(CommandFlag.MAY_REPLICATE);
@@ -110,7 +110,7 @@ public final class Transaction {
     queuesWrite = false;
     kinds.clear();
     if (queue != null) {
-      Objects.requireNonNull(lender).giveBack(queue);
+      Objects.requireNonNull(pool).recycle(queue);
       queue = null;
     }
   }

@@ -44,7 +44,7 @@ public final class TransactionQueues implements AutoCloseable {
     return Math.max(used, Math.min(queue.memoryBytes(), SPARE_BYTES_MAX));
   }
 
-  void giveBack(RequestBuffer queue) {
+  void recycle(RequestBuffer queue) {
     if (isClosed
         || spares.size() == SPARES_MAX
         || queue.count() > COMMANDS_MAX

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A directive whose value is an enum constant. A constant is written in lower case with hyphens
- * instead of underscores, unless the enum implements {@link Worded}.
+ * instead of underscores, unless the enum implements {@link CustomSpelling}.
  *
  * @param <E> the enum
  */
 public final class ChoiceDirective<E extends Enum<E>> extends Directive {
   /** An enum that defines its own spelling in the configuration. */
-  public interface Worded {
+  public interface CustomSpelling {
     /** The constant's spelling in the configuration file. */
     String word();
   }
@@ -41,8 +41,8 @@ public final class ChoiceDirective<E extends Enum<E>> extends Directive {
   }
 
   static String word(Enum<?> choice) {
-    if (choice instanceof Worded worded) {
-      return worded.word();
+    if (choice instanceof CustomSpelling custom) {
+      return custom.word();
     }
     return choice.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }

@@ -52,8 +52,8 @@ public final class Config {
 
   private final List<List<String>> userLines = new ArrayList<>();
   private final List<List<String>> renameLines = new ArrayList<>();
-  private final Set<String> withoutEffect = new LinkedHashSet<>();
-  private final Set<String> remarks = new LinkedHashSet<>();
+  private final Set<String> ignoredDirectives = new LinkedHashSet<>();
+  private final Set<String> notices = new LinkedHashSet<>();
   private @Nullable String file;
 
   /** Creates the default configuration of a standalone server. */
@@ -65,14 +65,14 @@ public final class Config {
    * Creates a configuration with default values.
    *
    * @param mode the server mode
-   * @param others declares additional directives, such as those of plugins
+   * @param extraDirectives declares additional directives, such as those of plugins
    */
-  public Config(Mode mode, Consumer<Declarations> others) {
-    this(mode, others, FileSystems.getDefault());
+  public Config(Mode mode, Consumer<Declarations> extraDirectives) {
+    this(mode, extraDirectives, FileSystems.getDefault());
   }
 
   /** Creates a default configuration whose {@code dir} is on the given file system. */
-  public Config(Mode mode, Consumer<Declarations> others, FileSystem files) {
+  public Config(Mode mode, Consumer<Declarations> extraDirectives, FileSystem files) {
     this.mode = mode;
     Declarations declare = new Declarations();
     network = new NetworkSettings(declare);
@@ -84,8 +84,8 @@ public final class Config {
     tls = new TlsSettings(declare);
     cluster = new ClusterSettings(declare);
     consensus = new ConsensusSettings(declare);
-    others.accept(declare);
-    if (!mode.keepsData()) {
+    extraDirectives.accept(declare);
+    if (!mode.hasDataset()) {
       network.port.value(SENTINEL_PORT);
     }
     if (mode == Mode.SENTINEL) {
@@ -106,13 +106,13 @@ public final class Config {
    * Disables persistence and replication if this server is a Sentinel or voter, which has no
    * dataset. Overrides the configuration file.
    */
-  void forgetData() {
-    if (!mode.keepsData()) {
+  void disableDatasetSettings() {
+    if (!mode.hasDataset()) {
       persistence.appendonly.value(false);
       persistence.save.value(List.of());
       replication.replicaof.value(ReplicaOf.NO_ONE);
       List.of(persistence.appendonly, persistence.save, replication.replicaof)
-          .forEach(Directive::markWithoutMeaning);
+          .forEach(Directive::markInapplicable);
     }
   }
 
@@ -123,18 +123,18 @@ public final class Config {
    * @return an error message if other settings conflict with cluster mode or consensus; otherwise
    *     null
    */
-  @Nullable String leaveRoleToOthers() {
-    boolean isLed = mode.keepsData() && consensus.isOn();
-    if (!cluster.enabled.value() && !isLed) {
+  @Nullable String disableReplicaofIfManaged() {
+    boolean usesConsensus = mode.hasDataset() && consensus.isOn();
+    if (!cluster.enabled.value() && !usesConsensus) {
       return null;
     }
     if (replication.replicaof.value().isSet()) {
-      return isLed
+      return usesConsensus
           ? "replicaof directive not allowed with consensus-voters: the voters elect the master"
           : "replicaof directive not allowed in cluster mode";
     }
-    replication.replicaof.markWithoutMeaning();
-    return isLed ? consensus.lead(replication, persistence, cluster) : null;
+    replication.replicaof.markInapplicable();
+    return usesConsensus ? consensus.applyConstraints(replication, persistence, cluster) : null;
   }
 
   private void register(String name, Directive directive) {
@@ -155,7 +155,7 @@ public final class Config {
 
   /** Finds a directive by name or alias, ignoring case; returns null if there is none. */
   public @Nullable Directive find(String name) {
-    return byName.get(OtherVersions.nameHere(name.toLowerCase(Locale.ROOT)));
+    return byName.get(OtherVersions.translateName(name.toLowerCase(Locale.ROOT)));
   }
 
   /** The tokenized {@code user} lines, for the ACL subsystem. */
@@ -177,12 +177,12 @@ public final class Config {
   }
 
   /** Server log messages about directives that were ignored or reinterpreted. */
-  public List<String> remarks() {
-    List<String> all = new ArrayList<>(remarks);
-    if (!withoutEffect.isEmpty()) {
+  public List<String> notices() {
+    List<String> all = new ArrayList<>(notices);
+    if (!ignoredDirectives.isEmpty()) {
       all.add(
           "Ignoring directives that have no effect in Millrace: "
-              + String.join(", ", withoutEffect));
+              + String.join(", ", ignoredDirectives));
     }
     if (persistence.aofTimestampEnabled.value()) {
       all.add(
@@ -193,12 +193,12 @@ public final class Config {
     return all;
   }
 
-  void addWithoutEffect(String name) {
-    withoutEffect.add(name);
+  void addIgnored(String name) {
+    ignoredDirectives.add(name);
   }
 
-  void addRemark(String remark) {
-    remarks.add(remark);
+  void addNotice(String notice) {
+    notices.add(notice);
   }
 
   /** Absolute path of the configuration file, or null. */
@@ -278,7 +278,7 @@ public final class Config {
     for (int i = 0; i < directives.size(); i++) {
       try {
         Directive directive = directives.get(i);
-        setOne(directive, OtherVersions.valueHere(directive.name(), namesAndValues.get(2 * i + 1)));
+        setOne(directive, OtherVersions.translateValue(directive.name(), namesAndValues.get(2 * i + 1)));
       } catch (ConfigException refused) {
         restore(directives, before, i - 1);
         throw failed(namesAndValues.get(2 * i), refused.text());
@@ -312,7 +312,7 @@ public final class Config {
         applier.apply();
       } catch (ConfigException refused) {
         restore(directives, before, directives.size() - 1);
-        applyAgain(appliers);
+        reapply(appliers);
         throw failed(namesAndValues.get(2 * i), refused.text());
       }
     }
@@ -326,7 +326,7 @@ public final class Config {
     }
   }
 
-  private static void applyAgain(Set<Directive.Applier> appliers) {
+  private static void reapply(Set<Directive.Applier> appliers) {
     for (Directive.Applier applier : appliers) {
       try {
         applier.apply();

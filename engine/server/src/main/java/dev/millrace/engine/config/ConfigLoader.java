@@ -26,9 +26,9 @@ public final class ConfigLoader {
   private static final String NO_BREAK_SPACE = "\u00c2\u00a0";
 
   /** The source location of a line. */
-  private record Place(String included, int number, String line) {}
+  private record Location(String included, int number, String line) {}
 
-  private final Map<LinesDirective, List<Place>> places = new HashMap<>();
+  private final Map<LinesDirective, List<Location>> locations = new HashMap<>();
   private final Config config;
   private final String product;
 
@@ -83,8 +83,8 @@ public final class ConfigLoader {
         end(lines);
       }
     }
-    config.forgetData();
-    String refusal = config.leaveRoleToOthers();
+    config.disableDatasetSettings();
+    String refusal = config.disableReplicaofIfManaged();
     if (refusal != null) {
       throw ConfigFileException.at(product, "", 0, null, refusal);
     }
@@ -94,9 +94,9 @@ public final class ConfigLoader {
     try {
       lines.end(config.persistence.directory());
     } catch (LineRefusedException refused) {
-      Place place = places.getOrDefault(lines, List.of()).get(refused.line());
+      Location location = locations.getOrDefault(lines, List.of()).get(refused.line());
       throw ConfigFileException.at(
-          product, place.included, place.number, place.line, String.valueOf(refused.getMessage()));
+          product, location.included, location.number, location.line, String.valueOf(refused.getMessage()));
     }
   }
 
@@ -117,10 +117,10 @@ public final class ConfigLoader {
         }
         if (!words.isEmpty()) {
           directive(words, depth);
-          if (config.find(words.getFirst()) instanceof LinesDirective many) {
-            places
-                .computeIfAbsent(many, _ -> new ArrayList<>())
-                .add(new Place(included, i + 1, line));
+          if (config.find(words.getFirst()) instanceof LinesDirective multiLine) {
+            locations
+                .computeIfAbsent(multiLine, _ -> new ArrayList<>())
+                .add(new Location(included, i + 1, line));
           }
         }
       } catch (ConfigException refused) {
@@ -152,19 +152,19 @@ public final class ConfigLoader {
 
   private void directive(List<String> words, int depth)
       throws ConfigException, ConfigFileException {
-    String name = OtherVersions.nameHere(words.get(0).toLowerCase(Locale.ROOT));
+    String name = OtherVersions.translateName(words.get(0).toLowerCase(Locale.ROOT));
     List<String> arguments = words.subList(1, words.size());
     Directive directive = config.find(name);
     if (directive != null) {
       if (arguments.size() == 1) {
-        arguments = List.of(valueHere(name, arguments.getFirst()));
+        arguments = List.of(translateValue(name, arguments.getFirst()));
       }
-      boolean oneText = directive.takesManyArguments() && arguments.size() == 1;
-      if (oneText && !arguments.get(0).isEmpty()) {
+      boolean singleString = directive.takesManyArguments() && arguments.size() == 1;
+      if (singleString && !arguments.get(0).isEmpty()) {
         arguments = Arrays.asList(arguments.get(0).split(" ", -1));
       }
       directive.set(arguments);
-      directive.markNamed();
+      directive.markExplicit();
       return;
     }
     switch (name) {
@@ -192,19 +192,19 @@ public final class ConfigLoader {
         if (!OtherVersions.isKnown(name) || arguments.isEmpty()) {
           throw badLine();
         }
-        if (OtherVersions.passOver(name, arguments)) {
-          config.addWithoutEffect(name);
+        if (OtherVersions.ignore(name, arguments)) {
+          config.addIgnored(name);
         }
       }
     }
   }
 
-  private String valueHere(String name, String value) {
-    String here = OtherVersions.valueHere(name, value);
-    if (!here.equals(value)) {
-      config.addRemark(name + " " + value + " is treated as " + here);
+  private String translateValue(String name, String value) {
+    String translated = OtherVersions.translateValue(name, value);
+    if (!translated.equals(value)) {
+      config.addNotice(name + " " + value + " is treated as " + translated);
     }
-    return here;
+    return translated;
   }
 
   private static ConfigException badLine() {
@@ -227,13 +227,13 @@ public final class ConfigLoader {
     }
   }
 
-  private static String read(Path file, String shown) throws ConfigFileException {
+  private static String read(Path file, String displayName) throws ConfigFileException {
     try {
       return WrittenText.read(file);
     } catch (IOException unreadable) {
       throw new ConfigFileException(
           "Fatal error, can't open config file '"
-              + shown
+              + displayName
               + "': "
               + FileTrouble.cause(unreadable)
               + "\n");

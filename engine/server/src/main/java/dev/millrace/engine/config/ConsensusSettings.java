@@ -53,13 +53,13 @@ public final class ConsensusSettings {
    *
    * @return an error message if the configuration conflicts with consensus, or null
    */
-  @Nullable String lead(
+  @Nullable String applyConstraints(
       ReplicationSettings replication, PersistenceSettings persistence, ClusterSettings cluster) {
     if (!persistence.appendonly.value()) {
       return "consensus-voters requires appendonly yes: a write is acknowledged only once it is"
           + " on disk";
     }
-    if (!persistence.appendfsync.isNamed()) {
+    if (!persistence.appendfsync.isExplicit()) {
       persistence.appendfsync.value(PersistenceSettings.AppendFsync.ALWAYS);
     } else if (persistence.appendfsync.value() != PersistenceSettings.AppendFsync.ALWAYS) {
       return "consensus-voters requires appendfsync always: a write is acknowledged only once"
@@ -82,9 +82,9 @@ public final class ConsensusSettings {
     cluster.allowReplicaMigration.value(false);
     cluster.allowReplicaMigration.markImmutable();
     // Keep these two values out of CONFIG REWRITE, because the operator did not choose them.
-    cluster.replicaNoFailover.markWithoutMeaning();
-    cluster.allowReplicaMigration.markWithoutMeaning();
-    replication.replicaof.value(ReplicaOf.AWAITED);
+    cluster.replicaNoFailover.markInapplicable();
+    cluster.allowReplicaMigration.markInapplicable();
+    replication.replicaof.value(ReplicaOf.PENDING_ELECTION);
     return null;
   }
 
@@ -102,7 +102,7 @@ public final class ConsensusSettings {
   static final class Addresses implements ValueDirective.Format<List<ReplicaOf>> {
     @Override
     public List<ReplicaOf> parse(
-        List<String> words, @Nullable List<ReplicaOf> before, List<ReplicaOf> now)
+        List<String> words, @Nullable List<ReplicaOf> before, List<ReplicaOf> current)
         throws ConfigException {
       if (words.size() == 1 && words.getFirst().isEmpty()) {
         return List.of();

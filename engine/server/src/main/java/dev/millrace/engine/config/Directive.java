@@ -34,8 +34,8 @@ public abstract class Directive {
   private boolean sensitive;
   private boolean namesFile;
   private boolean manyArguments;
-  private boolean named;
-  private boolean withoutMeaning;
+  private boolean explicit;
+  private boolean inapplicable;
   private @Nullable Applier applier;
 
   Directive(String name, @Nullable String alias) {
@@ -163,24 +163,24 @@ public abstract class Directive {
   abstract Object defaultSnapshot();
 
   /** Whether the directive was set explicitly in the file or on the command line. */
-  public final boolean isNamed() {
-    return named;
+  public final boolean isExplicit() {
+    return explicit;
   }
 
-  final void markNamed() {
-    named = true;
+  final void markExplicit() {
+    explicit = true;
   }
 
   /**
    * Whether the directive is inapplicable in this server's mode. CONFIG REWRITE leaves the lines of
    * such a directive untouched.
    */
-  final boolean isWithoutMeaning() {
-    return withoutMeaning;
+  final boolean isInapplicable() {
+    return inapplicable;
   }
 
-  final void markWithoutMeaning() {
-    withoutMeaning = true;
+  final void markInapplicable() {
+    inapplicable = true;
   }
 
   /** Whether the value equals the default. */

@@ -32,11 +32,11 @@ final class IncludePattern {
     List<Path> found = List.of(root == null ? Path.of("") : root);
     for (Path part : path) {
       List<Path> next = new ArrayList<>();
-      for (Path folder : found) {
+      for (Path directory : found) {
         if (GlobPattern.isPattern(part.toString())) {
-          next.addAll(matching(folder, part.toString()));
-        } else if (Files.exists(folder.resolve(part))) {
-          next.add(folder.resolve(part));
+          next.addAll(matching(directory, part.toString()));
+        } else if (Files.exists(directory.resolve(part))) {
+          next.add(directory.resolve(part));
         }
       }
       found = next;
@@ -44,17 +44,17 @@ final class IncludePattern {
     return found;
   }
 
-  private static List<Path> matching(Path folder, String pattern) throws IOException {
+  private static List<Path> matching(Path directory, String pattern) throws IOException {
     PathMatcher glob = matcher(pattern);
     List<Path> found = new ArrayList<>();
-    try (DirectoryStream<Path> all = Files.newDirectoryStream(folder)) {
+    try (DirectoryStream<Path> all = Files.newDirectoryStream(directory)) {
       for (Path each : all) {
         Path name = each.getFileName();
         if (name.toString().startsWith(".") == pattern.startsWith(".") && glob.matches(name)) {
-          found.add(folder.resolve(name));
+          found.add(directory.resolve(name));
         }
       }
-    } catch (NoSuchFileException | NotDirectoryException nothingFits) {
+    } catch (NoSuchFileException | NotDirectoryException noMatch) {
       return found;
     }
     found.sort(null);

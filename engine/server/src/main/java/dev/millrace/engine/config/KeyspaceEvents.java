@@ -85,7 +85,7 @@ public final class KeyspaceEvents {
     }
 
     @Override
-    public Integer parse(List<String> words, @Nullable Integer before, Integer now)
+    public Integer parse(List<String> words, @Nullable Integer before, Integer current)
         throws ConfigException {
       if (words.size() != 1) {
         throw new ConfigException("wrong number of arguments");

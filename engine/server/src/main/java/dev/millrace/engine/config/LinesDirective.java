@@ -25,7 +25,7 @@ public final class LinesDirective extends Directive {
 
   private final Reader reader;
   private final List<List<String>> read = new ArrayList<>();
-  private volatile Supplier<List<List<String>>> present = () -> List.copyOf(read);
+  private volatile Supplier<List<List<String>>> currentLines = () -> List.copyOf(read);
 
   LinesDirective(String name, Reader reader) {
     super(name, null);
@@ -38,8 +38,8 @@ public final class LinesDirective extends Directive {
   }
 
   /** Sets the supplier of the lines to write when the file is rewritten. */
-  public void writtenAs(Supplier<List<List<String>>> lines) {
-    this.present = lines;
+  public void setLineSupplier(Supplier<List<List<String>>> lines) {
+    this.currentLines = lines;
   }
 
   @Override
@@ -72,12 +72,12 @@ public final class LinesDirective extends Directive {
 
   @Override
   List<FileLine> fileLines() {
-    return present.get().stream().map(line -> new FileLine(text(line), true)).toList();
+    return currentLines.get().stream().map(line -> new FileLine(text(line), true)).toList();
   }
 
   private String text(List<String> arguments) {
     StringBuilder line = new StringBuilder(name());
-    arguments.forEach(word -> line.append(' ').append(Words.written(word)));
+    arguments.forEach(word -> line.append(' ').append(Words.quoteIfNeeded(word)));
     return line.toString();
   }
 }

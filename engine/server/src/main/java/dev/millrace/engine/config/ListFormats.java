@@ -18,7 +18,7 @@ final class ListFormats {
   /** Addresses to listen on. A leading minus marks an address as optional. */
   static final class Bind implements ValueDirective.Format<List<String>> {
     @Override
-    public List<String> parse(List<String> words, @Nullable List<String> before, List<String> now)
+    public List<String> parse(List<String> words, @Nullable List<String> before, List<String> current)
         throws ConfigException {
       if (words.size() > BIND_ADDRESSES_MAX) {
         throw new ConfigException("Too many bind addresses specified.");
@@ -42,7 +42,7 @@ final class ListFormats {
   /** The format of a list of percentiles, each from 0 to 100. */
   static final class Percentiles implements ValueDirective.Format<List<Double>> {
     @Override
-    public List<Double> parse(List<String> words, @Nullable List<Double> before, List<Double> now)
+    public List<Double> parse(List<String> words, @Nullable List<Double> before, List<Double> current)
         throws ConfigException {
       List<Double> result = new ArrayList<>();
       if (words.size() == 1 && words.get(0).isEmpty()) {
@@ -84,7 +84,7 @@ final class ListFormats {
   static final class OomScores implements ValueDirective.Format<List<Integer>> {
     @Override
     public List<Integer> parse(
-        List<String> words, @Nullable List<Integer> before, List<Integer> now)
+        List<String> words, @Nullable List<Integer> before, List<Integer> current)
         throws ConfigException {
       if (words.size() != OOM_VALUES) {
         throw new ConfigException("wrong number of arguments");
@@ -113,7 +113,7 @@ final class ListFormats {
   }
 
   /** A combination of options for shutting down on a signal. */
-  static final class ShutdownWords implements ValueDirective.Format<Set<ShutdownMode>> {
+  static final class ShutdownOptions implements ValueDirective.Format<Set<ShutdownMode>> {
     /**
      * Creates the error for an unknown shutdown option. To match Redis, the message omits Valkey's
      * {@code failover}.
@@ -125,7 +125,7 @@ final class ListFormats {
 
     @Override
     public Set<ShutdownMode> parse(
-        List<String> words, @Nullable Set<ShutdownMode> before, Set<ShutdownMode> now)
+        List<String> words, @Nullable Set<ShutdownMode> before, Set<ShutdownMode> current)
         throws ConfigException {
       if (words.isEmpty()) {
         throw unknownMode();

@@ -29,7 +29,7 @@ public enum Mode {
   }
 
   /** Whether there is a dataset, to be loaded, saved and replicated. */
-  public boolean keepsData() {
+  public boolean hasDataset() {
     return this != SENTINEL && this != VOTER;
   }
 }

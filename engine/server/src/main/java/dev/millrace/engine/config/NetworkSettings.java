@@ -11,7 +11,7 @@ import java.util.List;
 /** Directives about sockets, clients and their limits. Each field is one directive. */
 public final class NetworkSettings {
   /** The socket I/O implementation. */
-  public enum IoTransport implements ChoiceDirective.Worded {
+  public enum IoTransport implements ChoiceDirective.CustomSpelling {
     /** The best transport that the kernel supports. */
     AUTO("auto"),
     IO_URING("io_uring"),

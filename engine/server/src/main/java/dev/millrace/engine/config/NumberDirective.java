@@ -35,7 +35,7 @@ public final class NumberDirective extends Directive {
   private record Share(int percent, long bytes) {}
 
   private static final String AUTO_WORD = "auto";
-  private static final String NO_MEMORY_OR_PERCENT = "argument must be a memory or percent value";
+  private static final String BAD_MEMORY_OR_PERCENT = "argument must be a memory or percent value";
 
   private final Form form;
   private final long initial;
@@ -64,8 +64,8 @@ public final class NumberDirective extends Directive {
    * -10.
    */
   public long value() {
-    long now = value;
-    return now < 0 && isUnsigned() ? Long.MAX_VALUE : now;
+    long current = value;
+    return current < 0 && isUnsigned() ? Long.MAX_VALUE : current;
   }
 
   private boolean isUnsigned() {
@@ -88,14 +88,14 @@ public final class NumberDirective extends Directive {
    * @param of the total that a percentage refers to
    */
   public long bytesOf(long of) {
-    long now = value;
-    return now >= 0 ? now : (long) (of / 100.0 * -now);
+    long current = value;
+    return current >= 0 ? current : (long) (of / 100.0 * -current);
   }
 
   /** Silently clamps accepted values to these bounds. */
-  NumberDirective clampedTo(long least, long most) {
-    clampMin = least;
-    clampMax = most;
+  NumberDirective clampedTo(long lower, long upper) {
+    clampMin = lower;
+    clampMax = upper;
     return this;
   }
 
@@ -155,7 +155,7 @@ public final class NumberDirective extends Directive {
     if (plain) {
       try {
         return Long.parseLong(text);
-      } catch (NumberFormatException beyondLong) {
+      } catch (NumberFormatException overflow) {
         // Falls through to the error below.
       }
     }
@@ -183,11 +183,11 @@ public final class NumberDirective extends Directive {
   }
 
   private long memoryOrPercent(String text) throws ConfigException {
-    return text.endsWith("%") ? percent(text) : inRange(memory(text, NO_MEMORY_OR_PERCENT));
+    return text.endsWith("%") ? percent(text) : inRange(memory(text, BAD_MEMORY_OR_PERCENT));
   }
 
   private static long bytesOfShare(int percent) throws ConfigException {
-    long all = SystemMemory.HERE.bytes();
+    long all = SystemMemory.CURRENT.bytes();
     if (all == Long.MAX_VALUE) {
       throw new ConfigException(
           "cannot determine the total memory of this system: specify a size instead of a percentage");
@@ -199,7 +199,7 @@ public final class NumberDirective extends Directive {
   private static long percent(String text) throws ConfigException {
     String digits = text.substring(0, text.length() - 1);
     if (digits.isEmpty() || !digits.chars().allMatch(c -> c >= '0' && c <= '9')) {
-      throw new ConfigException(NO_MEMORY_OR_PERCENT);
+      throw new ConfigException(BAD_MEMORY_OR_PERCENT);
     }
     if (digits.length() > 9 || Long.parseLong(digits) > 100) {
       throw new ConfigException("percentage argument must be less or equal to 100");
@@ -209,23 +209,23 @@ public final class NumberDirective extends Directive {
 
   @Override
   public String text() {
-    long now = value;
+    long current = value;
     return switch (form) {
-      case INTEGER, MEMORY -> Long.toString(now);
-      case OCTAL -> Long.toOctalString(now);
-      case UNSIGNED_MEMORY, SHARE_OF_MEMORY -> Long.toUnsignedString(now);
-      case MEMORY_OR_PERCENT -> now < 0 ? -now + "%" : Long.toString(now);
-      case MEMORY_OR_AUTO -> now == AUTO ? AUTO_WORD : Long.toString(now);
+      case INTEGER, MEMORY -> Long.toString(current);
+      case OCTAL -> Long.toOctalString(current);
+      case UNSIGNED_MEMORY, SHARE_OF_MEMORY -> Long.toUnsignedString(current);
+      case MEMORY_OR_PERCENT -> current < 0 ? -current + "%" : Long.toString(current);
+      case MEMORY_OR_AUTO -> current == AUTO ? AUTO_WORD : Long.toString(current);
     };
   }
 
   @Override
   String fileText() {
-    long now = value;
+    long current = value;
     return switch (form) {
-      case MEMORY, UNSIGNED_MEMORY -> MemoryText.format(now);
-      case SHARE_OF_MEMORY -> share > 0 ? share + "%" : MemoryText.format(now);
-      case MEMORY_OR_PERCENT, MEMORY_OR_AUTO -> now < 0 ? text() : MemoryText.format(now);
+      case MEMORY, UNSIGNED_MEMORY -> MemoryText.format(current);
+      case SHARE_OF_MEMORY -> share > 0 ? share + "%" : MemoryText.format(current);
+      case MEMORY_OR_PERCENT, MEMORY_OR_AUTO -> current < 0 ? text() : MemoryText.format(current);
       case INTEGER, OCTAL -> text();
     };
   }

@@ -86,7 +86,7 @@ final class OtherVersions {
   private OtherVersions() {}
 
   /** Maps a lower-case directive name to its Millrace equivalent. */
-  static String nameHere(String name) {
+  static String translateName(String name) {
     return EQUIVALENT_NAMES.getOrDefault(name, name);
   }
 
@@ -96,7 +96,7 @@ final class OtherVersions {
   }
 
   /** Maps an unsupported value to the closest supported one; returns other values unchanged. */
-  static String valueHere(String name, String value) {
+  static String translateValue(String name, String value) {
     return VALUES.getOrDefault(name + " " + value.toLowerCase(java.util.Locale.ROOT), value);
   }
 
@@ -119,7 +119,7 @@ final class OtherVersions {
    * @return whether to log that the directive has no effect
    * @throws ConfigException if it enables a feature that is unsafe to ignore
    */
-  static boolean passOver(String name, List<String> arguments) throws ConfigException {
+  static boolean ignore(String name, List<String> arguments) throws ConfigException {
     String off = ONLY_OFF.get(name);
     if (off != null && !(arguments.size() == 1 && arguments.getFirst().equalsIgnoreCase(off))) {
       throw new ConfigException(

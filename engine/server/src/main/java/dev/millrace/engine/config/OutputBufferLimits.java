@@ -40,12 +40,12 @@ public record OutputBufferLimits(Limit normal, Limit replica, Limit pubsub) {
   static final class Format implements ValueDirective.Format<OutputBufferLimits> {
     @Override
     public OutputBufferLimits parse(
-        List<String> words, @Nullable OutputBufferLimits before, OutputBufferLimits now)
+        List<String> words, @Nullable OutputBufferLimits before, OutputBufferLimits current)
         throws ConfigException {
       if (words.size() % 4 != 0) {
         throw new ConfigException("Wrong number of arguments in buffer limit configuration.");
       }
-      OutputBufferLimits result = now;
+      OutputBufferLimits result = current;
       for (int i = 0; i < words.size(); i += 4) {
         String kind = words.get(i).toLowerCase(Locale.ROOT);
         if (!kind.equals("normal")

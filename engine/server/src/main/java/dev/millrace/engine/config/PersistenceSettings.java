@@ -224,8 +224,8 @@ public final class PersistenceSettings {
       if (Files.exists(resolved) && !path.isEmpty()) {
         throw new ConfigException("Not a directory");
       }
-    } catch (InvalidPathException impossible) {
-      throw new ConfigException(FileTrouble.cause(impossible));
+    } catch (InvalidPathException invalid) {
+      throw new ConfigException(FileTrouble.cause(invalid));
     }
     throw new ConfigException("No such file or directory");
   }

@@ -7,7 +7,7 @@ package dev.millrace.engine.config;
  * commands and reply formats. The later values differ from each other only in the version number
  * that is reported.
  */
-public enum RedisVersion implements ChoiceDirective.Worded {
+public enum RedisVersion implements ChoiceDirective.CustomSpelling {
   V7_0(7, 0, 15),
   V7_2(7, 2, 0),
   V7_4(7, 4, 0),

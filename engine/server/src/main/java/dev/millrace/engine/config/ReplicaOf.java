@@ -14,7 +14,7 @@ public record ReplicaOf(String host, int port) {
   public static final ReplicaOf NO_ONE = new ReplicaOf("", 0);
 
   /** A dummy master address, used until the voters elect a leader. No connection is attempted. */
-  public static final ReplicaOf AWAITED = new ReplicaOf("?", 0);
+  public static final ReplicaOf PENDING_ELECTION = new ReplicaOf("?", 0);
 
   /** Parses the output of {@link #text}; returns null if it is not a valid host:port. */
   public static @Nullable ReplicaOf parse(String text) {
@@ -45,7 +45,7 @@ public record ReplicaOf(String host, int port) {
   /** Parses two arguments: host and port, or {@code no one}. */
   static final class Format implements ValueDirective.Format<ReplicaOf> {
     @Override
-    public ReplicaOf parse(List<String> words, @Nullable ReplicaOf before, ReplicaOf now)
+    public ReplicaOf parse(List<String> words, @Nullable ReplicaOf before, ReplicaOf current)
         throws ConfigException {
       if (words.size() != 2) {
         throw new ConfigException("wrong number of arguments");

@@ -30,15 +30,15 @@ public final class RewrittenFile {
 
   /** Replaces a file's content, preserving its permissions. */
   public static void write(Path file, byte[] content) throws IOException {
-    Path fresh;
+    Path temp;
     try {
-      fresh = Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
-    } catch (IOException notReplaced) {
-      writeInstead(file, content, notReplaced);
+      temp = Files.createTempFile(WholeFile.directoryOf(file), file.getFileName() + ".", ".tmp");
+    } catch (IOException replaceFailure) {
+      overwriteInPlace(file, content, replaceFailure);
       return;
     }
-    try (TemporaryFile _ = TemporaryFile.hold(fresh)) {
-      write(file, fresh, content);
+    try (TemporaryFile _ = TemporaryFile.hold(temp)) {
+      write(file, temp, content);
     }
   }
 
@@ -46,21 +46,21 @@ public final class RewrittenFile {
    * Replaces a file's content through the given temporary file, which must be in the same
    * directory.
    */
-  public static void write(Path file, Path fresh, byte[] content) throws IOException {
+  public static void write(Path file, Path temp, byte[] content) throws IOException {
     try {
-      if (Files.exists(file) && Files.exists(fresh)) {
-        Files.setPosixFilePermissions(fresh, Files.getPosixFilePermissions(file));
+      if (Files.exists(file) && Files.exists(temp)) {
+        Files.setPosixFilePermissions(temp, Files.getPosixFilePermissions(file));
       }
-      WholeFile.write(file, fresh, content);
-    } catch (IOException notReplaced) {
-      if (Files.isRegularFile(fresh)) {
-        Files.delete(fresh);
+      WholeFile.write(file, temp, content);
+    } catch (IOException replaceFailure) {
+      if (Files.isRegularFile(temp)) {
+        Files.delete(temp);
       }
-      writeInstead(file, content, notReplaced);
+      overwriteInPlace(file, content, replaceFailure);
     }
   }
 
-  private static void writeInstead(Path file, byte[] content, IOException notReplaced)
+  private static void overwriteInPlace(Path file, byte[] content, IOException replaceFailure)
       throws IOException {
     try (FileChannel out = FileChannel.open(file, StandardOpenOption.WRITE)) {
       int oldBytes = Math.toIntExact(out.size());
@@ -70,9 +70,9 @@ public final class RewrittenFile {
       System.arraycopy(content, 0, padded, 0, content.length);
       writeFrom(out, padded, 0);
       out.truncate(content.length).force(true);
-    } catch (IOException notOverwritten) {
-      notReplaced.addSuppressed(notOverwritten);
-      throw notReplaced;
+    } catch (IOException overwriteFailure) {
+      replaceFailure.addSuppressed(overwriteFailure);
+      throw replaceFailure;
     }
   }
 

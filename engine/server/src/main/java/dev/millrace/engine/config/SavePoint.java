@@ -21,7 +21,7 @@ public record SavePoint(long seconds, long changes) {
   static final class Format implements ValueDirective.Format<List<SavePoint>> {
     @Override
     public List<SavePoint> parse(
-        List<String> arguments, @Nullable List<SavePoint> before, List<SavePoint> now)
+        List<String> arguments, @Nullable List<SavePoint> before, List<SavePoint> current)
         throws ConfigException {
       if (arguments.isEmpty() || (arguments.size() == 1 && arguments.get(0).isEmpty())) {
         return List.of();

@@ -218,7 +218,7 @@ public final class ServerSettings {
   private static ValueDirective<Set<ShutdownMode>> shutdownModes(
       Declarations declare, String name) {
     return declare.value(
-        name, new ListFormats.ShutdownWords(), Set.of(ShutdownMode.DEFAULT), MANY_ARGUMENTS);
+        name, new ListFormats.ShutdownOptions(), Set.of(ShutdownMode.DEFAULT), MANY_ARGUMENTS);
   }
 
   /** Rejects control characters, because the value appears in an INFO line. */

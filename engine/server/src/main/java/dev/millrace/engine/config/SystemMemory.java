@@ -12,7 +12,7 @@ import java.nio.file.Path;
  */
 public final class SystemMemory {
   /** The instance for the current process. */
-  public static final SystemMemory HERE = new SystemMemory(Path.of("/"));
+  public static final SystemMemory CURRENT = new SystemMemory(Path.of("/"));
 
   private static final long UNKNOWN = Long.MAX_VALUE;
 
@@ -25,15 +25,15 @@ public final class SystemMemory {
 
   /** Total memory available to this process; {@link Long#MAX_VALUE} if unknown. */
   public long bytes() {
-    return Math.min(ofMachine("MemTotal:"), groupBytes());
+    return Math.min(readMeminfo("MemTotal:"), cgroupLimitBytes());
   }
 
   /** Memory that can still be allocated; {@link Long#MAX_VALUE} if unknown. */
   public long availableBytes() {
-    long used = ofGroup("memory.current", "memory.usage_in_bytes");
-    long limit = groupBytes();
+    long used = readCgroup("memory.current", "memory.usage_in_bytes");
+    long limit = cgroupLimitBytes();
     return Math.min(
-        ofMachine("MemAvailable:"),
+        readMeminfo("MemAvailable:"),
         used == UNKNOWN || limit == UNKNOWN ? UNKNOWN : limit - used + cacheBytes());
   }
 
@@ -43,7 +43,7 @@ public final class SystemMemory {
    */
   private long cacheBytes() {
     try {
-      return Files.readAllLines(groupFile("memory.stat", "memory.stat")).stream()
+      return Files.readAllLines(cgroupFile("memory.stat", "memory.stat")).stream()
           .filter(line -> line.matches("(in)?active_file \\d{1,18}"))
           .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
           .sum();
@@ -55,12 +55,12 @@ public final class SystemMemory {
   /**
    * The cgroup memory limit if it is below the machine's memory; otherwise {@link Long#MAX_VALUE}.
    */
-  public long groupBytes() {
-    long limit = ofGroup("memory.max", "memory.limit_in_bytes");
-    return limit < ofMachine("MemTotal:") ? limit : UNKNOWN;
+  public long cgroupLimitBytes() {
+    long limit = readCgroup("memory.max", "memory.limit_in_bytes");
+    return limit < readMeminfo("MemTotal:") ? limit : UNKNOWN;
   }
 
-  private long ofMachine(String field) {
+  private long readMeminfo(String field) {
     try {
       for (String line : Files.readAllLines(root.resolve("proc/meminfo"))) {
         if (line.startsWith(field)) {
@@ -74,25 +74,25 @@ public final class SystemMemory {
     return UNKNOWN;
   }
 
-  private long ofGroup(String file, String fileOfFirstVersion) {
-    return number(groupFile(file, fileOfFirstVersion));
+  private long readCgroup(String file, String v1File) {
+    return number(cgroupFile(file, v1File));
   }
 
   /**
    * Locates a cgroup file of this process. A container sees its own cgroup as the root; a service's
    * cgroup is a subdirectory.
    */
-  private Path groupFile(String file, String fileOfFirstVersion) {
+  private Path cgroupFile(String file, String v1File) {
     Path groups = root.resolve("sys/fs/cgroup");
-    Path own = groups.resolve(ownGroup()).resolve(file);
+    Path own = groups.resolve(ownCgroup()).resolve(file);
     if (Files.exists(own)) {
       return own;
     }
     Path top = groups.resolve(file);
-    return Files.exists(top) ? top : groups.resolve("memory").resolve(fileOfFirstVersion);
+    return Files.exists(top) ? top : groups.resolve("memory").resolve(v1File);
   }
 
-  private String ownGroup() {
+  private String ownCgroup() {
     try {
       for (String line : Files.readAllLines(root.resolve("proc/self/cgroup"))) {
         if (line.startsWith("0::/")) {

@@ -75,7 +75,7 @@ public final class TlsSettings {
   }
 
   /** The directives that define the TLS context and where it is used. Excludes the port. */
-  public List<Directive> terms() {
+  public List<Directive> contextDirectives() {
     return List.of(
         engine,
         certFile,

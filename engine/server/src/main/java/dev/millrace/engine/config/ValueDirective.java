@@ -16,9 +16,9 @@ public final class ValueDirective<T> extends Directive {
      *
      * @param before the value from earlier lines of the same directive in the configuration, which
      *     this line may extend; null if this line starts a new value
-     * @param now the current value
+     * @param current the current value
      */
-    T parse(List<String> arguments, @Nullable T before, T now) throws ConfigException;
+    T parse(List<String> arguments, @Nullable T before, T current) throws ConfigException;
 
     /** Formats the value for CONFIG GET. */
     String text(T value);

@@ -112,7 +112,7 @@ public final class Words {
   }
 
   /** Quotes {@code text} only if that is needed for it to round-trip through {@link #split}. */
-  static String written(String text) {
+  static String quoteIfNeeded(String text) {
     boolean plain =
         !text.isEmpty()
             && text.chars().noneMatch(c -> c <= ' ' || c == '"' || c == '\'' || c == 127);

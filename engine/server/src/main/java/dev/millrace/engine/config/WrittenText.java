@@ -28,16 +28,16 @@ public final class WrittenText {
   /** Converts raw file content in the same way as {@link #read}. */
   public static String of(byte[] content) {
     String text;
-    if (begins(content, 0xef, 0xbb, 0xbf)) {
+    if (startsWith(content, 0xef, 0xbb, 0xbf)) {
       text = new String(content, 3, content.length - 3, StandardCharsets.ISO_8859_1);
-    } else if (begins(content, 0xff, 0xfe)) {
-      text = wide(content, 2, StandardCharsets.UTF_16LE);
-    } else if (begins(content, 0xfe, 0xff)) {
-      text = wide(content, 2, StandardCharsets.UTF_16BE);
+    } else if (startsWith(content, 0xff, 0xfe)) {
+      text = fromUtf16(content, 2, StandardCharsets.UTF_16LE);
+    } else if (startsWith(content, 0xfe, 0xff)) {
+      text = fromUtf16(content, 2, StandardCharsets.UTF_16BE);
     } else if (content.length > 1 && content[0] != 0 && content[1] == 0) {
-      text = wide(content, 0, StandardCharsets.UTF_16LE);
+      text = fromUtf16(content, 0, StandardCharsets.UTF_16LE);
     } else if (content.length > 1 && content[0] == 0 && content[1] != 0) {
-      text = wide(content, 0, StandardCharsets.UTF_16BE);
+      text = fromUtf16(content, 0, StandardCharsets.UTF_16BE);
     } else {
       text = new String(content, StandardCharsets.ISO_8859_1);
     }
@@ -45,21 +45,21 @@ public final class WrittenText {
     return text.indexOf('\n') < 0 ? text.replace('\r', '\n') : text;
   }
 
-  private static boolean begins(byte[] content, int... mark) {
-    if (content.length < mark.length) {
+  private static boolean startsWith(byte[] content, int... bom) {
+    if (content.length < bom.length) {
       return false;
     }
-    for (int i = 0; i < mark.length; i++) {
-      if ((content[i] & 0xff) != mark[i]) {
+    for (int i = 0; i < bom.length; i++) {
+      if ((content[i] & 0xff) != bom[i]) {
         return false;
       }
     }
     return true;
   }
 
-  private static String wide(byte[] content, int from, Charset charset) {
-    byte[] narrow =
+  private static String fromUtf16(byte[] content, int from, Charset charset) {
+    byte[] utf8 =
         new String(content, from, content.length - from, charset).getBytes(StandardCharsets.UTF_8);
-    return new String(narrow, StandardCharsets.ISO_8859_1);
+    return new String(utf8, StandardCharsets.ISO_8859_1);
   }
 }

@@ -76,11 +76,11 @@ public final class DataAge {
   private final LongSupplier limitSeconds;
   private final StreamTimes times = new StreamTimes();
   private @Nullable ReplicationId id;
-  private @Nullable Sample ofNextHistory;
+  private @Nullable Sample nextHistorySample;
   private Sampling sampling = Sampling.WORKING;
   private long received = -1;
   private long applied = -1;
-  private long mastersEnd;
+  private long masterEnd;
   private Wait wait = Wait.SAMPLE;
   private long awaitedOffset = -1;
   private long awaitedNanos;
@@ -100,27 +100,27 @@ public final class DataAge {
    *
    * @param appliedOffset less than {@code receivedOffset} only on a delayed replica
    */
-  public void standAt(ReplicationHistory history, long receivedOffset, long appliedOffset) {
+  public void updatePosition(ReplicationHistory history, long receivedOffset, long appliedOffset) {
     received = receivedOffset;
     applied = appliedOffset;
-    ReplicationId current = history.nameOfStream(receivedOffset);
+    ReplicationId current = history.psyncId(receivedOffset);
     if (!current.equals(id)) {
       // The replication ID has changed, so drop the samples from the divergence point on. A sample
       // exactly at that point must go too. It may come from a partitioned old master, which stayed
       // at that offset while the new master accepted writes. Our data would then look more recent
       // than it is.
-      times.forgetFrom(id == null ? 0 : history.validUpTo(id));
+      times.discardFrom(id == null ? 0 : history.validUpTo(id));
       id = current;
-      mastersEnd = 0;
+      masterEnd = 0;
       awaitedOffset = -1;
-      Sample first = ofNextHistory;
-      ofNextHistory = null;
+      Sample first = nextHistorySample;
+      nextHistorySample = null;
       if (first != null && first.position().id().equals(current)) {
-        connecting(first);
+        onHandshakeSample(first);
       }
     }
     if (sampling == Sampling.FAILING && received >= Math.max(awaitedOffset, times.lastOffset())) {
-      times.forgetFrom(0);
+      times.discardFrom(0);
     }
   }
 
@@ -128,13 +128,13 @@ public final class DataAge {
    * Records the master's offset as sampled during the handshake, before a resync. If the master's
    * replication ID differs from ours, the sample is set aside until this replica adopts that ID.
    */
-  public void connecting(Sample sample) {
+  public void onHandshakeSample(Sample sample) {
     if (!sample.position().id().equals(id)) {
-      ofNextHistory = sample;
+      nextHistorySample = sample;
 
       return;
     }
-    ofNextHistory = null;
+    nextHistorySample = null;
     add(sample);
     sampling = Sampling.WORKING;
     await(Wait.RETURN, Math.max(awaitedOffset, sample.position().end()));
@@ -145,7 +145,7 @@ public final class DataAge {
    * ours, ignores the sample and returns false.
    */
   public boolean sampled(Sample sample) {
-    ofNextHistory = null;
+    nextHistorySample = null;
     if (!sample.position().id().equals(id)) {
       return false;
     }
@@ -163,13 +163,13 @@ public final class DataAge {
    * the age is unknown.
    */
   public void samplingFailed() {
-    ofNextHistory = null;
+    nextHistorySample = null;
     sampling = Sampling.FAILING;
   }
 
   private void add(Sample sample) {
     StreamPosition position = sample.position();
-    mastersEnd = position.end();
+    masterEnd = position.end();
 
     addBound(position.end(), position.endAgeMillis(), sample.askedNanos());
     addBound(sample.askedOffset(), position.askedAgeMillis(), sample.askedNanos());
@@ -187,19 +187,19 @@ public final class DataAge {
     awaitedNanos = nanoClock.getAsLong();
   }
 
-  /** Called when the dataset is replaced. The age is unknown until the next {@link #standAt}. */
+  /** Called when the dataset is replaced. The age is unknown until the next {@link #updatePosition}. */
   void datasetReplaced() {
     received = -1;
     applied = -1;
   }
 
   /** Discards all samples, because this server is now a master. */
-  void forget() {
+  void reset() {
     datasetReplaced();
-    times.forgetFrom(0);
+    times.discardFrom(0);
     id = null;
-    ofNextHistory = null;
-    mastersEnd = 0;
+    nextHistorySample = null;
+    masterEnd = 0;
     awaitedOffset = -1;
   }
 
@@ -239,7 +239,7 @@ public final class DataAge {
    */
   public long lagMillis() {
     long bound = millisAt(received);
-    if (bound == UNKNOWN && ofNextHistory != null) {
+    if (bound == UNKNOWN && nextHistorySample != null) {
       // A full sync is about to replace the current dataset, and no sample tells us how old that
       // dataset is. Treat it as arbitrarily old.
       return UNBOUNDED;
@@ -255,7 +255,7 @@ public final class DataAge {
 
   /** Bytes by which the replica is behind the master's last sampled offset. */
   public long lagBytes() {
-    return Math.max(0, mastersEnd - received);
+    return Math.max(0, masterEnd - received);
   }
 
   /**
@@ -266,7 +266,7 @@ public final class DataAge {
     if (!ownId.equals(id)) {
       return new StreamPosition(ownId, ownEnd, UNKNOWN, UNKNOWN);
     }
-    long end = Math.max(ownEnd, Math.max(mastersEnd, times.lastOffset()));
+    long end = Math.max(ownEnd, Math.max(masterEnd, times.lastOffset()));
     return new StreamPosition(ownId, end, millisAt(end), millisAt(askedOffset));
   }
 
@@ -285,12 +285,12 @@ public final class DataAge {
     return id == null || marks.isEmpty() ? null : new Saved(id, marks);
   }
 
-  /** Restores the state saved before a restart. Call before the first {@link #standAt}. */
+  /** Restores the state saved before a restart. Call before the first {@link #updatePosition}. */
   public void restore(Saved saved) {
     id = saved.id();
     saved.marks().forEach(mark -> times.add(mark.offset(), mark.nanos()));
-    mastersEnd = times.lastOffset();
-    await(Wait.RETURN, mastersEnd);
+    masterEnd = times.lastOffset();
+    await(Wait.RETURN, masterEnd);
   }
 
   /** Formats a data age for a message. The age must not be {@link #UNKNOWN}. */

@@ -28,9 +28,9 @@ public final class DataCommands {
   /**
    * The commands for keys and for all value types.
    *
-   * @param flushingAll called before FLUSHALL deletes everything
+   * @param beforeFlushAll called before FLUSHALL deletes everything
    */
-  public static CommandGroup values(Config config, Dataset dataset, Runnable flushingAll) {
+  public static CommandGroup values(Config config, Dataset dataset, Runnable beforeFlushAll) {
     return table ->
         table.addAll(
             new StringCommands(config.network.protoMaxBulkLen::value, dataset.scratch),
@@ -47,14 +47,14 @@ public final class DataCommands {
                 config.persistence.rdbcompression::value,
                 config.memory.lazyfreeLazyUserFlush::value,
                 () -> config.memory.maxmemory.value() != 0,
-                flushingAll),
+                beforeFlushAll),
             new SlotDeletion(),
             new ListCommands(dataset.types.lists()),
             new SortCommands(dataset.types, dataset.memory));
   }
 
   /** Scripts, functions and transactions: the commands that run other commands. */
-  public static CommandGroup units(Config config, Dataset dataset, Scripting lua) {
+  public static CommandGroup scriptsAndTransactions(Config config, Dataset dataset, Scripting lua) {
     return table ->
         table.addAll(
             new ScriptCommands(lua.engine(), lua.scripts()),

@@ -70,7 +70,7 @@ public final class Dataset implements AutoCloseable {
    * The client that the server uses to run its own commands and read their replies. The {@link
    * #internal} client cannot do this job, because it may be busy replaying the AOF.
    */
-  public final Client asking;
+  public final Client queryClient;
 
   public final Call call;
 
@@ -89,11 +89,11 @@ public final class Dataset implements AutoCloseable {
     types = new ValueTypes(memory, config.encodings, keyspace);
     watches = new Watches(keyspace, clientMemory);
     waiters = new KeyWaiters(keyspace, clientMemory, clients);
-    internal = newObeyedClient(0);
-    asking = newObeyedClient(0);
+    internal = newInternalClient(0);
+    queryClient = newInternalClient(0);
     Command none = Command.named("none").arity(1).handledBy(each -> {}).build();
     call = new Call(keyspace, watches, waiters, effects, internal, none, version);
-    DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
+    DeletionPropagation.register(keyspace, types.hashes(), effects, call);
   }
 
   /**
@@ -116,7 +116,7 @@ public final class Dataset implements AutoCloseable {
    * Creates a client without a connection. Its commands are never rejected, and its replies are
    * discarded.
    */
-  public Client newObeyedClient(long id) {
+  public Client newInternalClient(long id) {
     Client client =
         new Client(id, null, new ReplyWriter(replies, new DroppedReplies()), clock.getAsLong());
     client.authenticate(true);
@@ -160,7 +160,7 @@ public final class Dataset implements AutoCloseable {
   @Override
   public void close() {
     internal.transaction().close();
-    asking.transaction().close();
+    queryClient.transaction().close();
     watches.close();
     waiters.close();
     keyspace.close();

@@ -24,7 +24,7 @@ public record Defragmentation(ActiveDefrag defrag, LatencyMonitor latency)
   public boolean run(long nowMillis) {
     long nanos = defrag.slice();
     if (nanos > 0) {
-      latency.took("active-defrag-cycle", nanos);
+      latency.recordEvent("active-defrag-cycle", nanos);
     }
     return defrag.effortPercent() > 0;
   }

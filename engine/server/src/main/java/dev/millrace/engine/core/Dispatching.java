@@ -21,12 +21,12 @@ public final class Dispatching {
   Dispatching() {}
 
   /** Sets the dispatcher that serves clients. Call before the first command. */
-  public void serveBy(Dispatcher dispatcher) {
+  public void setServing(Dispatcher dispatcher) {
     serving = dispatcher;
   }
 
   /** Sets the replay dispatcher when a replay starts, or null when it ends. */
-  public void replayBy(@Nullable Dispatcher dispatcher) {
+  public void setReplaying(@Nullable Dispatcher dispatcher) {
     replaying = dispatcher;
   }
 

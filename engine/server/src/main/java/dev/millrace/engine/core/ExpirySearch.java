@@ -23,7 +23,7 @@ public final class ExpirySearch implements Periodic, Slice {
   private final LongSupplier commands;
   private final LatencyMonitor latency;
   private final Runnable propagate;
-  private boolean wanted = true;
+  private boolean enabled = true;
   private long commandsSeen;
 
   /**
@@ -52,17 +52,17 @@ public final class ExpirySearch implements Periodic, Slice {
   }
 
   /** Enables or disables active expiry. */
-  public void wanted(boolean on) {
-    wanted = on;
+  public void enabled(boolean on) {
+    enabled = on;
   }
 
   @Override
   public void tick(long nowMillis) {
     if (mayDelete(nowMillis)) {
       long started = environment.nanoTime();
-      turns.begin();
+      turns.runPeriodic();
       propagate.run();
-      latency.took("expire-cycle", environment.nanoTime() - started);
+      latency.recordEvent("expire-cycle", environment.nanoTime() - started);
     }
   }
 
@@ -74,7 +74,7 @@ public final class ExpirySearch implements Periodic, Slice {
     long now = commands.getAsLong();
     boolean busy = now != commandsSeen;
     commandsSeen = now;
-    boolean hasMore = turns.goOn(busy);
+    boolean hasMore = turns.runIfBehind(busy);
     propagate.run();
     return hasMore;
   }
@@ -85,6 +85,6 @@ public final class ExpirySearch implements Periodic, Slice {
    * each deletion adds to the replication stream.
    */
   private boolean mayDelete(long nowMillis) {
-    return wanted && !clients.pauses().isPaused(nowMillis) && streamHasRoom.getAsBoolean();
+    return enabled && !clients.pauses().isPaused(nowMillis) && streamHasRoom.getAsBoolean();
   }
 }

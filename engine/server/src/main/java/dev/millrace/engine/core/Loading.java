@@ -33,7 +33,7 @@ public final class Loading {
    * <p>The threshold is {@code loading-process-events-interval-bytes}. Redis answers no clients
    * until it has loaded that many bytes, so its clients never notice a smaller load either.
    */
-  public static boolean isSeen(Config config, long bytes) {
+  public static boolean isVisibleToClients(Config config, long bytes) {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();
   }
 
@@ -48,8 +48,8 @@ public final class Loading {
    *
    * @param bytes total size of the RDB and the AOF segments after it; -1 if unknown
    */
-  public void begin(Kind what, long bytes, long nowMillis) {
-    kind = what;
+  public void begin(Kind loadKind, long bytes, long nowMillis) {
+    kind = loadKind;
     startedMillis = nowMillis;
     totalBytes = bytes;
     loadedBytes = 0;
@@ -76,7 +76,7 @@ public final class Loading {
    * Whether a command such as REPLICAOF may run now and cancel the load. That is safe if the load
    * has not touched the old dataset.
    */
-  public boolean yieldsToRoleChange() {
+  public boolean allowsRoleChange() {
     return kind == Kind.ASYNC || kind == Kind.FIRST_SYNC;
   }
 
@@ -85,14 +85,14 @@ public final class Loading {
    * or if a rollback is about to discard some of its writes.
    */
   public boolean preventsPromotion() {
-    return isUnderWay() && !isAsync();
+    return isInProgress() && !isAsync();
   }
 
   public boolean isAsync() {
     return kind == Kind.ASYNC;
   }
 
-  public boolean isUnderWay() {
+  public boolean isInProgress() {
     return kind != Kind.NONE;
   }
 
@@ -100,7 +100,7 @@ public final class Loading {
   public long memoryBytes() {
     // Ignore the field after a load has ended. If the load was cancelled, its thread may still
     // update the field one more time.
-    return isUnderWay() ? memoryBytes : 0;
+    return isInProgress() ? memoryBytes : 0;
   }
 
   /** The loading status for INFO. */

@@ -25,13 +25,13 @@ public final class PausedExpiry {
 
   /** Called when a pause starts or ends. */
   public void paused(boolean on) {
-    deferred = on && isAmidUnit();
+    deferred = on && isInScriptOrTransaction();
     if (!deferred && !isReplica.getAsBoolean() && !core.loading().isBlocking()) {
       core.dataset().keyspace.expiryMode(on ? ExpiryMode.HIDE : ExpiryMode.DELETE);
     }
   }
 
-  private boolean isAmidUnit() {
+  private boolean isInScriptOrTransaction() {
     Client current = core.dataset().call.current();
     return core.scripts().engine().isRunning() || (current != null && current.isExecuting());
   }
@@ -39,7 +39,7 @@ public final class PausedExpiry {
   /** Called after each command or transaction. */
   public void unitEnded() {
     if (deferred) {
-      look();
+      refresh();
     }
   }
 
@@ -48,7 +48,7 @@ public final class PausedExpiry {
    * loading a dataset, for example: if a pause started during the load, expiry has not been
    * suspended yet.
    */
-  public void look() {
+  public void refresh() {
     paused(core.clients().pauses().isPaused(core.dataset().clock.getAsLong()));
   }
 }

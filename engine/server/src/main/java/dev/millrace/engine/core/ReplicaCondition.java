@@ -18,15 +18,15 @@ public final class ReplicaCondition {
    * Stores one reason why this replica must not be promoted. The reason is kept on disk, so that it
    * survives a restart.
    */
-  public interface Memory {
+  public interface ReasonStore {
     /**
      * Returns the reason saved before the restart, if it still applies. Later calls return null.
      */
-    @Nullable String recall();
+    @Nullable String takeSaved();
 
-    void remember(String reason);
+    void save(String reason);
 
-    void forget();
+    void clear();
   }
 
   /** Which keys the dataset had when replication started. */
@@ -55,8 +55,8 @@ public final class ReplicaCondition {
   private long failedForMissingKeys;
   private boolean lacksWrite;
   private @Nullable String stuckReason;
-  private @Nullable Memory stuckMemory;
-  private @Nullable Memory lostWriteMemory;
+  private @Nullable ReasonStore stuckStore;
+  private @Nullable ReasonStore lostWriteStore;
 
   /** Starts with a complete, consistent dataset. */
   public ReplicaCondition(Loading loading, DataAge age) {
@@ -73,9 +73,9 @@ public final class ReplicaCondition {
    * Sets where to persist the states {@link #isStuck} and {@link #lacksWrite()}. Call before
    * replication first starts.
    */
-  public void rememberIn(Memory stuck, Memory lostWrite) {
-    stuckMemory = stuck;
-    lostWriteMemory = lostWrite;
+  public void persistIn(ReasonStore stuck, ReasonStore lostWrite) {
+    stuckStore = stuck;
+    lostWriteStore = lostWrite;
   }
 
   /**
@@ -160,8 +160,8 @@ public final class ReplicaCondition {
       LOG.error(
           "The master sent {}, so the datasets differ. This replica will not be promoted automatically until a full sync; CLIENT KILL TYPE master starts one",
           command);
-      if (lostWriteMemory != null) {
-        lostWriteMemory.remember(command);
+      if (lostWriteStore != null) {
+        lostWriteStore.save(command);
       }
     }
   }
@@ -178,12 +178,12 @@ public final class ReplicaCondition {
    * Called when a master is configured. If the replica was stuck or had lost a write before its
    * restart, restores that state from disk.
    */
-  public void following() {
-    String lost = lostWriteMemory == null ? null : lostWriteMemory.recall();
+  public void onMasterSet() {
+    String lost = lostWriteStore == null ? null : lostWriteStore.takeSaved();
     if (lost != null) {
       lostWrite(lost);
     }
-    String reason = stuckMemory == null ? null : stuckMemory.recall();
+    String reason = stuckStore == null ? null : stuckStore.takeSaved();
     if (reason != null) {
       LOG.error("Replication was stuck before this start, and counts as stuck still: {}", reason);
       stuckReason = reason;
@@ -201,8 +201,8 @@ public final class ReplicaCondition {
               + " promoted automatically until a full sync takes it past that command",
           offset,
           reason);
-      if (stuckMemory != null) {
-        stuckMemory.remember(reason);
+      if (stuckStore != null) {
+        stuckStore.save(reason);
       }
     }
     stuckReason = reason;
@@ -218,8 +218,8 @@ public final class ReplicaCondition {
 
   /** Clears the stuck state, because replication has made progress. */
   public void advanced() {
-    if (stuckReason != null && stuckMemory != null) {
-      stuckMemory.forget();
+    if (stuckReason != null && stuckStore != null) {
+      stuckStore.clear();
     }
     stuckReason = null;
   }
@@ -240,8 +240,8 @@ public final class ReplicaCondition {
     match = Match.AT_OFFSET;
     origin = from;
     failedForMissingKeys = 0;
-    if (lacksWrite && lostWriteMemory != null) {
-      lostWriteMemory.forget();
+    if (lacksWrite && lostWriteStore != null) {
+      lostWriteStore.clear();
     }
     lacksWrite = false;
   }
@@ -254,7 +254,7 @@ public final class ReplicaCondition {
    *     so, the dataset counts as diverged until {@link #baseWritten} is called
    */
   public void promoted(boolean awaitsBase) {
-    age.forget();
+    age.reset();
     replaced(Origin.ALL_KEYS);
     if (awaitsBase) {
       diverged();

@@ -33,7 +33,7 @@ public final class ScriptFootprint implements Periodic {
   }
 
   /** Computes the full, current statistics. */
-  public ScriptMemory now() {
+  public ScriptMemory current() {
     return new ScriptMemory(
         scripts.count(),
         scripts.cacheBytes(),

@@ -9,7 +9,7 @@ import dev.millrace.engine.pipeline.Periodic;
  * <p>Owned by: executor thread.
  */
 final class ScriptsMadeReady implements Periodic {
-  private static final long AFTER_MILLIS = 2_000;
+  private static final long DELAY_MILLIS = 2_000;
 
   private final Runnable prepare;
   private final long startedMillis;
@@ -22,7 +22,7 @@ final class ScriptsMadeReady implements Periodic {
 
   @Override
   public void tick(long nowMillis) {
-    if (!done && nowMillis - startedMillis >= AFTER_MILLIS) {
+    if (!done && nowMillis - startedMillis >= DELAY_MILLIS) {
       done = true;
       prepare.run();
     }

@@ -45,21 +45,21 @@ public final class ShutdownProgress {
     return stage;
   }
 
-  public boolean isUnderWay() {
+  public boolean isInProgress() {
     return stage != Stage.SERVING;
   }
 
   /** Whether a shutdown is under way that may still fail or be aborted. */
   public boolean isWaiting() {
-    Stage now = stage;
-    return now != Stage.SERVING && now != Stage.EXITING;
+    Stage current = stage;
+    return current != Stage.SERVING && current != Stage.EXITING;
   }
 
   /** Advances to the next stage, or returns to {@link Stage#SERVING}. */
   public void enter(Stage next) {
     Check.that(stage != Stage.EXITING, "an exit cannot be undone");
     Check.that(
-        isUnderWay() || next == Stage.AWAITS_REPLICAS, "a shutdown begins with the replicas");
+        isInProgress() || next == Stage.AWAITS_REPLICAS, "a shutdown begins with the replicas");
     if (next != stage) {
       step();
     }

@@ -29,29 +29,29 @@ public final class StreamTimes {
    * entries are dropped.
    */
   public void add(long offset, long atNanos) {
-    int place = marks.countUpToOffset(offset);
-    if (place > 0 && marks.time(place - 1) - atNanos >= 0) {
+    int index = marks.countUpToOffset(offset);
+    if (index > 0 && marks.time(index - 1) - atNanos >= 0) {
       return;
     }
-    while (place < marks.size() && marks.time(place) - atNanos <= 0) {
-      marks.remove(place);
+    while (index < marks.size() && marks.time(index) - atNanos <= 0) {
+      marks.remove(index);
     }
-    if (place > 1 && marks.offset(place - 2) == offset) {
-      marks.set(place - 1, offset, atNanos);
+    if (index > 1 && marks.offset(index - 2) == offset) {
+      marks.set(index - 1, offset, atNanos);
       return;
     }
     if (marks.isFull()) {
       marks.remove(leastUseful(Math.max(atNanos, marks.time(marks.size() - 1))));
-      place = marks.countUpToOffset(offset);
+      index = marks.countUpToOffset(offset);
     }
-    marks.insert(place, offset, atNanos);
+    marks.insert(index, offset, atNanos);
   }
 
   /**
    * Discards the entries at or after {@code offset}, because the replication history diverged
    * there.
    */
-  public void forgetFrom(long offset) {
+  public void discardFrom(long offset) {
     marks.truncate(marks.countUpToOffset(offset - 1));
   }
 

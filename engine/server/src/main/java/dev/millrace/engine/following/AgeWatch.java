@@ -34,7 +34,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
    * A replica counts as caught up if its data is younger than this. Even a caught-up replica can
    * appear a second behind, because it samples the master's offset only once a second.
    */
-  static final long CURRENT_MILLIS = 3000;
+  static final long CAUGHT_UP_MILLIS = 3000;
 
   /** The staleness state that was last written to the server log. */
   private enum Reported {
@@ -50,10 +50,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private final Executor executor;
   private final LongSupplier clockMillis;
   private final AgeFile file;
-  private final Cooldown saving = new Cooldown(SAVE_MILLIS);
-  private final WriteRate gain = new WriteRate();
-  private @Nullable Probing probing;
-  private double gainBytesPerSecond;
+  private final Cooldown saveCooldown = new Cooldown(SAVE_MILLIS);
+  private final WriteRate catchUpRate = new WriteRate();
+  private @Nullable ProbeSession session;
+  private double catchUpBytesPerSecond;
   private Reported reported = Reported.CURRENT;
 
   AgeWatch(
@@ -87,10 +87,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
    * Records the offset that the master reported during the handshake. Does nothing if the given
    * link is no longer the current master link.
    */
-  void connecting(MasterLink from, DataAge.Sample sample) {
+  void onHandshakeSample(MasterLink from, DataAge.Sample sample) {
     if (link.is(from)) {
       update();
-      age.connecting(sample);
+      age.onHandshakeSample(sample);
     }
   }
 
@@ -101,31 +101,31 @@ final class AgeWatch implements Periodic, AutoCloseable {
   @SuppressWarnings("ReferenceEquality") // a LinkEnds object identifies one connection
   void update() {
     MasterLink open = link.get();
-    LinkEnds connection = open == null ? null : open.ends();
-    if (probing != null && probing.connection != connection) {
-      probing.probe.close();
-      probing = null;
+    LinkEnds connection = open == null ? null : open.endpoints();
+    if (session != null && session.connection != connection) {
+      session.probe.close();
+      session = null;
     }
     if (open == null) {
       return;
     }
     long received = storage.store().stream().offset();
-    age.standAt(
+    age.updatePosition(
         storage.store().position().history(), received, storage.store().position().offset());
-    if (probing != null) {
-      probing.probe.received(received);
+    if (session != null) {
+      session.probe.received(received);
     } else if (connection != null) {
-      gain.restart();
-      gainBytesPerSecond = 0;
-      probing = new Probing(open, connection);
-      probing.probe.received(received);
-      probing.probe.start();
+      catchUpRate.restart();
+      catchUpBytesPerSecond = 0;
+      session = new ProbeSession(open, connection);
+      session.probe.received(received);
+      session.probe.start();
     }
   }
 
   @Override
   public void tick(long nowMillis) {
-    if (saving.restartIfOver(nowMillis)) {
+    if (saveCooldown.restartIfOver(nowMillis)) {
       save();
       report();
     }
@@ -154,7 +154,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
           config.replication.replicaServeStaleData.value()
               ? ""
               : "refuses reads (replica-serve-stale-data is no) and ");
-    } else if (reported == Reported.STALE && age.lagMillis() < CURRENT_MILLIS && !age.isStale()) {
+    } else if (reported == Reported.STALE && age.lagMillis() < CAUGHT_UP_MILLIS && !age.isStale()) {
       reported = Reported.CURRENT;
       LOG.info("This replica no longer counts as stale.");
     }
@@ -174,14 +174,14 @@ final class AgeWatch implements Periodic, AutoCloseable {
    */
   private long catchUpSeconds() {
     long lagMillis = age.lagMillis();
-    if (probing == null || lagMillis == DataAge.UNKNOWN) {
+    if (session == null || lagMillis == DataAge.UNKNOWN) {
       return -1;
     }
-    if (lagMillis < CURRENT_MILLIS) {
+    if (lagMillis < CAUGHT_UP_MILLIS) {
       return 0;
     }
-    boolean isGaining = gainBytesPerSecond > 0 && age.lagBytes() > 0;
-    return isGaining ? (long) Math.ceil(age.lagBytes() / gainBytesPerSecond) : -1;
+    boolean isCatchingUp = catchUpBytesPerSecond > 0 && age.lagBytes() > 0;
+    return isCatchingUp ? (long) Math.ceil(age.lagBytes() / catchUpBytesPerSecond) : -1;
   }
 
   /** Saves the final data age at shutdown, after the master link has closed. */
@@ -192,8 +192,8 @@ final class AgeWatch implements Periodic, AutoCloseable {
 
   @Override
   public void close() {
-    if (probing != null) {
-      probing.probe.close();
+    if (session != null) {
+      session.probe.close();
     }
     file.close();
   }
@@ -202,12 +202,12 @@ final class AgeWatch implements Periodic, AutoCloseable {
    * Runs a {@link PositionProbe} for the lifetime of one connection to the master. Results that
    * arrive after that connection has ended are ignored.
    */
-  private final class Probing implements PositionProbe.Listener {
+  private final class ProbeSession implements PositionProbe.Listener {
     final LinkEnds connection;
     final PositionProbe probe;
-    private final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
+    private final Cooldown warnCooldown = new Cooldown(WARN_AGAIN_MILLIS);
 
-    Probing(MasterLink open, LinkEnds connection) {
+    ProbeSession(MasterLink open, LinkEnds connection) {
       this.connection = connection;
       this.probe =
           new PositionProbe(config.replication.replicaof.value(), linkSettings, open, this);
@@ -222,8 +222,8 @@ final class AgeWatch implements Periodic, AutoCloseable {
         }
         long nowMillis = TimeUnit.NANOSECONDS.toMillis(sample.askedNanos());
         long lead = sample.askedOffset() - sample.position().end();
-        gain.sample(lead, nowMillis);
-        gainBytesPerSecond = gain.bytesPerSecond(lead, nowMillis);
+        catchUpRate.sample(lead, nowMillis);
+        catchUpBytesPerSecond = catchUpRate.bytesPerSecond(lead, nowMillis);
       });
     }
 
@@ -234,7 +234,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
 
     private void fail(String cause) {
       age.samplingFailed();
-      if (warning.restartIfOver(clockMillis.getAsLong())) {
+      if (warnCooldown.restartIfOver(clockMillis.getAsLong())) {
         LOG.warn(
             "Cannot ask the master for its offset on a second connection: {}. The age of this"
                 + " replica's data becomes unknown, and only the state of the link then protects"
@@ -247,7 +247,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
     private void ifCurrent(Runnable work) {
       executor.execute(() -> {
         update();
-        if (this.equals(probing)) {
+        if (this.equals(session)) {
           work.run();
         }
       });

@@ -51,18 +51,18 @@ final class ApplyLimitFile implements AutoCloseable {
   }
 
   /** Initializes the limit with the result of {@link #read}. */
-  void found(ApplyLimit found) {
-    limit = found;
+  void restore(ApplyLimit saved) {
+    limit = saved;
   }
 
   /**
    * Saves a limit set by a command.
    *
-   * @param then called with null once the limit is on disk, or with the error
+   * @param onSaved called with null once the limit is on disk, or with the error
    */
-  void save(ApplyLimit set, Consumer<@Nullable String> then) {
+  void save(ApplyLimit set, Consumer<@Nullable String> onSaved) {
     replace(set);
-    file.whenSaved(then);
+    file.whenSaved(onSaved);
   }
 
   /**
@@ -70,7 +70,7 @@ final class ApplyLimitFile implements AutoCloseable {
    * write. Only a limit that is already saved is updated. So a limit that was set only in the
    * configuration never gets into the file.
    */
-  void follow(ApplyLimit current) {
+  void update(ApplyLimit current) {
     if (hasLimit() && !limit.equals(current)) {
       replace(current);
     }

@@ -35,7 +35,7 @@ final class ApplySchedule {
 
   /** Records that the stream has been received up to {@code end}. */
   void arrived(long end, long nowMillis) {
-    arrivals.note(end, nowMillis);
+    arrivals.add(end, nowMillis);
   }
 
   /**
@@ -43,7 +43,7 @@ final class ApplySchedule {
    * arrival times.
    */
   void applied(long offset) {
-    arrivals.forgetBefore(offset);
+    arrivals.dropBefore(offset);
   }
 
   /**
@@ -51,7 +51,7 @@ final class ApplySchedule {
    *
    * @param end the offset received so far
    */
-  long due(long end, long nowMillis) {
+  long dueOffset(long end, long nowMillis) {
     long time = catchingUp ? nowMillis : nowMillis - delayMillis(settings);
     long byTime =
         time >= nowMillis && untilMillis >= nowMillis
@@ -67,7 +67,7 @@ final class ApplySchedule {
   }
 
   /** Whether applying has stopped because the {@link ApplyLimit} has been reached. */
-  boolean isHeld(long given, long end, long nowMillis) {
+  boolean isAtLimit(long given, long end, long nowMillis) {
     if (until() == NONE && untilMillis > nowMillis) {
       return false;
     }

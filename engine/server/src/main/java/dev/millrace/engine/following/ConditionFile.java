@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread; the file is written by a background thread.
  */
-final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
+final class ConditionFile implements ReplicaCondition.ReasonStore, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ConditionFile.class);
 
   /** The condition that a file records; its name in lower case is the file's extension. */
@@ -44,12 +44,12 @@ final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
     }
   }
 
-  private record Found(long offset, String reason) {}
+  private record Saved(long offset, String reason) {}
 
   private final Kind kind;
   private final LineFile file;
   private final LongSupplier streamOffset;
-  private @Nullable Found found;
+  private @Nullable Saved saved;
 
   /** Reads the file, on the thread that starts the server. */
   ConditionFile(
@@ -70,34 +70,34 @@ final class ConditionFile implements ReplicaCondition.Memory, AutoCloseable {
       if (Files.exists(path)) {
         String text = Files.readString(path).strip();
         int space = text.indexOf(' ');
-        found = new Found(Long.parseLong(text, 0, space, 10), text.substring(space + 1));
+        saved = new Saved(Long.parseLong(text, 0, space, 10), text.substring(space + 1));
       }
     } catch (IOException | NumberFormatException | IndexOutOfBoundsException e) {
-      found = new Found(Long.MAX_VALUE, kind.unreadableReason);
+      saved = new Saved(Long.MAX_VALUE, kind.unreadableReason);
       LOG.warn("Cannot read {}: {}", path, e.toString());
     }
   }
 
   @Override
-  public @Nullable String recall() {
-    Found before = found;
-    found = null;
+  public @Nullable String takeSaved() {
+    Saved before = saved;
+    saved = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {
       // Our offset is past the one in the file, so the file is outdated. A stuck replica cannot
       // advance, so this server has evidently been a master since the file was written.
-      forget();
+      clear();
       return null;
     }
     return before == null ? null : before.reason();
   }
 
   @Override
-  public void remember(String reason) {
+  public void save(String reason) {
     file.set(streamOffset.getAsLong() + " " + reason);
   }
 
   @Override
-  public void forget() {
+  public void clear() {
     file.set(null);
   }
 

@@ -42,7 +42,7 @@ final class CopyLog implements CopyStore {
   }
 
   @Override
-  public @Nullable SegmentedLog former() {
+  public @Nullable SegmentedLog oldLog() {
     return log;
   }
 
@@ -86,14 +86,14 @@ final class CopyLog implements CopyStore {
   }
 
   @Override
-  public void force() throws IOException {
+  public void fsync() throws IOException {
     if (draft != null) {
-      draft.force();
+      draft.fsync();
     }
   }
 
   @Override
-  public void replaceFormer(ReplicationHistory history) throws IOException {
+  public void replaceOldLog(ReplicationHistory history) throws IOException {
     if (log != null && draft != null) {
       log.restart(draft, history);
     }

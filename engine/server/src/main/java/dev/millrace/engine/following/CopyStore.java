@@ -43,7 +43,7 @@ interface CopyStore extends DatasetSwitch.NextLog, AutoCloseable {
    * Fsyncs the stored RDB after it has been loaded. This runs before the old AOF is stopped, so
    * that little disk work remains for the switch to the new AOF.
    */
-  void force() throws IOException;
+  void fsync() throws IOException;
 
   /**
    * Deletes the stored RDB. The file is kept in two cases: it has become the base snapshot of an

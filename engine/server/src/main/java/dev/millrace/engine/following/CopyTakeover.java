@@ -73,11 +73,11 @@ final class CopyTakeover {
   }
 
   /** Whether the live dataset belongs to the replication history with the given ID. */
-  boolean isOfHistory(ReplicationId id) {
-    long here = replication.offset();
+  boolean belongsToHistory(ReplicationId id) {
+    long offset = replication.offset();
     return !condition.isDiverged()
-        && here > 0
-        && id.equals(replication.history().nameOfStream(here));
+        && offset > 0
+        && id.equals(replication.history().psyncId(offset));
   }
 
   /** Enters the loading state; returns false if the link is no longer current. */
@@ -94,12 +94,12 @@ final class CopyTakeover {
    * Enters the loading state for a rollback, and cancels any running snapshot. No further snapshot
    * of the current dataset is started. Returns false if the link is no longer current.
    */
-  boolean beginGoingBack(MasterLink from, Loading.Kind kind) {
-    boolean ours = beginLoading(from, kind, -1);
-    if (ours) {
-      datasets.settle();
+  boolean beginRollback(MasterLink from, Loading.Kind kind) {
+    boolean isCurrent = beginLoading(from, kind, -1);
+    if (isCurrent) {
+      datasets.quiesce();
     }
-    return ours;
+    return isCurrent;
   }
 
   /** Whether the AOF is idle, apart from the journal thread that writes it. */
@@ -119,15 +119,15 @@ final class CopyTakeover {
    * Empties the live dataset, to free memory for loading a new one. If that load fails, the server
    * stays empty.
    *
-   * @param nothing an empty dataset, which is swapped with the live one. Afterwards it holds the
+   * @param emptyDataset an empty dataset, which is swapped with the live one. Afterwards it holds the
    *     old keys, and the caller must free them
    */
-  boolean empty(MasterLink from, IncomingDataset nothing, long bytes) {
+  boolean empty(MasterLink from, IncomingDataset emptyDataset, long bytes) {
     if (!beginLoading(from, Loading.Kind.BLOCKING, bytes)) {
       return false;
     }
     replication.closeReplicas();
-    datasets.exchange(nothing, List.of());
+    datasets.exchange(emptyDataset, List.of());
     position.endDelay();
     condition.diverged();
     return true;
@@ -142,18 +142,18 @@ final class CopyTakeover {
    * Prepares for replacing the AOF, once the new dataset is loaded. Applies the queued commands,
    * disconnects our replicas and cancels any running snapshot.
    *
-   * @param known the AOF that the caller expects to replace, or null if it expects none
+   * @param expectedLog the AOF that the caller expects to replace, or null if it expects none
    * @return the reason why the switch is not possible, or null
    */
   @Nullable String beginSwitch(
-      MasterLink from, @Nullable SegmentedLog known, List<byte[]> sources) {
+      MasterLink from, @Nullable SegmentedLog expectedLog, List<byte[]> sources) {
     if (!link.is(from)) {
       return "this server no longer replicates from that master";
     }
-    if (!keeper.isStill(known)) {
+    if (!keeper.isCurrent(expectedLog)) {
       return "an AOF was started in the meantime from a different dataset";
     }
-    String refusal = datasets.refusal(sources);
+    String refusal = datasets.checkLibraries(sources);
     if (refusal != null) {
       return "the dataset contains a function library that cannot be loaded: "
           + UserData.forLog(refusal);
@@ -161,7 +161,7 @@ final class CopyTakeover {
     queue.applyAll();
     position.endDelay();
     replication.closeReplicas();
-    datasets.settle();
+    datasets.quiesce();
     return null;
   }
 
@@ -171,7 +171,7 @@ final class CopyTakeover {
   }
 
   /** Whether all threads have stopped using the old AOF. */
-  boolean isFormerAtRest(LogKeeper.Change change) {
+  boolean isOldLogIdle(LogKeeper.Change change) {
     return !isLogInUse.getAsBoolean() && change.hasJournalEnded();
   }
 
@@ -184,19 +184,19 @@ final class CopyTakeover {
    *
    * @return false if the link is no longer current
    */
-  boolean leaveFormer(MasterLink from) {
-    boolean ours = link.is(from);
-    if (ours) {
+  boolean markDiverged(MasterLink from) {
+    boolean isCurrent = link.is(from);
+    if (isCurrent) {
       condition.diverged();
     }
-    return ours;
+    return isCurrent;
   }
 
   /**
    * Whether the server may keep using the old AOF after a dataset switch was cancelled. True if
    * that AOF still matches the dataset.
    */
-  boolean mayFormerContinue() {
+  boolean canKeepOldLog() {
     return !condition.isDiverged();
   }
 
@@ -213,7 +213,7 @@ final class CopyTakeover {
     condition.replaced(next.incomplete() ? Origin.NO_KEYS : Origin.ALL_KEYS);
     change.restartStream(next.offset(), next.database());
     replication.history(next.history());
-    position.adaptDelay();
+    position.reconfigureDelay();
     queue.restart();
     from.acks().applied(next.offset());
     loading.end();

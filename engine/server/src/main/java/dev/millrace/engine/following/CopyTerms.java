@@ -34,10 +34,10 @@ record CopyTerms(
    *
    * @param rdbBytes the RDB size, or -1 if unknown
    */
-  boolean beside(long rdbBytes, SecondDatasetRoom room) {
+  boolean loadsAlongside(long rdbBytes, SecondDatasetRoom room) {
     if (mode == DisklessLoad.DISABLED || (mode == DisklessLoad.ON_EMPTY_DB && keys > 0)) {
       return false;
     }
-    return keys == 0 || room.suffices(rdbBytes < 0 ? usedBytes : rdbBytes * MEMORY_PER_RDB_BYTE);
+    return keys == 0 || room.hasRoomFor(rdbBytes < 0 ? usedBytes : rdbBytes * MEMORY_PER_RDB_BYTE);
   }
 }

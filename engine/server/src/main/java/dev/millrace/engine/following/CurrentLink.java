@@ -39,13 +39,13 @@ public final class CurrentLink {
   void set(@Nullable MasterLink next) {
     link = next;
     if (next != null) {
-      condition.following();
+      condition.onMasterSet();
     }
   }
 
   /** Whether the given link is still the current one. */
-  boolean is(MasterLink one) {
-    return link == one;
+  boolean is(MasterLink candidate) {
+    return link == candidate;
   }
 
   /**
@@ -66,7 +66,7 @@ public final class CurrentLink {
   void acknowledge() {
     MasterLink open = link;
     if (open != null) {
-      open.acks().asked();
+      open.acks().onGetAck();
     }
   }
 }

@@ -56,7 +56,7 @@ final class DatasetExchange {
    * Checks that the function libraries can be loaded, without installing them. Returns the first
    * error, or null.
    */
-  @Nullable String refusal(List<byte[]> sources) {
+  @Nullable String checkLibraries(List<byte[]> sources) {
     if (sources.isEmpty()) {
       return null;
     }
@@ -69,7 +69,7 @@ final class DatasetExchange {
   }
 
   /** Cancels any running snapshot, and publishes all pending writes to the replication stream. */
-  void settle() {
+  void quiesce() {
     snapshots.cancel();
     dispatcher.flushEffects();
     stream.publish();
@@ -78,14 +78,14 @@ final class DatasetExchange {
   /**
    * Swaps the live dataset with the incoming one.
    *
-   * @param with the incoming dataset; after the swap it holds the old keys
+   * @param incoming the incoming dataset; after the swap it holds the old keys
    * @param sources the source code of the incoming function libraries, which must have been
    *     validated
    */
-  void exchange(IncomingDataset with, List<byte[]> sources) {
-    settle();
+  void exchange(IncomingDataset incoming, List<byte[]> sources) {
+    quiesce();
     dataset.watches.flushingAll();
-    dataset.keyspace.exchange(with.keyspace);
+    dataset.keyspace.exchange(incoming.keyspace);
     dataset.watches.flushingAll();
     dataset.waiters.replacedAll();
     tracking.flushed();

@@ -50,17 +50,17 @@ final class DatasetSwitch {
   /** The AOF of the new dataset, which replaces the current AOF. */
   interface NextLog {
     /** The AOF to be replaced, or null if there is none. */
-    @Nullable SegmentedLog former();
+    @Nullable SegmentedLog oldLog();
 
     /**
      * Whether the old AOF can still be replaced. Checked after writes to the old AOF have stopped.
      */
-    default boolean isPossible(boolean isFormerComplete) {
+    default boolean canReplace(boolean isOldLogComplete) {
       return true;
     }
 
     /** Replaces the old AOF, which must no longer have a writer or any readers (law L5). */
-    void replaceFormer(ReplicationHistory history) throws IOException;
+    void replaceOldLog(ReplicationHistory history) throws IOException;
   }
 
   /** The steps of a switch, in order. A step that cannot complete yet is retried. */
@@ -107,7 +107,7 @@ final class DatasetSwitch {
       takeover.loadLua();
     }
     String refusal =
-        executor.call(() -> takeover.beginSwitch(link, log.former(), next.libraries()));
+        executor.call(() -> takeover.beginSwitch(link, log.oldLog(), next.libraries()));
     if (refusal != null) {
       throw new IOException(refusal);
     }
@@ -136,14 +136,14 @@ final class DatasetSwitch {
       Consumer<LogKeeper.Change> end = begun -> begun.failed("the switch was interrupted");
       try {
         while (step != Step.DONE && step != Step.CANCELLED) {
-          Step following = take(step);
-          if (following == step) {
+          Step nextStep = runStep(step);
+          if (nextStep == step) {
             environment.sleep(POLL_NANOS);
           }
-          step = following;
+          step = nextStep;
         }
         end =
-            step == Step.DONE ? LogKeeper.Change::done : begun -> begun.undone("it is not wanted");
+            step == Step.DONE ? LogKeeper.Change::done : begun -> begun.cancel("it is not wanted");
         return step;
       } catch (IOException e) {
         LOG.error("Cannot replace the AOF, will retry: {}", FileTrouble.of(e));
@@ -160,21 +160,21 @@ final class DatasetSwitch {
       }
     }
 
-    private Step take(Step step) throws IOException, InterruptedException {
+    private Step runStep(Step step) throws IOException, InterruptedException {
       return switch (step) {
         case BEGIN_CHANGE -> {
           change = executor.call(takeover::beginChange);
           yield change != null ? Step.AWAIT_JOURNAL_END : link.isClosed() ? Step.CANCELLED : step;
         }
         case AWAIT_JOURNAL_END ->
-            executor.call(() -> takeover.isFormerAtRest(change()))
+            executor.call(() -> takeover.isOldLogIdle(change()))
                     || (link.isClosed() && change().hasJournalEnded())
                 ? Step.LEAVE_FORMER
                 : step;
-        case LEAVE_FORMER -> leaveFormer();
+        case LEAVE_FORMER -> leaveOldLog();
         case AWAIT_READERS -> {
-          SegmentedLog former = log.former();
-          if (former == null || !former.isPinned()) {
+          SegmentedLog oldLog = log.oldLog();
+          if (oldLog == null || !oldLog.isPinned()) {
             yield Step.REPLACE_FILES;
           }
           if (++readerPolls == READER_POLLS_MAX) {
@@ -183,7 +183,7 @@ final class DatasetSwitch {
           yield step;
         }
         case REPLACE_FILES -> {
-          log.replaceFormer(next.history());
+          log.replaceOldLog(next.history());
           next.content().handOver();
           yield Step.EXCHANGE_DATASETS;
         }
@@ -194,22 +194,22 @@ final class DatasetSwitch {
               case GIVEN_UP -> Step.CANCELLED;
             };
         case START_JOURNAL -> {
-          change().startJournal(log.former());
+          change().startJournal(log.oldLog());
           yield Step.DONE;
         }
         case DONE, CANCELLED -> step;
       };
     }
 
-    private Step leaveFormer() throws IOException, InterruptedException {
+    private Step leaveOldLog() throws IOException, InterruptedException {
       // Check that the AOF to be replaced is still the current one. A different AOF may have been
       // started before this switch began.
-      if (disk.log() == log.former()
-          && log.isPossible(change().isFormerComplete())
-          && executor.call(() -> takeover.leaveFormer(link))) {
+      if (disk.log() == log.oldLog()
+          && log.canReplace(change().isFormerComplete())
+          && executor.call(() -> takeover.markDiverged(link))) {
         return Step.AWAIT_READERS;
       }
-      if (executor.call(takeover::mayFormerContinue)) {
+      if (executor.call(takeover::canKeepOldLog)) {
         change().resumeFormer();
       }
       return Step.CANCELLED;

@@ -33,17 +33,17 @@ final class Delay implements AutoCloseable {
   private final LongFunction<LogReread> rereadFrom;
   private final ApplyLimitFile limitFile;
   private final LongSupplier clock;
-  private final BooleanSupplier isBaseAwaited;
+  private final BooleanSupplier isBasePending;
 
-  private @Nullable DelayedApply applying;
-  private @Nullable DelayedApply before; // the previous applier; may still be reading the AOF
+  private @Nullable DelayedApply delayedApply;
+  private @Nullable DelayedApply previous; // the previous applier; may still be reading the AOF
 
   /**
    * Creates the instance with no delay active.
    *
    * @param applier applies commands, either on arrival or when they are due
    * @param rereadFrom starts rereading our AOF at an offset
-   * @param isBaseAwaited whether a base snapshot is waiting for the dataset to reach a segment
+   * @param isBasePending whether a base snapshot is waiting for the dataset to reach a segment
    *     boundary
    */
   Delay(
@@ -54,7 +54,7 @@ final class Delay implements AutoCloseable {
       LongFunction<LogReread> rereadFrom,
       ApplyLimitFile limitFile,
       LongSupplier clock,
-      BooleanSupplier isBaseAwaited) {
+      BooleanSupplier isBasePending) {
     this.config = config;
     this.stream = store.stream();
     this.position = store.position();
@@ -63,12 +63,12 @@ final class Delay implements AutoCloseable {
     this.rereadFrom = rereadFrom;
     this.limitFile = limitFile;
     this.clock = clock;
-    this.isBaseAwaited = isBaseAwaited;
+    this.isBasePending = isBasePending;
   }
 
   /** The delayed applier, or null if commands are applied on arrival. */
-  @Nullable DelayedApply applying() {
-    return applying;
+  @Nullable DelayedApply delayedApply() {
+    return delayedApply;
   }
 
   /**
@@ -76,12 +76,12 @@ final class Delay implements AutoCloseable {
    * yet.
    */
   boolean isOn() {
-    return applying != null;
+    return delayedApply != null;
   }
 
   /** Whether the dataset has reached the end of the replication stream. */
   boolean isCaughtUp() {
-    return applying == null || applying.isCaughtUp();
+    return delayedApply == null || delayedApply.isCaughtUp();
   }
 
   /**
@@ -91,30 +91,30 @@ final class Delay implements AutoCloseable {
    * @throws CommandError if it still has commands to apply
    */
   void requireEndReached() {
-    if (applying != null) {
-      applying.requireEndReached();
+    if (delayedApply != null) {
+      delayedApply.requireEndReached();
     }
   }
 
   /** The unsupported command at which the delayed replica stopped applying, or null. */
   @Nullable UnsupportedCommandException unsupported() {
-    return applying == null ? null : applying.unsupported();
+    return delayedApply == null ? null : delayedApply.unsupported();
   }
 
   /** Whether delayed replication has been stopped, but its reader thread still has the AOF open. */
-  boolean holdsLogYet() {
-    return before != null && !before.isOver();
+  boolean isStillReadingLog() {
+    return previous != null && !previous.hasReaderExited();
   }
 
   /**
    * Starts delayed replication at server startup. The dataset may be at an offset before the end of
    * the AOF.
    *
-   * @param known the arrival times of the commands after that offset
+   * @param arrivals the arrival times of the commands after that offset
    * @param saved the apply limit from before the restart
    */
-  void beginAt(long offset, int database, ArrivalTimes known, ApplyLimit saved) {
-    begin(-1, offset, database, known, saved);
+  void beginAt(long offset, int database, ArrivalTimes arrivals, ApplyLimit saved) {
+    begin(-1, offset, database, arrivals, saved);
   }
 
   /**
@@ -124,35 +124,35 @@ final class Delay implements AutoCloseable {
    * @param mayBegin whether the dataset matches the replication stream; if not, delayed replication
    *     is not turned on
    */
-  void adapt(boolean mayBegin) {
-    if (!isOutdated(mayBegin)) {
+  void reconfigure(boolean mayBegin) {
+    if (!needsReconfigure(mayBegin)) {
       return;
     }
     if (isOn()) {
       end();
     } else {
       int database = stream.databaseAtEnd();
-      long here = stream.offset();
+      long offset = stream.offset();
       begin(
           database,
-          here,
+          offset,
           database,
-          ArrivalTimes.of(List.of(), here, clock.getAsLong()),
+          ArrivalTimes.of(List.of(), offset, clock.getAsLong()),
           ApplyLimit.NONE);
     }
   }
 
-  /** Whether {@link #adapt} would change anything. */
-  boolean isOutdated(boolean mayBegin) {
-    boolean wanted = DelayAtStart.isWanted(config);
-    return applying == null ? wanted && mayBegin : !wanted && applying.isCaughtUp();
+  /** Whether {@link #reconfigure} would change anything. */
+  boolean needsReconfigure(boolean mayBegin) {
+    boolean wanted = DelayAtStart.isEnabled(config);
+    return delayedApply == null ? wanted && mayBegin : !wanted && delayedApply.isCaughtUp();
   }
 
   private void begin(
-      int databaseAtEnd, long offset, int database, ArrivalTimes known, ApplyLimit saved) {
+      int databaseAtEnd, long offset, int database, ArrivalTimes arrivals, ApplyLimit saved) {
     intake.begin(databaseAtEnd);
     applier.rereadFrom(offset, database);
-    ApplySchedule schedule = new ApplySchedule(config.replication, known);
+    ApplySchedule schedule = new ApplySchedule(config.replication, arrivals);
     schedule.restore(saved);
     if (schedule.until() < offset) {
       // The dataset is already past repl-apply-until. That limit was set before the dataset was
@@ -167,18 +167,18 @@ final class Delay implements AutoCloseable {
         offset,
         stream.offset());
     LogReread reread = rereadFrom.apply(offset);
-    applying = new DelayedApply(applier, stream, schedule, limitFile, reread, clock, isBaseAwaited);
-    position.trail(applying);
+    delayedApply = new DelayedApply(applier, stream, schedule, limitFile, reread, clock, isBasePending);
+    position.setDelayed(delayedApply);
   }
 
   /** Stops the delay at the dataset's current offset. New commands are applied on arrival. */
   void end() {
-    DelayedApply ended = applying;
+    DelayedApply ended = delayedApply;
     if (ended != null) {
       stream.databaseAtEnd(applier.databaseApplied());
-      applying = null;
-      position.trail(null);
-      before = ended;
+      delayedApply = null;
+      position.setDelayed(null);
+      previous = ended;
       ended.close();
       applier.restart();
     }
@@ -190,9 +190,9 @@ final class Delay implements AutoCloseable {
    * @throws IOException if they are not valid commands, which makes the link unusable
    */
   void journal(byte[] bytes, int length) throws IOException {
-    assert applying != null;
+    assert delayedApply != null;
     intake.take(bytes, length);
-    applying.arrived();
+    delayedApply.arrived();
   }
 
   /**
@@ -205,13 +205,13 @@ final class Delay implements AutoCloseable {
 
   /** Applies the commands that are due; returns whether more remain. */
   boolean run(long nowMillis) {
-    return applying != null && applying.run(nowMillis);
+    return delayedApply != null && delayedApply.run(nowMillis);
   }
 
   /** Keeps the {@link ApplyLimitFile} up to date, and deletes the file once no delay is active. */
   void updateSavedLimit() {
-    limitFile.follow(
-        applying == null || !limitFile.hasLimit() ? ApplyLimit.NONE : applying.limit());
+    limitFile.update(
+        delayedApply == null || !limitFile.hasLimit() ? ApplyLimit.NONE : delayedApply.limit());
   }
 
   /** Frees the buffers. The executor must have stopped. */

@@ -13,7 +13,7 @@ public final class DelayAtStart {
   private DelayAtStart() {}
 
   /** Whether delayed apply is configured and the AOF is enabled. */
-  static boolean isWanted(Config config) {
+  static boolean isEnabled(Config config) {
     return config.replication.replApplyDelay.value() > 0 && config.persistence.appendonly.value();
   }
 
@@ -21,7 +21,7 @@ public final class DelayAtStart {
    * Returns an error message if {@code repl-apply-delay} is set but the AOF is disabled; otherwise
    * null.
    */
-  public static @Nullable String lackOfLog(Config config) {
+  public static @Nullable String missingAofError(Config config) {
     boolean wanted = config.replication.replApplyDelay.value() > 0;
     return wanted && !config.persistence.appendonly.value()
         ? "repl-apply-delay requires the AOF: set appendonly yes"
@@ -33,7 +33,7 @@ public final class DelayAtStart {
    * except on a delayed replica. The offset is never inside a command or transaction.
    */
   public static long dueOffset(Config config, SegmentedLog log, long now) throws IOException {
-    if (!isWanted(config) || !config.replication.replicaof.value().isSet()) {
+    if (!isEnabled(config) || !config.replication.replicaof.value().isSet()) {
       return log.writtenOffset();
     }
     ApplyLimit saved = ApplyLimitFile.read(config.persistence.logDirectory());

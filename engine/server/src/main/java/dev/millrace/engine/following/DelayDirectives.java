@@ -18,20 +18,20 @@ final class DelayDirectives {
   }
 
   /** Registers the validators. */
-  void watch() {
+  void register() {
     config.replication.replApplyDelay.onChange(this::requireLog);
     config.replication.replApplyUntil.onChange(this::requireUntilAhead);
   }
 
   private void requireLog() throws ConfigException {
-    String lack = DelayAtStart.lackOfLog(config);
-    if (lack != null) {
-      throw new ConfigException(lack);
+    String error = DelayAtStart.missingAofError(config);
+    if (error != null) {
+      throw new ConfigException(error);
     }
   }
 
   private void requireUntilAhead() throws ConfigException {
-    DelayedApply applying = delay.applying();
+    DelayedApply applying = delay.delayedApply();
     long until = config.replication.replApplyUntil.value();
     if (applying != null && until >= 0 && until < applying.appliedOffset()) {
       throw new ConfigException("the dataset is at offset " + applying.appliedOffset());

@@ -36,11 +36,11 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   private final ApplyLimitFile limitFile;
   private final LogReread reread;
   private final LongSupplier clock;
-  private final BooleanSupplier isBaseAwaited;
+  private final BooleanSupplier isBasePending;
 
   // End offset of the bytes passed to the applier. It exceeds the applied offset while a command or
   // transaction is incomplete.
-  private long given;
+  private long submittedOffset;
   private @Nullable IOException failure;
 
   /**
@@ -48,7 +48,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
    * boundary.
    *
    * @param reread the AOF reader; it must start at the same offset
-   * @param isBaseAwaited whether a base snapshot is waiting for the dataset to reach a segment
+   * @param isBasePending whether a base snapshot is waiting for the dataset to reach a segment
    *     boundary
    */
   DelayedApply(
@@ -58,15 +58,15 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
       ApplyLimitFile limitFile,
       LogReread reread,
       LongSupplier clock,
-      BooleanSupplier isBaseAwaited) {
+      BooleanSupplier isBasePending) {
     this.applier = applier;
     this.stream = stream;
     this.schedule = schedule;
     this.limitFile = limitFile;
     this.reread = reread;
     this.clock = clock;
-    this.isBaseAwaited = isBaseAwaited;
-    this.given = applier.appliedOffset();
+    this.isBasePending = isBasePending;
+    this.submittedOffset = applier.appliedOffset();
   }
 
   /** Called after bytes are appended to our replication stream. */
@@ -76,11 +76,11 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
 
   /** Applies the commands that have been read and are due; returns whether more remain. */
   boolean run(long nowMillis) {
-    long due = schedule.due(stream.offset(), nowMillis);
-    reread.upTo(due);
+    long due = schedule.dueOffset(stream.offset(), nowMillis);
+    reread.readUpTo(due);
     for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
       applyNext(due);
-      if (isBaseAwaited.getAsBoolean() && isAtSegmentEnd()) {
+      if (isBasePending.getAsBoolean() && isAtSegmentEnd()) {
         // A base snapshot has been requested. It can start only while the dataset is at the end of
         // an AOF segment, as it is now. So stop applying, to let the snapshot start.
         return true;
@@ -91,13 +91,13 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   }
 
   private boolean canContinue(long due) {
-    return reread.next() != null && given < due && failure == null;
+    return reread.next() != null && submittedOffset < due && failure == null;
   }
 
   private void applyNext(long due) {
     ByteBuffer chunk = reread.next();
     assert chunk != null;
-    int length = (int) Math.min(chunk.remaining(), due - given);
+    int length = (int) Math.min(chunk.remaining(), due - submittedOffset);
     try {
       applier.apply(chunk.array(), chunk.arrayOffset() + chunk.position(), length);
     } catch (IOException e) {
@@ -106,8 +106,8 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
           "cannot apply the AOF after offset {}: {}", applier.appliedOffset(), FileTrouble.of(e));
       return;
     }
-    given += length;
-    reread.took(length);
+    submittedOffset += length;
+    reread.consume(length);
   }
 
   @Override
@@ -136,8 +136,8 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   }
 
   /** Whether everything up to the apply limit has been applied. */
-  private boolean isHeld() {
-    return schedule.isHeld(given, stream.offset(), clock.getAsLong());
+  private boolean isAtLimit() {
+    return schedule.isAtLimit(submittedOffset, stream.offset(), clock.getAsLong());
   }
 
   /**
@@ -147,7 +147,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
    * @throws CommandError if the replica still has commands to apply
    */
   void requireEndReached() {
-    if (!isCaughtUp() && !isHeld() && failure == null) {
+    if (!isCaughtUp() && !isAtLimit() && failure == null) {
       throw new CommandError(
           "ERR the dataset is at offset "
               + appliedOffset()
@@ -166,7 +166,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     if (isCaughtUp()) {
       return "level";
     }
-    if (isHeld()) {
+    if (isAtLimit()) {
       return "held";
     }
     return schedule.isCatchingUp() ? "catching-up" : "delayed";
@@ -205,8 +205,8 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
    * Whether the reader thread has released the AOF after {@link #close}. May be called from any
    * thread.
    */
-  boolean isOver() {
-    return reread.isOver();
+  boolean hasReaderExited() {
+    return reread.hasExited();
   }
 
   /** Stops applying at the current offset. */

@@ -113,10 +113,10 @@ public final class Following implements AutoCloseable {
     if (config.persistence.appendonly.value()) {
       // Use the .stuck and .differs files only if the AOF is enabled. Servers without an AOF may
       // share a directory, and would overwrite each other's files.
-      core.condition().rememberIn(stuckFile, differsFile);
+      core.condition().persistIn(stuckFile, differsFile);
     }
 
-    Client master = dataset.newObeyedClient(clients.nextId());
+    Client master = dataset.newInternalClient(clients.nextId());
     clients.master(() -> LinkPeer.of(master, link.get()));
     trial = new CommandTrial(core.environment(), config, plugins);
     trial.jsonDialect(dataset.keyspace::jsonDialect);
@@ -129,7 +129,7 @@ public final class Following implements AutoCloseable {
             core.commands(),
             trial,
             dataset.clock,
-            storage.digests()::look,
+            storage.digests()::startIfDue,
             new FailedCommands(
                 core.condition(),
                 dataset.dispatching.serving().unexpectedErrors(),
@@ -200,10 +200,10 @@ public final class Following implements AutoCloseable {
             position,
             datasets,
             storage.keeper(),
-            () -> snapshots.isRunning() || delay.holdsLogYet(),
+            () -> snapshots.isRunning() || delay.isStillReadingLog(),
             replication,
             dataset.clock);
-    DatasetSwitch switching = new DatasetSwitch(executor, takeover, disk);
+    DatasetSwitch datasetSwitch = new DatasetSwitch(executor, takeover, disk);
     Rollback rollback =
         new Rollback(
             config,
@@ -218,10 +218,10 @@ public final class Following implements AutoCloseable {
                 dataset.keyspace,
                 takeover),
             takeover,
-            switching,
+            datasetSwitch,
             disk,
             rollbackProgress,
-            new SecondDatasetRoom(SystemMemory.HERE::availableBytes));
+            new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
     return new LinkFollower(
         config.replication,
         ownership,
@@ -229,7 +229,7 @@ public final class Following implements AutoCloseable {
         queue,
         position,
         new FullSyncStarter(
-            config, executor, takeover, dataset.keyspace, disk, switching, lostMaster, partialBase),
+            config, executor, takeover, dataset.keyspace, disk, datasetSwitch, lostMaster, partialBase),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
@@ -262,15 +262,15 @@ public final class Following implements AutoCloseable {
         log == null
             ? ApplyLimit.NONE
             : ApplyLimitFile.read(core.config().persistence.logDirectory());
-    limitFile.found(saved);
+    limitFile.restore(saved);
     ageWatch.start(isReplica && log != null);
     partialBase.restore();
-    if (isReplica && log != null && DelayAtStart.isWanted(core.config())) {
+    if (isReplica && log != null && DelayAtStart.isEnabled(core.config())) {
       if (offset < log.writtenOffset()) {
         // We have not replayed all segments, so we do not know which database is selected at the
         // start of each. Redis assumes database 0 at the start of every AOF file. So mark all
         // segments that do not begin with SELECT as unsafe for Redis to load.
-        log.stockBarrier().suspectAll();
+        log.stockBarrier().flagIfSelectMissing();
       }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
       delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock().getAsLong()), saved);
@@ -282,13 +282,13 @@ public final class Following implements AutoCloseable {
     } else if (core.dataset().keyspace.hasLocalWrites()) {
       // This server was a writable replica and is now starting as a master. The writes that clients
       // made on it are not in its replication stream, so it needs a new replication history.
-      ownership.takeOver();
+      ownership.becomeMaster();
     }
   }
 
   /** The replication commands, for both masters and replicas. */
   public CommandGroup commands() {
-    return masterSide.commands(role, failover, delay::applying);
+    return masterSide.commands(role, failover, delay::delayedApply);
   }
 
   /** The Replication section of INFO. */
@@ -319,7 +319,7 @@ public final class Following implements AutoCloseable {
   }
 
   /** The task that applies commands received from the master. */
-  public Slice applying() {
+  public Slice applyTask() {
     return queue;
   }
 
@@ -327,7 +327,7 @@ public final class Following implements AutoCloseable {
    * Returns a periodic job that tracks this replica's data age. The job also tells the master
    * whether this replica could accept writes after a failover.
    */
-  public Periodic ownWatch() {
+  public Periodic statusJob() {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
       obstacles.tick(nowMillis);
@@ -344,7 +344,7 @@ public final class Following implements AutoCloseable {
     ageWatch.update();
     stuckFile.writeIfDue();
     differsFile.writeIfDue();
-    partialBase.review(role.master().isSet());
+    partialBase.discardIfUnusable(role.master().isSet());
     // After a promotion, do not delete the saved MILLRACE APPLY UNTIL limit until the new base
     // snapshot is written. Until then, a restart would load the old AOF, which still holds the
     // writes beyond the limit.
@@ -355,7 +355,7 @@ public final class Following implements AutoCloseable {
 
   /** Registers validators for changes to {@code repl-apply-delay} and {@code repl-apply-until}. */
   public void watchDirectives() {
-    new DelayDirectives(core.config(), delay).watch();
+    new DelayDirectives(core.config(), delay).register();
   }
 
   /** Closes the master link at shutdown. Must not be called on the executor thread. */

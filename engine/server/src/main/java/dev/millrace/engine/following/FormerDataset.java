@@ -103,7 +103,7 @@ final class FormerDataset {
    *
    * @throws IOException if a failover is still expected, so the sync must be retried later
    */
-  void awaitFailover(MasterLink link) throws IOException, InterruptedException {
+  void refuseIfFailoverExpected(MasterLink link) throws IOException, InterruptedException {
     String refusal = executor.call(() -> lostMaster.refusalOfUnrelated(link));
     if (refusal != null) {
       throw new IOException(refusal);

@@ -64,18 +64,18 @@ final class FullSync implements MasterLink.Copy {
   private final CopyTerms terms;
   private final SecondDatasetRoom room;
   private final CopyStore log;
-  private final DatasetSwitch switching;
+  private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final List<byte[]> libraries = new ArrayList<>();
   private @Nullable IncomingDataset incoming;
   private Map<String, String> auxFields = Map.of();
-  private boolean emptied;
+  private boolean flushed;
 
   /**
    * Prepares to receive the dataset, without changing server state yet.
    *
    * @param log stores the received RDB; closing this object closes it too
-   * @param switching installs the new dataset
+   * @param datasetSwitch installs the new dataset
    */
   FullSync(
       Config config,
@@ -85,7 +85,7 @@ final class FullSync implements MasterLink.Copy {
       CopyTerms terms,
       SecondDatasetRoom room,
       CopyStore log,
-      DatasetSwitch switching,
+      DatasetSwitch datasetSwitch,
       LostMaster lostMaster) {
     this.environment = executor.environment();
     this.config = config;
@@ -96,7 +96,7 @@ final class FullSync implements MasterLink.Copy {
     this.terms = terms;
     this.room = room;
     this.log = log;
-    this.switching = switching;
+    this.datasetSwitch = datasetSwitch;
     this.lostMaster = lostMaster;
   }
 
@@ -105,17 +105,17 @@ final class FullSync implements MasterLink.Copy {
     ReadableByteChannel rdb =
         offer.dialect() == JsonDialect.MILLRACE
             ? sent
-            : new RdbWithAux(sent, JsonDialect.AUX, offer.dialect().word());
+            : new RdbWithAux(sent, JsonDialect.AUX, offer.dialect().configName());
     try {
-      boolean isLittle = offer.bytes() >= 0 && !Loading.isSeen(config, offer.bytes());
-      if (!isLittle && !log.isResumed() && terms.beside(offer.bytes(), room)) {
-        beginBeside();
-        load(new Kept(rdb, log.draft()), offer.bytes());
+      boolean isSmall = offer.bytes() >= 0 && !Loading.isVisibleToClients(config, offer.bytes());
+      if (!isSmall && !log.isResumed() && terms.loadsAlongside(offer.bytes(), room)) {
+        beginLoadingAlongside();
+        load(new TeeChannel(rdb, log.draft()), offer.bytes());
       } else {
-        if (!isLittle && log.isResumed() && !hasDataset() && terms.beside(offer.bytes(), room)) {
+        if (!isSmall && log.isResumed() && !hasDataset() && terms.loadsAlongside(offer.bytes(), room)) {
           // Clients got -LOADING before this transfer was interrupted. Enter the loading state now,
           // so that they get the same error while the rest of the RDB arrives.
-          beginBeside();
+          beginLoadingAlongside();
         }
         loadStored(log.store(rdb));
       }
@@ -129,11 +129,11 @@ final class FullSync implements MasterLink.Copy {
   }
 
   private void loadStored(long bytes) throws IOException, InterruptedException {
-    if (Loading.isSeen(config, bytes)) {
-      if (log.isResumed() && terms.beside(bytes, room)) {
-        beginBeside();
+    if (Loading.isVisibleToClients(config, bytes)) {
+      if (log.isResumed() && terms.loadsAlongside(bytes, room)) {
+        beginLoadingAlongside();
       } else {
-        empty();
+        flushOldDataset();
       }
     }
     try (ReadableByteChannel stored = log.stored()) {
@@ -143,20 +143,20 @@ final class FullSync implements MasterLink.Copy {
 
   private void report(IOException failure) {
     String dataset =
-        emptied
+        flushed
             ? "This server is empty until the next full sync; its AOF keeps the previous data."
             : "The previous dataset is kept.";
     if (log.canBeResumed()) {
       LOG.warn(
           "the full sync was interrupted after {} of {} bytes, and may be resumed there: {}. {}",
-          link.copyBytesRead(),
+          link.rdbBytesRead(),
           offer.bytes(),
           failure.getMessage(),
           dataset);
     } else {
       LOG.error(
           "discarding the master's dataset after receiving {} bytes (announced: {}): {}. {}",
-          link.copyBytesRead(),
+          link.rdbBytesRead(),
           offer.bytes() < 0 ? "unknown" : offer.bytes(),
           failure.getMessage(),
           dataset);
@@ -171,28 +171,28 @@ final class FullSync implements MasterLink.Copy {
     return terms.keys() > 0 || terms.sameHistory();
   }
 
-  private void beginBeside() throws IOException, InterruptedException {
+  private void beginLoadingAlongside() throws IOException, InterruptedException {
     Loading.Kind kind = hasDataset() ? Loading.Kind.ASYNC : Loading.Kind.FIRST_SYNC;
     LOG.info(
         "MASTER <-> REPLICA sync: Loading DB in memory{}",
         kind == Loading.Kind.ASYNC ? ", serving the old dataset in the meantime" : "");
-    require(executor.call(() -> takeover.beginLoading(link, kind, offer.bytes())));
+    requireCurrentLink(executor.call(() -> takeover.beginLoading(link, kind, offer.bytes())));
   }
 
-  static void require(boolean stillOurs) throws IOException {
-    if (!stillOurs) {
+  static void requireCurrentLink(boolean isCurrent) throws IOException {
+    if (!isCurrent) {
       throw new IOException("this server no longer replicates from that master");
     }
   }
 
   /** Flushes the old dataset to free memory for the new one. */
-  private void empty() throws IOException, InterruptedException {
+  private void flushOldDataset() throws IOException, InterruptedException {
     LOG.info("MASTER <-> REPLICA sync: Flushing old data");
-    try (IncomingDataset nothing = new IncomingDataset(environment, config, terms.policy())) {
-      nothing.handOver();
-      require(executor.call(() -> takeover.empty(link, nothing, offer.bytes())));
+    try (IncomingDataset emptyDataset = new IncomingDataset(environment, config, terms.policy())) {
+      emptyDataset.handOver();
+      requireCurrentLink(executor.call(() -> takeover.empty(link, emptyDataset, offer.bytes())));
     }
-    emptied = true;
+    flushed = true;
     LOG.info("MASTER <-> REPLICA sync: Loading DB in memory");
   }
 
@@ -215,7 +215,7 @@ final class FullSync implements MasterLink.Copy {
     } catch (RdbFormatException | RuntimeException e) {
       throw new UnloadableCopyException(String.valueOf(e.getMessage()), e);
     } catch (OutOfMemoryError e) {
-      room.lacked();
+      room.onOutOfMemory();
       throw new UnloadableCopyException("there is not enough memory: " + e.getMessage(), e);
     }
     auxFields = loader.aux();
@@ -231,18 +231,18 @@ final class FullSync implements MasterLink.Copy {
     boolean checksum = config.persistence.rdbchecksum.value();
     try (RdbReadAhead ahead =
             new RdbReadAhead(
-                environment, from, checksum, into.keyspace.hashing(), new Watch(from, into));
+                environment, from, checksum, into.keyspace.hashing(), new LoadMonitor(from, into));
         RdbReader reader = new RdbReader(ahead, into.keyspace.databases(), checksum)) {
       try {
         reader.read(loader);
-        if (reader.following().hasRemaining() || !ahead.isAtEnd()) {
+        if (reader.trailingBytes().hasRemaining() || !ahead.isAtEnd()) {
           throw new RdbFormatException(
               "unexpected bytes after the end of the RDB", reader.offset());
         }
       } catch (IOException | RuntimeException | Error e) {
         // The read-ahead thread may be blocked, waiting for data from the master. Close the
         // connection to unblock it. The failed load would end the connection anyway.
-        link.breakOff();
+        link.disconnect();
         throw e;
       }
     }
@@ -255,15 +255,15 @@ final class FullSync implements MasterLink.Copy {
       throw new IOException("nothing was received");
     }
     long keys = next.keyspace.size();
-    String refusal = emptied ? null : executor.call(() -> lostMaster.refusal(link, keys));
+    String refusal = flushed ? null : executor.call(() -> lostMaster.refusal(link, keys));
     if (refusal != null) {
       // Delete the refused RDB. Otherwise the next attempt could resume it, instead of fetching the
       // master's current data.
       log.reject();
       throw new IOException(refusal);
     }
-    log.force();
-    switching.run(
+    log.fsync();
+    datasetSwitch.run(
         link,
         log,
         new DatasetSwitch.Next(
@@ -274,7 +274,7 @@ final class FullSync implements MasterLink.Copy {
             ReplicationHistory.ofMaster(offer.id()),
             link.isWithoutDataset()));
     link.fullSynced(auxFields);
-    room.sufficed();
+    room.onLoadSucceeded();
   }
 
   @Override
@@ -289,28 +289,28 @@ final class FullSync implements MasterLink.Copy {
   }
 
   /** Reports load progress, and aborts the load if the master link is closed or memory runs low. */
-  private final class Watch implements RdbReadAhead.Progress {
+  private final class LoadMonitor implements RdbReadAhead.Progress {
     private final ReadableByteChannel from;
     private final IncomingDataset into;
     private long nextCheck = 1;
 
-    Watch(ReadableByteChannel from, IncomingDataset into) {
+    LoadMonitor(ReadableByteChannel from, IncomingDataset into) {
       this.from = from;
       this.into = into;
     }
 
     @Override
-    public void taken(long bytes) throws IOException {
+    public void consumed(long bytes) throws IOException {
       if (!from.isOpen() || link.isClosed()) {
         // The connection is closed. Fail now, as a socket read would, instead of first loading the
         // data that is still buffered.
         throw new SocketException("Socket closed");
       }
       takeover.progressed(bytes, into.memory.usedBytes());
-      if (bytes >= nextCheck && !emptied) {
-        nextCheck = bytes + SecondDatasetRoom.LOOK_EVERY_BYTES;
-        if (!room.isLeft()) {
-          room.lacked();
+      if (bytes >= nextCheck && !flushed) {
+        nextCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;
+        if (!room.hasRoomLeft()) {
+          room.onOutOfMemory();
           throw new IOException(
               "there is not enough memory for two datasets; the next attempt flushes"
                   + " the old data first");
@@ -323,7 +323,7 @@ final class FullSync implements MasterLink.Copy {
    * A channel that also writes everything it reads to a second channel, if there is one. Used by
    * the read-ahead thread.
    */
-  private record Kept(ReadableByteChannel from, @Nullable WritableByteChannel copy)
+  private record TeeChannel(ReadableByteChannel from, @Nullable WritableByteChannel copy)
       implements ReadableByteChannel {
     @Override
     public int read(ByteBuffer buffer) throws IOException {

@@ -23,15 +23,15 @@ final class FullSyncStarter {
   private final CopyTakeover takeover;
   private final Keyspace keyspace;
   private final DiskLog disk;
-  private final DatasetSwitch switching;
+  private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final PartialBaseKeeper partialBase;
-  private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.HERE::availableBytes);
+  private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
 
   /**
    * Creates the starter.
    *
-   * @param switching installs a received dataset
+   * @param datasetSwitch installs a received dataset
    */
   FullSyncStarter(
       Config config,
@@ -39,7 +39,7 @@ final class FullSyncStarter {
       CopyTakeover takeover,
       Keyspace keyspace,
       DiskLog disk,
-      DatasetSwitch switching,
+      DatasetSwitch datasetSwitch,
       LostMaster lostMaster,
       PartialBaseKeeper partialBase) {
     this.config = config;
@@ -47,7 +47,7 @@ final class FullSyncStarter {
     this.takeover = takeover;
     this.keyspace = keyspace;
     this.disk = disk;
-    this.switching = switching;
+    this.datasetSwitch = datasetSwitch;
     this.lostMaster = lostMaster;
     this.partialBase = partialBase;
   }
@@ -57,7 +57,7 @@ final class FullSyncStarter {
    * not affected yet.
    */
   MasterLink.Copy begin(CopyOffer offer) throws IOException, InterruptedException {
-    notNeededBy(offer.link());
+    discardPartialBase(offer.link());
     return begin(offer, executor.call(() -> terms(offer)), null);
   }
 
@@ -71,7 +71,7 @@ final class FullSyncStarter {
     CopyOffer offer =
         new CopyOffer(link, id, start.base().offset(), start.base().bytes(), JsonDialect.MILLRACE);
     CopyTerms terms = executor.call(() -> terms(offer));
-    return begin(offer, terms, partialBase.lend(link, start, terms.log()));
+    return begin(offer, terms, partialBase.acquire(link, start, terms.log()));
   }
 
   private MasterLink.Copy begin(CopyOffer offer, CopyTerms terms, @Nullable CopyStore resumable)
@@ -80,19 +80,19 @@ final class FullSyncStarter {
         resumable != null
             ? resumable
             : new CopyLog(terms.log(), offer.offset(), config.persistence::directory);
-    return new FullSync(config, executor, takeover, offer, terms, room, log, switching, lostMaster);
+    return new FullSync(config, executor, takeover, offer, terms, room, log, datasetSwitch, lostMaster);
   }
 
-  @Nullable BasePart heldPart() throws InterruptedException {
-    return partialBase.heldPart();
+  @Nullable BasePart receivedPart() throws InterruptedException {
+    return partialBase.receivedPart();
   }
 
   /**
    * Deletes any partially received base snapshot, because this link's master will not send the
    * rest.
    */
-  void notNeededBy(MasterLink link) throws InterruptedException {
-    partialBase.notNeededBy(link);
+  void discardPartialBase(MasterLink link) throws InterruptedException {
+    partialBase.discardFor(link);
   }
 
   private CopyTerms terms(CopyOffer offer) {
@@ -101,7 +101,7 @@ final class FullSyncStarter {
         keyspace.size(),
         keyspace.usedBytes(),
         keyspace.evictionPolicy(),
-        takeover.isOfHistory(offer.id()),
+        takeover.belongsToHistory(offer.id()),
         disk.log());
   }
 }

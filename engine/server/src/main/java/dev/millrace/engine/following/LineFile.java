@@ -57,8 +57,8 @@ final class LineFile implements AutoCloseable {
    * Runs the callback once the latest line is on disk or the write has failed. The callback gets
    * the error, or null on success.
    */
-  void whenSaved(Consumer<@Nullable String> then) {
-    writer.save(writer.changes(), then);
+  void whenSaved(Consumer<@Nullable String> callback) {
+    writer.save(writer.changes(), callback);
   }
 
   /** Writes the latest change, or retries a failed write. */
@@ -66,14 +66,14 @@ final class LineFile implements AutoCloseable {
     writer.writeIfDue();
   }
 
-  private void write(Consumer<@Nullable String> then) {
+  private void write(Consumer<@Nullable String> callback) {
     byte[] latest = content;
     thread.run(
         () -> {
           file.write(latest);
           return file;
         },
-        (_, failure) -> then.accept(failure == null ? null : FileTrouble.of(failure)));
+        (_, failure) -> callback.accept(failure == null ? null : FileTrouble.of(failure)));
   }
 
   private void report(@Nullable String failure) {

@@ -23,7 +23,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   private final CurrentLink link;
   private final MasterStreamQueue queue;
   private final ReplicaPosition position;
-  private final FullSyncStarter copies;
+  private final FullSyncStarter fullSyncs;
   private final Rejoin rejoin;
   private final MasterVetting vetting;
   private final ExecutorCalls executor;
@@ -37,7 +37,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       CurrentLink link,
       MasterStreamQueue queue,
       ReplicaPosition position,
-      FullSyncStarter copies,
+      FullSyncStarter fullSyncs,
       Rejoin rejoin,
       MasterVetting vetting,
       ExecutorCalls executor) {
@@ -46,7 +46,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
     this.link = link;
     this.queue = queue;
     this.position = position;
-    this.copies = copies;
+    this.fullSyncs = fullSyncs;
     this.rejoin = rejoin;
     this.vetting = vetting;
     this.executor = executor;
@@ -64,33 +64,33 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       // after a promotion, or after a new link has started.
       if (link.is(from)) {
         queue.applyAll();
-        position.adaptDelay();
+        position.reconfigureDelay();
         queue.restart();
       }
       return from.asksForFailover()
-          ? stream.wantedOfReplica()
-          : stream.wanted(settings.replSyncLess.value());
+          ? stream.failoverPosition()
+          : stream.psyncPosition(settings.replSyncLess.value());
     });
   }
 
   @Override
-  public void vet(MasterLink from, MasterLink.Position here, MasterConnection open)
+  public void vet(MasterLink from, MasterLink.Position local, MasterConnection connection)
       throws IOException, InterruptedException {
-    vetting.beforePsync(from, here.offset(), open);
+    vetting.beforePsync(from, local.offset(), connection);
   }
 
   @Override
-  public boolean mustVetAfterFailover(MasterConnection open) throws IOException {
-    return vetting.hasForeignDialect(open);
+  public boolean mustVetAfterFailover(MasterConnection connection) throws IOException {
+    return vetting.hasForeignDialect(connection);
   }
 
   @Override
-  public MasterLink.@Nullable Position meet(
-      MasterLink from, MasterLink.Position here, MasterHistory master) throws InterruptedException {
-    MasterLink.Position wanted = rejoin.meet(from, here, master);
+  public MasterLink.@Nullable Position choosePosition(
+      MasterLink from, MasterLink.Position local, MasterHistory master) throws InterruptedException {
+    MasterLink.Position wanted = rejoin.choosePosition(from, local, master);
     // An unchanged position can mean that a rollback failed. The rollback may have flushed the
     // dataset first, and we would then need a full sync. So compute the position again.
-    return here.equals(wanted) ? position(from) : wanted;
+    return local.equals(wanted) ? position(from) : wanted;
   }
 
   @Override
@@ -104,18 +104,18 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
-  public void continued(MasterLink from, @Nullable ReplicationId id) throws InterruptedException {
+  public void onPartialResync(MasterLink from, @Nullable ReplicationId id) throws InterruptedException {
     vetting.accepted(from);
     executor.call(() -> {
       if (link.is(from)) {
         from.acks().applied(stream.end());
         if (id != null) {
-          stream.follow(rejoin.historyOf(id));
+          stream.adoptHistory(rejoin.historyOf(id));
         }
       }
       return true;
     });
-    copies.notNeededBy(from);
+    fullSyncs.discardPartialBase(from);
   }
 
   @Override
@@ -124,22 +124,22 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
-  public @Nullable BasePart heldPart() throws InterruptedException {
-    return copies.heldPart();
+  public @Nullable BasePart receivedPart() throws InterruptedException {
+    return fullSyncs.receivedPart();
   }
 
   @Override
-  public MasterLink.Copy copy(MasterLink from, ReplicationId id, BasePart start)
+  public MasterLink.Copy beginFullSync(MasterLink from, ReplicationId id, BasePart start)
       throws IOException, InterruptedException {
     vetting.beforeFullSync(from, id);
-    return copies.begin(from, id, start);
+    return fullSyncs.begin(from, id, start);
   }
 
   @Override
-  public MasterLink.Copy copy(MasterLink from, ReplicationId id, long offset, long bytes)
+  public MasterLink.Copy startFullSync(MasterLink from, ReplicationId id, long offset, long bytes)
       throws IOException, InterruptedException {
     vetting.beforeFullSync(from, id);
-    return copies.begin(new CopyOffer(from, id, offset, bytes, vetting.dialectOf(from)));
+    return fullSyncs.begin(new CopyOffer(from, id, offset, bytes, vetting.dialectOf(from)));
   }
 
   @Override

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 record LinkPeer(Client client, MasterLink link, LinkEnds ends) implements MasterPeer {
   /** Returns the peer if the link is up, otherwise null. */
   static @Nullable MasterPeer of(Client master, @Nullable MasterLink link) {
-    LinkEnds ends = link == null ? null : link.ends();
+    LinkEnds ends = link == null ? null : link.endpoints();
     return link == null || ends == null ? null : new LinkPeer(master, link, ends);
   }
 
@@ -40,6 +40,6 @@ record LinkPeer(Client client, MasterLink link, LinkEnds ends) implements Master
 
   @Override
   public void disconnect() {
-    link.breakOff();
+    link.disconnect();
   }
 }

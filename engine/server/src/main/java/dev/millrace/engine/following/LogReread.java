@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LogReread implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogReread.class);
-  private static final long NOTHING_DUE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long IDLE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Environment environment;
@@ -40,7 +40,7 @@ final class LogReread implements AutoCloseable {
 
   private volatile long end;
   private volatile boolean closed;
-  private volatile boolean over;
+  private volatile boolean exited;
 
   /** Creates the reader. Nothing is read until {@link #start}. */
   LogReread(DiskLog log, RequestRing requests) {
@@ -50,7 +50,7 @@ final class LogReread implements AutoCloseable {
   }
 
   /**
-   * Starts the reader thread at {@code offset}. The thread reads nothing until {@link #upTo} tells
+   * Starts the reader thread at {@code offset}. The thread reads nothing until {@link #readUpTo} tells
    * it how far to read.
    */
   LogReread start(long offset) {
@@ -65,7 +65,7 @@ final class LogReread implements AutoCloseable {
     try {
       readFrom(from);
     } finally {
-      over = true;
+      exited = true;
     }
   }
 
@@ -88,8 +88,8 @@ final class LogReread implements AutoCloseable {
   }
 
   private SegmentSource open(long at) throws IOException {
-    SegmentedLog held = log.log();
-    SegmentSource source = held == null ? null : held.openTransfer(at);
+    SegmentedLog current = log.log();
+    SegmentSource source = current == null ? null : current.openTransfer(at);
     if (source == null) {
       throw new IOException("the offset is not in the AOF");
     }
@@ -99,7 +99,7 @@ final class LogReread implements AutoCloseable {
   private long readNext(SegmentSource source, long at) throws IOException, InterruptedException {
     SegmentPiece piece = end > at ? source.next(Math.min(ChunkPool.CHUNK_BYTES, end - at)) : null;
     if (piece == null) {
-      environment.parkNanos(NOTHING_DUE_NANOS);
+      environment.parkNanos(IDLE_NANOS);
       return at;
     }
     byte[] bytes = pool.take();
@@ -129,7 +129,7 @@ final class LogReread implements AutoCloseable {
   }
 
   /** Allows reading up to {@code offset}. */
-  void upTo(long offset) {
+  void readUpTo(long offset) {
     end = offset;
   }
 
@@ -142,7 +142,7 @@ final class LogReread implements AutoCloseable {
   }
 
   /** Consumes {@code bytes} bytes of the chunk returned by {@link #next}. */
-  void took(int bytes) {
+  void consume(int bytes) {
     ByteBuffer chunk = chunks.element();
     chunk.position(chunk.position() + bytes);
     if (!chunk.hasRemaining()) {
@@ -154,16 +154,16 @@ final class LogReread implements AutoCloseable {
 
   /** Whether a segment begins at {@code offset}. */
   boolean isSegmentStart(long offset) {
-    SegmentedLog held = log.log();
-    return held != null && held.segments().stream().anyMatch(one -> one.range().start() == offset);
+    SegmentedLog current = log.log();
+    return current != null && current.segments().stream().anyMatch(one -> one.range().start() == offset);
   }
 
   /**
    * Whether the reader thread has released the AOF after {@link #close}. May be called from any
    * thread.
    */
-  boolean isOver() {
-    return over;
+  boolean hasExited() {
+    return exited;
   }
 
   /** Discards the buffered chunks and signals the thread to exit. */

@@ -26,7 +26,7 @@ final class LostMaster {
   private final Keyspace keyspace;
   private final LongSupplier clockMillis;
   private long sentinel;
-  private long patienceMillis;
+  private long failoverWaitMillis;
   private @Nullable MasterLink refused;
   private long refusedSince;
 
@@ -43,7 +43,7 @@ final class LostMaster {
    */
   void watchedBy(Client client, long millis) {
     sentinel = client.id();
-    patienceMillis = millis;
+    failoverWaitMillis = millis;
   }
 
   /**
@@ -79,9 +79,9 @@ final class LostMaster {
 
   private boolean awaitsFailover(MasterLink from) {
     long now = clockMillis.getAsLong();
-    boolean hasComeBack = from.downSinceMillis() > 0;
+    boolean isReconnect = from.downSinceMillis() > 0;
     boolean isWatched = sentinel != 0 && clients.byId(sentinel) != null;
-    if (!hasComeBack || !isWatched) {
+    if (!isReconnect || !isWatched) {
       refused = null;
       return false;
     }
@@ -89,6 +89,6 @@ final class LostMaster {
       refused = from;
       refusedSince = now;
     }
-    return now - refusedSince <= patienceMillis;
+    return now - refusedSince <= failoverWaitMillis;
   }
 }

@@ -30,21 +30,21 @@ public final class MasterDialect {
   private static final long REDISJSON_8_6 = 80580;
 
   private final Supplier<JsonDialect> configured;
-  private final Supplier<JsonDialect> ofDataset;
+  private final Supplier<JsonDialect> datasetDialect;
 
   /**
    * Creates the detector.
    *
    * @param configured the dialect to assume if the master reports no JSON module
    */
-  MasterDialect(Supplier<JsonDialect> configured, Supplier<JsonDialect> ofDataset) {
+  MasterDialect(Supplier<JsonDialect> configured, Supplier<JsonDialect> datasetDialect) {
     this.configured = configured;
-    this.ofDataset = ofDataset;
+    this.datasetDialect = datasetDialect;
   }
 
   /** Determines from a master's HELLO reply which JSON dialect its replication stream uses. */
   public static JsonDialect ofStream(Reply hello, JsonDialect configured) {
-    JsonDialect dialect = named(hello, configured);
+    JsonDialect dialect = detect(hello, configured);
     // The master may have no JSON module now, but load one later. On Redis that can only be
     // RedisJSON, so assume Millrace's own dialect. On Valkey it could be RedisJSON or valkey-json,
     // so the dialect stays unknown.
@@ -58,13 +58,13 @@ public final class MasterDialect {
    * sync. If the master's dialect is known and our dataset uses a different one, this method also
    * forces a full sync.
    */
-  JsonDialect beforePsync(MasterLink link, MasterConnection open) throws IOException {
-    Reply hello = open.askForHello();
-    JsonDialect dialect = named(hello, configured.get());
-    if (dialect != JsonDialect.UNKNOWN && dialect != ofDataset.get()) {
+  JsonDialect beforePsync(MasterLink link, MasterConnection connection) throws IOException {
+    Reply hello = connection.requestHello();
+    JsonDialect dialect = detect(hello, configured.get());
+    if (dialect != JsonDialect.UNKNOWN && dialect != datasetDialect.get()) {
       LOG.info(
           "The master's JSON dialect is {}, which needs a full sync to take effect",
-          dialect.word());
+          dialect.configName());
       link.requireFullSync();
     }
     return ofStream(hello, configured.get());
@@ -74,11 +74,11 @@ public final class MasterDialect {
    * Whether the master uses the dialect of a known JSON module, according to its HELLO reply or our
    * configuration. If so, that dialect still has to be compared with our dataset's.
    */
-  boolean isForeign(MasterConnection open) throws IOException {
-    return named(open.askForHello(), configured.get()) != JsonDialect.UNKNOWN;
+  boolean isForeign(MasterConnection connection) throws IOException {
+    return detect(connection.requestHello(), configured.get()) != JsonDialect.UNKNOWN;
   }
 
-  private static JsonDialect named(Reply hello, JsonDialect otherwise) {
+  private static JsonDialect detect(Reply hello, JsonDialect fallback) {
     for (Reply module : items(field(hello, "modules"))) {
       if (isText(field(module, "name"), "json")) {
         return JsonDialect.VALKEY;
@@ -91,7 +91,7 @@ public final class MasterDialect {
         return version.value() < REDISJSON_8_6 ? JsonDialect.REDIS_8_0 : JsonDialect.REDIS;
       }
     }
-    return otherwise;
+    return fallback;
   }
 
   private static @Nullable Reply field(Reply map, String name) {

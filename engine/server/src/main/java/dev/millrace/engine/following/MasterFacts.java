@@ -78,7 +78,7 @@ final class MasterFacts {
     out.field("slave_priority", condition.mayBePromoted() ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
-    DelayedApply delayed = delay.applying();
+    DelayedApply delayed = delay.delayedApply();
     if (delayed != null) {
       out.field("repl_apply_delay", settings.replApplyDelay.value());
       out.field("repl_apply_state", delayed.state());
@@ -102,9 +102,9 @@ final class MasterFacts {
     out.field("slave_read_repl_offset", stream.offset() + queue.waitingBytes());
     out.field("slave_repl_offset", stream.offset());
     if (syncing) {
-      out.field("master_sync_total_bytes", Math.max(0, link.copyBytes()));
-      out.field("master_sync_read_bytes", link.copyBytesRead());
-      out.field("master_sync_left_bytes", Math.max(0, link.copyBytes()) - link.copyBytesRead());
+      out.field("master_sync_total_bytes", Math.max(0, link.rdbBytes()));
+      out.field("master_sync_read_bytes", link.rdbBytesRead());
+      out.field("master_sync_left_bytes", Math.max(0, link.rdbBytes()) - link.rdbBytesRead());
       out.field("master_sync_stream_ahead_bytes", link.streamAheadBytes());
       out.field("master_sync_last_io_seconds_ago", link.silentSeconds());
     }
@@ -134,7 +134,7 @@ final class MasterFacts {
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
-    boolean isCurrent = millis < AgeWatch.CURRENT_MILLIS && !condition.age().isStale();
+    boolean isCurrent = millis < AgeWatch.CAUGHT_UP_MILLIS && !condition.age().isStale();
     if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }

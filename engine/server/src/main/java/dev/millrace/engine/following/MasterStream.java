@@ -32,7 +32,7 @@ final class MasterStream implements AutoCloseable {
   private final Client client;
   private final CommandTrial trial;
   private final LongSupplier clockMillis;
-  private final Runnable unitEnd;
+  private final Runnable onUnitEnd;
   private final FailedCommands failures;
   private final StreamDecoder decoder;
   private final StreamDecoder.Target run = this::run;
@@ -49,7 +49,7 @@ final class MasterStream implements AutoCloseable {
    * Creates an instance that applies the master's commands.
    *
    * @param client the client that represents the master; its replies are discarded
-   * @param unitEnd called after each command or transaction has been appended to our replication
+   * @param onUnitEnd called after each command or transaction has been appended to our replication
    *     stream
    * @param failures notified when a command fails, before that command is appended
    */
@@ -61,7 +61,7 @@ final class MasterStream implements AutoCloseable {
       CommandLookup lookup,
       CommandTrial trial,
       LongSupplier clockMillis,
-      Runnable unitEnd,
+      Runnable onUnitEnd,
       FailedCommands failures) {
     this.dispatcher = dispatcher;
     this.stream = stream;
@@ -70,7 +70,7 @@ final class MasterStream implements AutoCloseable {
     this.client = client;
     this.trial = trial;
     this.clockMillis = clockMillis;
-    this.unitEnd = unitEnd;
+    this.onUnitEnd = onUnitEnd;
     this.failures = failures;
     this.decoder = new StreamDecoder(lookup);
   }
@@ -126,7 +126,7 @@ final class MasterStream implements AutoCloseable {
     // key expires.
     keyspace.expiryMode(ExpiryMode.IGNORE);
     try {
-      decoder.take(bytes, from, length, run);
+      decoder.decode(bytes, from, length, run);
     } finally {
       keyspace.expiryMode(before);
       keyspace.skipped().logGrowth();
@@ -174,14 +174,14 @@ final class MasterStream implements AutoCloseable {
     }
     if (unit.count() > 0) {
       unit.select(0, unitBegin);
-      passOn(unitBegin.wireAddress(), unit.filled());
+      advanceStream(unitBegin.wireAddress(), unit.filled());
       unit.clear();
     }
-    passOn(request.wireAddress(), request.wireLength());
-    unitEnd.run();
+    advanceStream(request.wireAddress(), request.wireLength());
+    onUnitEnd.run();
   }
 
-  private void passOn(long address, long bytes) {
+  private void advanceStream(long address, long bytes) {
     if (rereading) {
       appliedOffset += bytes;
       databaseApplied = client.database();

@@ -35,7 +35,7 @@ final class MasterStreamQueue implements Slice {
   private final Clients clients;
   private final BooleanSupplier isSnapshotCongested;
   private final ArrayDeque<Chunk> received = new ArrayDeque<>();
-  private boolean brokenOff;
+  private boolean disconnected;
 
   /** Received bytes that have not been processed yet. */
   private record Chunk(MasterLink from, byte[] bytes, int length, Runnable done) {}
@@ -81,11 +81,11 @@ final class MasterStreamQueue implements Slice {
     for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(); i++) {
       applyNext();
     }
-    renewLinkForDelay();
+    reconnectIfDelayToggled();
     boolean more = !isSnapshotCongested.getAsBoolean() && delay.run(nowMillis);
-    UnsupportedCommandException due = delay.unsupported();
-    if (due != null) {
-      stuckAt(due);
+    UnsupportedCommandException unsupported = delay.unsupported();
+    if (unsupported != null) {
+      stuckAt(unsupported);
     }
     return more || canContinue();
   }
@@ -95,7 +95,7 @@ final class MasterStreamQueue implements Slice {
    * replication lag.
    */
   @Override
-  public boolean mayRest() {
+  public boolean mayPause() {
     return false;
   }
 
@@ -107,10 +107,10 @@ final class MasterStreamQueue implements Slice {
    * Forces a reconnect if {@code repl-apply-delay} was turned on or off. That change takes effect
    * only when the master link connects.
    */
-  private void renewLinkForDelay() {
+  private void reconnectIfDelayToggled() {
     MasterLink open = link.get();
     if (open != null && open.isConnected() && position.isDelayOutdated()) {
-      open.breakOff();
+      open.disconnect();
     }
   }
 
@@ -125,7 +125,7 @@ final class MasterStreamQueue implements Slice {
     Chunk chunk = received.remove();
     long before = stream.offset();
     try {
-      if (link.is(chunk.from) && !brokenOff) {
+      if (link.is(chunk.from) && !disconnected) {
         if (delay.isOn()) {
           delay.journal(chunk.bytes, chunk.length);
         } else {
@@ -139,18 +139,18 @@ final class MasterStreamQueue implements Slice {
     } catch (UnsupportedCommandException e) {
       stuckAt(e);
       chunk.from.acks().applied(stream.offset());
-      breakOff(chunk.from, e);
+      disconnect(chunk.from, e);
     } catch (IOException e) {
       LOG.error("dropping the link to the master: {}", e.getMessage());
-      breakOff(chunk.from, e);
+      disconnect(chunk.from, e);
     } finally {
       chunk.done.run();
     }
   }
 
-  private void breakOff(MasterLink from, IOException why) {
-    brokenOff = true;
-    from.breakOff(String.valueOf(why.getMessage()));
+  private void disconnect(MasterLink from, IOException why) {
+    disconnected = true;
+    from.disconnect(String.valueOf(why.getMessage()));
   }
 
   private void stuckAt(UnsupportedCommandException command) {
@@ -164,7 +164,7 @@ final class MasterStreamQueue implements Slice {
 
   /** Prepares for a new connection at our offset, discarding any partial command or transaction. */
   void restart() {
-    brokenOff = false;
+    disconnected = false;
     if (delay.isOn()) {
       delay.restart();
     } else {

@@ -53,20 +53,20 @@ final class MasterVetting {
    *
    * @throws IOException with the reason if PSYNC must not be sent yet
    */
-  void beforePsync(MasterLink link, long ownOffset, MasterConnection open)
+  void beforePsync(MasterLink link, long ownOffset, MasterConnection connection)
       throws IOException, InterruptedException {
-    PositionQuery query = new PositionQuery(open, executor.environment());
-    DataAge.Sample sample = query.ask(ownOffset);
-    JsonDialect ofBase =
-        query.isAnsweredByMillrace() ? JsonDialect.MILLRACE : dialect.beforePsync(link, open);
+    PositionQuery query = new PositionQuery(connection, executor.environment());
+    DataAge.Sample sample = query.sample(ownOffset);
+    JsonDialect baseDialect =
+        query.isAnsweredByMillrace() ? JsonDialect.MILLRACE : dialect.beforePsync(link, connection);
     // Do not treat a master as unrelated while it is loading. Its replication IDs may still change,
     // and it will refuse PSYNC anyway.
     boolean mayBeUnrelated =
         sample != null
             && former.isAtRiskFrom(sample.position().id(), null)
-            && !open.ask("PING").startsWith("-LOADING");
-    MasterHistory history = mayBeUnrelated ? MasterHistory.askedOf(open) : null;
-    Findings findings = new Findings(link, sample, query.isAnsweredByMillrace(), ofBase, history);
+            && !connection.request("PING").startsWith("-LOADING");
+    MasterHistory history = mayBeUnrelated ? MasterHistory.query(connection) : null;
+    Findings findings = new Findings(link, sample, query.isAnsweredByMillrace(), baseDialect, history);
     if (!link.isClosed()) {
       latest = findings;
     }
@@ -77,7 +77,7 @@ final class MasterVetting {
       // Millrace.
       Findings before = accepted;
       if (findings.isMillrace && before != null && before.isMillrace) {
-        former.awaitFailover(link);
+        former.refuseIfFailoverExpected(link);
       }
       former.save(link);
     }
@@ -104,8 +104,8 @@ final class MasterVetting {
     return findings != null && findings.link == link ? findings.dialect : JsonDialect.MILLRACE;
   }
 
-  boolean hasForeignDialect(MasterConnection open) throws IOException {
-    return dialect.isForeign(open);
+  boolean hasForeignDialect(MasterConnection connection) throws IOException {
+    return dialect.isForeign(connection);
   }
 
   /**
@@ -119,7 +119,7 @@ final class MasterVetting {
       accepted = findings;
       DataAge.Sample sample = findings.sample;
       if (sample != null) {
-        executor.submit(() -> ageWatch.connecting(link, sample));
+        executor.submit(() -> ageWatch.onHandshakeSample(link, sample));
       }
     }
   }

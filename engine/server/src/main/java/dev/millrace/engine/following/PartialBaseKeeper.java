@@ -36,14 +36,14 @@ final class PartialBaseKeeper implements AutoCloseable {
    * The partial snapshot, and the AOF in whose directory it is stored. If there is no AOF, the
    * snapshot is in an unlinked temporary file.
    */
-  private record Kept(PartialBase partial, @Nullable SegmentedLog log) {}
+  private record Retained(PartialBase partial, @Nullable SegmentedLog log) {}
 
   private final DiskLog disk;
   private final Supplier<Path> directory;
   private final BackgroundThread thread;
-  private final Semaphore turn = new Semaphore(1);
+  private final Semaphore fileLock = new Semaphore(1);
   // Written only while holding the semaphore.
-  private volatile @Nullable Kept kept;
+  private volatile @Nullable Retained retained;
   private @Nullable IOException lastWriteFailure;
 
   /**
@@ -65,7 +65,7 @@ final class PartialBaseKeeper implements AutoCloseable {
     SegmentedLog log = disk.log();
     try {
       PartialBase found = log == null ? null : PartialBase.findIn(log);
-      kept = found == null ? null : new Kept(found, log);
+      retained = found == null ? null : new Retained(found, log);
     } catch (IOException e) {
       LOG.warn("Cannot resume the full sync from before this start: {}", FileTrouble.of(e));
     }
@@ -75,10 +75,10 @@ final class PartialBaseKeeper implements AutoCloseable {
    * Describes the partial snapshot that a master can be asked to resume, or returns null if there
    * is none.
    */
-  @Nullable BasePart heldPart() throws InterruptedException {
-    turn.acquire();
+  @Nullable BasePart receivedPart() throws InterruptedException {
+    fileLock.acquire();
     try {
-      Kept held = kept;
+      Retained held = retained;
       if (held == null) {
         return null;
       }
@@ -88,7 +88,7 @@ final class PartialBaseKeeper implements AutoCloseable {
       LOG.warn("Cannot resume the full sync: {}", FileTrouble.of(e));
       return null;
     } finally {
-      giveBack();
+      release();
     }
   }
 
@@ -98,24 +98,24 @@ final class PartialBaseKeeper implements AutoCloseable {
    *
    * @return null if no file can be created; the transfer is then not resumable
    */
-  @Nullable CopyStore lend(MasterLink link, BasePart start, @Nullable SegmentedLog log)
+  @Nullable CopyStore acquire(MasterLink link, BasePart start, @Nullable SegmentedLog log)
       throws IOException, InterruptedException {
-    turn.acquire();
-    CopyStore lent = null;
+    fileLock.acquire();
+    CopyStore store = null;
     try {
-      FullSync.require(!link.isClosed());
-      PartialBase partial = start.isResumed() ? continued(start, log) : begun(start.base(), log);
-      lent = partial == null ? null : new ResumableCopyLog(log, partial, link, this::giveBack);
-      return lent;
+      FullSync.requireCurrentLink(!link.isClosed());
+      PartialBase partial = start.isResumed() ? resume(start, log) : create(start.base(), log);
+      store = partial == null ? null : new ResumableCopyLog(log, partial, link, this::release);
+      return store;
     } finally {
-      if (lent == null) {
-        giveBack();
+      if (store == null) {
+        release();
       }
     }
   }
 
-  private PartialBase continued(BasePart start, @Nullable SegmentedLog log) throws IOException {
-    Kept held = kept;
+  private PartialBase resume(BasePart start, @Nullable SegmentedLog log) throws IOException {
+    Retained held = retained;
     if (held == null || held.log != log || !held.partial.part().equals(start)) {
       discard();
       throw new IOException("the partial base that the master resumes is no longer held");
@@ -123,18 +123,18 @@ final class PartialBaseKeeper implements AutoCloseable {
     return held.partial;
   }
 
-  private @Nullable PartialBase begun(BaseIdentity base, @Nullable SegmentedLog log)
+  private @Nullable PartialBase create(BaseIdentity base, @Nullable SegmentedLog log)
       throws IOException {
     discard();
     PartialBase partial =
-        log == null ? nameless(base) : log.isInMemory() ? null : PartialBase.createIn(log, base);
+        log == null ? createAnonymous(base) : log.isInMemory() ? null : PartialBase.createIn(log, base);
     if (partial == null) {
       LOG.warn(
           "This full sync starts again if its link breaks. To be resumed, it needs a writable {} with room for twice the {} bytes of the master's base",
           directory.get(),
           base.bytes());
     } else {
-      kept = new Kept(partial, log);
+      retained = new Retained(partial, log);
     }
     return partial;
   }
@@ -144,7 +144,7 @@ final class PartialBaseKeeper implements AutoCloseable {
    * sync then continues without this file, and cannot be resumed. The failure is not fatal, because
    * a replica that has no AOF must be able to sync even if its disk is unusable.
    */
-  private @Nullable PartialBase nameless(BaseIdentity base) {
+  private @Nullable PartialBase createAnonymous(BaseIdentity base) {
     // Create no file if the previous one could not be written, because this one would probably fail
     // too. For example, a disk quota may be exhausted, which the check for free space cannot
     // detect.
@@ -152,7 +152,7 @@ final class PartialBaseKeeper implements AutoCloseable {
     lastWriteFailure = null;
     if (failure == null) {
       try {
-        return PartialBase.createNameless(directory.get(), base);
+        return PartialBase.createAnonymous(directory.get(), base);
       } catch (IOException e) {
         failure = e;
       }
@@ -161,25 +161,25 @@ final class PartialBaseKeeper implements AutoCloseable {
     return null;
   }
 
-  private void giveBack() {
-    Kept held = kept;
+  private void release() {
+    Retained held = retained;
     if (held != null && !held.partial.isOpen()) {
       lastWriteFailure = held.partial.writeFailure();
-      kept = null;
+      retained = null;
     }
-    turn.release();
+    fileLock.release();
   }
 
   /** Deletes the partial snapshot, because this link's master chose not to resume it. */
-  void notNeededBy(MasterLink link) throws InterruptedException {
-    turn.acquire();
+  void discardFor(MasterLink link) throws InterruptedException {
+    fileLock.acquire();
     try {
       // A closed link must not delete the file, which may now belong to a newer link.
       if (!link.isClosed()) {
         discard();
       }
     } finally {
-      giveBack();
+      release();
     }
   }
 
@@ -187,18 +187,18 @@ final class PartialBaseKeeper implements AutoCloseable {
    * Deletes the partial snapshot in the background if it is no longer usable or the disk is full.
    * Runs on the executor thread and never blocks.
    */
-  void review(boolean isReplica) {
-    Kept held = kept;
+  void discardIfUnusable(boolean isReplica) {
+    Retained held = retained;
     if (held == null) {
       return;
     }
     boolean isUnwanted =
         !isReplica || held.log != disk.log() || disk.state() == JournalState.DISK_FULL;
-    if (isUnwanted && turn.tryAcquire()) {
+    if (isUnwanted && fileLock.tryAcquire()) {
       thread.run(
           () -> {
             held.partial.discard();
-            giveBack();
+            release();
             return held;
           },
           (_, _) -> {});
@@ -206,8 +206,8 @@ final class PartialBaseKeeper implements AutoCloseable {
   }
 
   private void discard() {
-    Kept held = kept;
-    kept = null;
+    Retained held = retained;
+    retained = null;
     if (held != null) {
       held.partial.discard();
     }
@@ -220,14 +220,14 @@ final class PartialBaseKeeper implements AutoCloseable {
   @Override
   public void close() {
     thread.close();
-    Kept held = kept;
-    if (held != null && turn.tryAcquire()) {
+    Retained held = retained;
+    if (held != null && fileLock.tryAcquire()) {
       try {
         held.partial.close();
       } catch (IOException e) {
         LOG.warn("Cannot close the partial base: {}", FileTrouble.of(e));
       } finally {
-        giveBack();
+        release();
       }
     }
   }

@@ -30,7 +30,7 @@ final class Rejoin {
   // The replication history that the master reported last, and the target of the last rollback if
   // that rollback failed.
   private volatile @Nullable MasterHistory master;
-  private volatile @Nullable ForkPoint missed;
+  private volatile @Nullable ForkPoint failedTarget;
 
   /**
    * Creates the instance.
@@ -47,48 +47,48 @@ final class Rejoin {
    * Chooses the replication ID and offset to request in PSYNC. Rolls this server back first if
    * necessary.
    *
-   * @param here our current position
+   * @param local our current position
    * @return the position to request, which is our current one if there is no better one; null to
    *     retry later
    */
-  @Nullable Position meet(MasterLink link, Position here, MasterHistory past)
+  @Nullable Position choosePosition(MasterLink link, Position local, MasterHistory masterHistory)
       throws InterruptedException {
-    master = past;
+    master = masterHistory;
     ReplicationHistory ours = executor.call(history);
-    ForkPoint fork = ForkPoint.of(ours, here.offset(), past.history(), past.offset());
+    ForkPoint fork = ForkPoint.of(ours, local.offset(), masterHistory.history(), masterHistory.offset());
     if (fork == null) {
-      return here;
+      return local;
     }
-    if (fork.offset() == here.offset()) {
-      return new Position(fork.id(), here.offset(), false);
+    if (fork.offset() == local.offset()) {
+      return new Position(fork.id(), local.offset(), false);
     }
-    if (fork.offset() == past.offset() && fork.id().equals(past.history().id())) {
-      return behind(here, past);
+    if (fork.offset() == masterHistory.offset() && fork.id().equals(masterHistory.history().id())) {
+      return onMasterBehind(local, masterHistory);
     }
-    if (fork.equals(missed)) {
-      return here;
+    if (fork.equals(failedTarget)) {
+      return local;
     }
-    if (fork.offset() < past.heldFrom()) {
+    if (fork.offset() < masterHistory.oldestOffset()) {
       LOG.warn(
           "this server diverged from its master at offset {}, and the master no longer"
               + " has the replication stream from there: a full sync is needed",
           fork.offset());
-      return here;
+      return local;
     }
     try {
       long offset = rollback.run(link, fork);
-      missed = null;
+      failedTarget = null;
       return new Position(fork.id(), offset, false);
     } catch (IOException | RuntimeException e) {
       // Remember that the rollback to this point failed, so that we do not try it again. If the
       // link was closed, however, the rollback was only interrupted, and a later link may retry it.
-      missed = link.isClosed() ? null : fork;
+      failedTarget = link.isClosed() ? null : fork;
       LOG.warn(
           "this server diverged from its master at offset {} and cannot roll back, so"
               + " a full sync is needed: {}",
           fork.offset(),
           e.getMessage());
-      return here;
+      return local;
     }
   }
 
@@ -96,16 +96,16 @@ final class Rejoin {
    * Handles a master that has the same replication history as we do, but a lower offset. If the
    * master is itself a replica, it may just be lagging, so this returns null to retry later.
    */
-  private static @Nullable Position behind(Position here, MasterHistory past) {
-    if (!past.isReplica()) {
+  private static @Nullable Position onMasterBehind(Position local, MasterHistory masterHistory) {
+    if (!masterHistory.isReplica()) {
       // The master has lost its latest writes but kept its replication ID. Send PSYNC now. If we
       // waited, the master would reach our offset with writes that differ from ours.
-      return here;
+      return local;
     }
     LOG.info(
         "the master, itself a replica, is at offset {} and this server at {}: retrying",
-        past.offset(),
-        here.offset());
+        masterHistory.offset(),
+        local.offset());
     return null;
   }
 
@@ -114,9 +114,9 @@ final class Rejoin {
    * has not reported its history, the result contains only that ID. May be called from any thread.
    */
   ReplicationHistory historyOf(ReplicationId id) {
-    MasterHistory told = master;
-    return told != null && told.history().id().equals(id)
-        ? told.history()
+    MasterHistory reported = master;
+    return reported != null && reported.history().id().equals(id)
+        ? reported.history()
         : ReplicationHistory.ofMaster(id);
   }
 }

@@ -23,13 +23,13 @@ final class ReplicaPosition {
   }
 
   /** Starts or stops the delay as configured. Called when a master link starts. */
-  void adaptDelay() {
-    delay.adapt(!condition.isDiverged());
+  void reconfigureDelay() {
+    delay.reconfigure(!condition.isDiverged());
   }
 
-  /** Whether {@link #adaptDelay} would change anything. */
+  /** Whether {@link #reconfigureDelay} would change anything. */
   boolean isDelayOutdated() {
-    return delay.isOutdated(!condition.isDiverged());
+    return delay.needsReconfigure(!condition.isDiverged());
   }
 
   /**

@@ -84,7 +84,7 @@ final class ReplicaRole implements Role {
 
   @Override
   public void follow(ReplicaOf master) {
-    stream.dismissReplicas();
+    stream.disconnectReplicas();
     follow(master, links.to(master));
   }
 
@@ -93,18 +93,18 @@ final class ReplicaRole implements Role {
     // Disconnect our replicas only after the failover target has replied, because the target is one
     // of them. If it has "replica-serve-stale-data no" and loses its link to us, it rejects our
     // handshake.
-    follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.dismissReplicas())));
+    follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.disconnectReplicas())));
   }
 
   private void follow(ReplicaOf master, MasterLink started) {
     endLink();
     settings.replicaof.value(master);
-    stream.handOver();
+    stream.becomeReplica();
     queue.restart();
 
     link.set(started);
     listeners.roleChanged().run();
-    if (master.equals(ReplicaOf.AWAITED)) {
+    if (master.equals(ReplicaOf.PENDING_ELECTION)) {
       LOG.info("replica at offset {}, waiting for a master to be assigned", stream.end());
       return;
     }
@@ -124,7 +124,7 @@ final class ReplicaRole implements Role {
     position.endDelay();
 
     settings.replicaof.value(ReplicaOf.NO_ONE);
-    stream.takeOver();
+    stream.becomeMaster();
     listeners.roleChanged().run();
     LOG.info("MASTER MODE enabled at offset {}: {}", stream.end(), stream.history());
   }

@@ -24,26 +24,26 @@ final class ResumableCopyLog implements CopyStore {
   private final PartialBase partial;
   private final BasePart start;
   private final MasterLink link;
-  private final Runnable giveBack;
+  private final Runnable onClose;
   private @Nullable BaseDraft draft;
 
   /**
    * Creates a store that appends to a partial snapshot borrowed from {@link PartialBaseKeeper}.
    *
    * @param log the AOF whose directory contains the file; null if there is no AOF
-   * @param giveBack called once, when this store is closed
+   * @param onClose called once, when this store is closed
    */
   ResumableCopyLog(
-      @Nullable SegmentedLog log, PartialBase partial, MasterLink link, Runnable giveBack) {
+      @Nullable SegmentedLog log, PartialBase partial, MasterLink link, Runnable onClose) {
     this.log = log;
     this.partial = partial;
     this.start = partial.part();
     this.link = link;
-    this.giveBack = giveBack;
+    this.onClose = onClose;
   }
 
   @Override
-  public @Nullable SegmentedLog former() {
+  public @Nullable SegmentedLog oldLog() {
     return log;
   }
 
@@ -67,7 +67,7 @@ final class ResumableCopyLog implements CopyStore {
     ChannelCopy.drain(rdb, partial);
     if (isResumed()) {
       // Only a resumed transfer needs this check. An uninterrupted one is verified as it arrives.
-      partial.verify(() -> FullSync.require(!link.isClosed()));
+      partial.verify(() -> FullSync.requireCurrentLink(!link.isClosed()));
     }
     return start.base().bytes();
   }
@@ -83,17 +83,17 @@ final class ResumableCopyLog implements CopyStore {
   }
 
   @Override
-  public void force() throws IOException {
+  public void fsync() throws IOException {
     if (log == null) {
       partial.discard();
       return;
     }
     draft = partial.toRestartBase(log);
-    draft.force();
+    draft.fsync();
   }
 
   @Override
-  public void replaceFormer(ReplicationHistory history) throws IOException {
+  public void replaceOldLog(ReplicationHistory history) throws IOException {
     if (log != null) {
       log.restart(Objects.requireNonNull(draft), history);
     }
@@ -106,7 +106,7 @@ final class ResumableCopyLog implements CopyStore {
         draft.close();
       }
     } finally {
-      giveBack.run();
+      onClose.run();
     }
   }
 }

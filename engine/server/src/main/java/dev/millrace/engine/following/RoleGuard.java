@@ -33,12 +33,12 @@ public final class RoleGuard implements Gatekeeper {
   }
 
   @Override
-  public @Nullable String refusal(Command command, Asked asked) {
-    String refusal = link.isSet() ? ofReplica(command) : null;
-    return refusal != null ? refusal : whileLoading(command);
+  public @Nullable String refusal(Command command, Context asked) {
+    String refusal = link.isSet() ? replicaRefusal(command) : null;
+    return refusal != null ? refusal : loadingRefusal(command);
   }
 
-  private @Nullable String ofReplica(Command command) {
+  private @Nullable String replicaRefusal(Command command) {
     if (command.isWrite() && settings.replicaReadOnly.value()) {
       return "READONLY You can't write against a read only replica.";
     }
@@ -64,8 +64,8 @@ public final class RoleGuard implements Gatekeeper {
     return null;
   }
 
-  private @Nullable String whileLoading(Command command) {
-    if (loading.yieldsToRoleChange() && command.has(Trait.CHANGES_ROLE)) {
+  private @Nullable String loadingRefusal(Command command) {
+    if (loading.allowsRoleChange() && command.has(Trait.CHANGES_ROLE)) {
       return null;
     }
     if (loading.isBlocking() && !command.has(CommandFlag.LOADING)) {

@@ -53,7 +53,7 @@ final class Rollback {
   private final ExecutorCalls executor;
   private final RollbackStart start;
   private final CopyTakeover takeover;
-  private final DatasetSwitch switching;
+  private final DatasetSwitch datasetSwitch;
   private final DiskLog disk;
   private final RollbackProgress progress;
   private final SecondDatasetRoom room;
@@ -64,7 +64,7 @@ final class Rollback {
       ExecutorCalls executor,
       RollbackStart start,
       CopyTakeover takeover,
-      DatasetSwitch switching,
+      DatasetSwitch datasetSwitch,
       DiskLog disk,
       RollbackProgress progress,
       SecondDatasetRoom room) {
@@ -74,7 +74,7 @@ final class Rollback {
     this.executor = executor;
     this.start = start;
     this.takeover = takeover;
-    this.switching = switching;
+    this.datasetSwitch = datasetSwitch;
     this.disk = disk;
     this.progress = progress;
     this.room = room;
@@ -88,14 +88,14 @@ final class Rollback {
    * @throws IOException with the reason if the rollback is not possible
    */
   long run(MasterLink link, ForkPoint fork) throws IOException, InterruptedException {
-    RollbackStart.Terms terms = executor.call(start::terms);
-    SegmentedLog log = terms.log();
+    RollbackStart.State state = executor.call(start::captureState);
+    SegmentedLog log = state.log();
     if (log == null) {
-      throw new IOException(terms.refusal());
+      throw new IOException(state.refusal());
     }
     try {
-      begin(link, terms, log);
-      return rollBackTo(link, fork, terms, log);
+      begin(link, state, log);
+      return rollBackTo(link, fork, state, log);
     } finally {
       progress.end();
       executor.submit(() -> takeover.endLoading(link));
@@ -107,10 +107,10 @@ final class Rollback {
    * prevents new base snapshots. After a new snapshot, the server might delete the older one that
    * the rollback must load.
    */
-  private void begin(MasterLink link, RollbackStart.Terms terms, SegmentedLog log)
+  private void begin(MasterLink link, RollbackStart.State state, SegmentedLog log)
       throws IOException, InterruptedException {
     requireCurrentLink(executor.call(() -> start.begin(link)));
-    while (!executor.call(start::isLogFree) || log.writtenOffset() < terms.end()) {
+    while (!executor.call(start::isLogFree) || log.writtenOffset() < state.end()) {
       if (link.isClosed() || !disk.isWriting()) {
         throw new IOException("the replication stream could not be written to the AOF completely");
       }
@@ -118,19 +118,19 @@ final class Rollback {
     }
   }
 
-  private static void requireCurrentLink(boolean stillOurs) throws IOException {
-    if (!stillOurs) {
+  private static void requireCurrentLink(boolean isCurrent) throws IOException {
+    if (!isCurrent) {
       throw new IOException("this server no longer replicates from that master");
     }
   }
 
   private long rollBackTo(
-      MasterLink link, ForkPoint fork, RollbackStart.Terms terms, SegmentedLog log)
+      MasterLink link, ForkPoint fork, RollbackStart.State state, SegmentedLog log)
       throws IOException, InterruptedException {
     BaseInfo base = baseBefore(log, fork.offset());
     long from = base == null ? 0 : base.offset();
-    try (PastDataset past = new PastDataset(environment, config, plugins, terms.policy());
-        IncomingDataset next = new IncomingDataset(environment, config, terms.policy())) {
+    try (PastDataset past = new PastDataset(environment, config, plugins, state.policy());
+        IncomingDataset next = new IncomingDataset(environment, config, state.policy())) {
       long offset;
       int database;
       LogCut cut;
@@ -139,7 +139,7 @@ final class Rollback {
           throw new IOException("the AOF from offset " + from + " is no longer retained");
         }
         log.checks().requireIntactFrom(from);
-        offset = UnitPlaces.lastEnd(log, new UnitScanner(), fork.offset());
+        offset = UnitPlaces.lastBoundary(log, new UnitScanner(), fork.offset());
         long bytes = (base == null ? 0 : base.bytes()) + offset - from;
         progress.begin(offset, bytes);
         LOG.info(
@@ -147,23 +147,23 @@ final class Rollback {
                 + " replaying from {}",
             fork.offset(),
             base == null ? "the start of the replication stream" : "the base at offset " + from);
-        boolean beside = terms.keys() == 0 || room.suffices(terms.usedBytes());
-        if (!beside) {
-          empty(link, terms, bytes);
+        boolean alongside = state.keys() == 0 || room.hasRoomFor(state.usedBytes());
+        if (!alongside) {
+          flushOldDataset(link, state, bytes);
         }
-        database = past.load(log, base, offset, new Watch(link, past, beside));
+        database = past.load(log, base, offset, new LoadMonitor(link, past, alongside));
         cut = new LogCut(log, new ForkPoint(fork.id(), offset));
       }
       try (cut) {
         past.moveTo(next.keyspace);
-        ReplicationHistory history = terms.history().backAt(new ForkPoint(fork.id(), offset));
-        switching.run(
+        ReplicationHistory history = state.history().rolledBackTo(new ForkPoint(fork.id(), offset));
+        datasetSwitch.run(
             link,
-            new ShorterLog(log, cut, base),
+            new TruncatedLog(log, cut, base),
             new DatasetSwitch.Next(next, past.libraries(), offset, database, history, false));
       }
-      room.sufficed();
-      logDiscardedWrites(terms, offset, cut);
+      room.onLoadSucceeded();
+      logDiscardedWrites(state, offset, cut);
       return offset;
     }
   }
@@ -185,16 +185,16 @@ final class Rollback {
   }
 
   /** Flushes the old dataset to free memory for the new one. */
-  private void empty(MasterLink link, RollbackStart.Terms terms, long bytes)
+  private void flushOldDataset(MasterLink link, RollbackStart.State state, long bytes)
       throws IOException, InterruptedException {
-    try (IncomingDataset nothing = new IncomingDataset(environment, config, terms.policy())) {
-      nothing.handOver();
-      requireCurrentLink(executor.call(() -> takeover.empty(link, nothing, bytes)));
+    try (IncomingDataset emptyDataset = new IncomingDataset(environment, config, state.policy())) {
+      emptyDataset.handOver();
+      requireCurrentLink(executor.call(() -> takeover.empty(link, emptyDataset, bytes)));
     }
   }
 
-  private void logDiscardedWrites(RollbackStart.Terms terms, long offset, LogCut cut) {
-    long bytes = terms.end() - offset;
+  private void logDiscardedWrites(RollbackStart.State state, long offset, LogCut cut) {
+    long bytes = state.end() - offset;
     long millis = progress.done(bytes);
     LOG.warn(
         "discarded {} bytes of the replication stream, from offset {} to {}, which the"
@@ -202,37 +202,37 @@ final class Rollback {
             + " aof dump shows them. The rollback took {} ms.",
         bytes,
         offset,
-        terms.end(),
+        state.end(),
         cut.file(),
         millis);
   }
 
   /** The AOF truncated at the divergence point. */
-  private record ShorterLog(SegmentedLog former, LogCut cut, @Nullable BaseInfo base)
+  private record TruncatedLog(SegmentedLog oldLog, LogCut cut, @Nullable BaseInfo base)
       implements DatasetSwitch.NextLog {
     @Override
-    public boolean isPossible(boolean isFormerComplete) {
-      return isFormerComplete
-          && (base == null ? former.bases().isEmpty() : former.bases().contains(base));
+    public boolean canReplace(boolean isOldLogComplete) {
+      return isOldLogComplete
+          && (base == null ? oldLog.bases().isEmpty() : oldLog.bases().contains(base));
     }
 
     @Override
-    public void replaceFormer(ReplicationHistory history) throws IOException {
+    public void replaceOldLog(ReplicationHistory history) throws IOException {
       cut.rollBack();
     }
   }
 
   /** Reports load progress, and aborts the load if the link is closed or memory runs out. */
-  private final class Watch implements LoadProgress {
+  private final class LoadMonitor implements LoadProgress {
     private final MasterLink link;
     private final PastDataset past;
-    private final boolean beside;
+    private final boolean alongside;
     private long nextMemoryCheck;
 
-    Watch(MasterLink link, PastDataset past, boolean beside) {
+    LoadMonitor(MasterLink link, PastDataset past, boolean alongside) {
       this.link = link;
       this.past = past;
-      this.beside = beside;
+      this.alongside = alongside;
     }
 
     @Override
@@ -240,13 +240,13 @@ final class Rollback {
       progress.read(bytes);
       takeover.progressed(bytes, past.usedBytes());
       if (link.isClosed()) {
-        throw new GivenUpException("the master link was closed");
+        throw new LoadAbortedException("the master link was closed");
       }
-      if (beside && bytes >= nextMemoryCheck) {
-        nextMemoryCheck = bytes + SecondDatasetRoom.LOOK_EVERY_BYTES;
-        if (!room.isLeft()) {
-          room.lacked();
-          throw new GivenUpException("there is not enough memory for two datasets");
+      if (alongside && bytes >= nextMemoryCheck) {
+        nextMemoryCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;
+        if (!room.hasRoomLeft()) {
+          room.onOutOfMemory();
+          throw new LoadAbortedException("there is not enough memory for two datasets");
         }
       }
     }
@@ -258,10 +258,10 @@ final class Rollback {
   }
 
   /** Thrown to abort a load. */
-  static final class GivenUpException extends RuntimeException {
+  static final class LoadAbortedException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    GivenUpException(String reason) {
+    LoadAbortedException(String reason) {
       super(reason);
     }
   }

@@ -12,13 +12,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class RollbackProgress {
   /** A rollback in progress: its target offset and the total bytes to read. */
-  private record UnderWay(long offset, long totalBytes, long startedNanos) {}
+  private record InProgress(long offset, long totalBytes, long startedNanos) {}
 
   /** A completed rollback. */
-  private record Done(long offset, long bytesGivenUp, long millis) {}
+  private record Done(long offset, long bytesDiscarded, long millis) {}
 
   private final Environment environment;
-  private volatile @Nullable UnderWay underWay;
+  private volatile @Nullable InProgress inProgress;
   private volatile @Nullable Done last;
   private volatile long readBytes;
 
@@ -29,7 +29,7 @@ final class RollbackProgress {
   /** Starts tracking a rollback to {@code offset}. */
   void begin(long offset, long totalBytes) {
     readBytes = 0;
-    underWay = new UnderWay(offset, totalBytes, environment.nanoTime());
+    inProgress = new InProgress(offset, totalBytes, environment.nanoTime());
   }
 
   /** Records the total bytes read from the base snapshot and the AOF segments. */
@@ -42,34 +42,34 @@ final class RollbackProgress {
    *
    * @return its duration in milliseconds
    */
-  long done(long bytesGivenUp) {
-    UnderWay now = underWay;
-    if (now == null) {
+  long done(long bytesDiscarded) {
+    InProgress current = inProgress;
+    if (current == null) {
       throw new IllegalStateException("no rollback is in progress");
     }
-    long millis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - now.startedNanos);
-    last = new Done(now.offset, bytesGivenUp, millis);
+    long millis = TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - current.startedNanos);
+    last = new Done(current.offset, bytesDiscarded, millis);
     return millis;
   }
 
   /** Ends the rollback, whether it succeeded or failed. */
   void end() {
-    underWay = null;
+    inProgress = null;
   }
 
   /** Writes the rollback fields of INFO. */
   void write(InfoWriter out) {
-    UnderWay now = underWay;
-    out.field("master_rollback_in_progress", now == null ? 0 : 1);
-    if (now != null) {
-      out.field("master_rollback_offset", now.offset);
-      out.field("master_rollback_total_bytes", now.totalBytes);
+    InProgress current = inProgress;
+    out.field("master_rollback_in_progress", current == null ? 0 : 1);
+    if (current != null) {
+      out.field("master_rollback_offset", current.offset);
+      out.field("master_rollback_total_bytes", current.totalBytes);
       out.field("master_rollback_read_bytes", readBytes);
     }
     Done before = last;
     if (before != null) {
       out.field("last_rollback_offset", before.offset);
-      out.field("last_rollback_bytes_given_up", before.bytesGivenUp);
+      out.field("last_rollback_bytes_given_up", before.bytesDiscarded);
       out.field("last_rollback_milliseconds", before.millis);
     }
   }

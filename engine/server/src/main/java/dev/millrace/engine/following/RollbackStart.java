@@ -31,7 +31,7 @@ final class RollbackStart {
    * @param usedBytes memory used by those keys
    * @param policy the eviction policy, which determines how entries track access
    */
-  record Terms(
+  record State(
       @Nullable SegmentedLog log,
       String refusal,
       ReplicationHistory history,
@@ -65,9 +65,9 @@ final class RollbackStart {
     this.takeover = takeover;
   }
 
-  Terms terms() {
+  State captureState() {
     String refusal = refusal();
-    return new Terms(
+    return new State(
         refusal.isEmpty() ? disk.log() : null,
         refusal,
         replication.history(),
@@ -97,8 +97,8 @@ final class RollbackStart {
   boolean begin(MasterLink from) {
     boolean mayReadOld =
         config.replication.replDisklessLoad.value() == DisklessLoad.SWAPDB
-            || !Loading.isSeen(config, disk.bytesToRead(replication.offset()));
-    return takeover.beginGoingBack(from, mayReadOld ? Loading.Kind.BESIDE : Loading.Kind.BLOCKING);
+            || !Loading.isVisibleToClients(config, disk.bytesToRead(replication.offset()));
+    return takeover.beginRollback(from, mayReadOld ? Loading.Kind.BESIDE : Loading.Kind.BLOCKING);
   }
 
   /** Whether the AOF is idle, apart from the journal thread that writes it. */

@@ -15,7 +15,7 @@ final class SecondDatasetRoom {
    * While two datasets are in memory, available memory is rechecked each time this many bytes are
    * loaded.
    */
-  static final long LOOK_EVERY_BYTES = 16L << 20;
+  static final long CHECK_INTERVAL_BYTES = 16L << 20;
 
   private static final Logger LOG = LoggerFactory.getLogger(SecondDatasetRoom.class);
 
@@ -23,7 +23,7 @@ final class SecondDatasetRoom {
   static final long RESERVE_BYTES = 64L << 20;
 
   private final LongSupplier availableBytes;
-  private volatile boolean lacked;
+  private volatile boolean ranOutOfMemory;
 
   /**
    * Creates the check.
@@ -35,9 +35,9 @@ final class SecondDatasetRoom {
   }
 
   /** Whether a dataset of about {@code wantedBytes} can be loaded alongside the current one. */
-  boolean suffices(long wantedBytes) {
+  boolean hasRoomFor(long wantedBytes) {
     long available = availableBytes.getAsLong();
-    if (lacked || wantedBytes + RESERVE_BYTES > available) {
+    if (ranOutOfMemory || wantedBytes + RESERVE_BYTES > available) {
       LOG.warn(
           "not enough memory to load the new dataset alongside the current one (about"
               + " {} bytes needed, {} available): flushing the current one first",
@@ -49,20 +49,20 @@ final class SecondDatasetRoom {
   }
 
   /** Whether enough memory remains to continue loading a second dataset. */
-  boolean isLeft() {
+  boolean hasRoomLeft() {
     return availableBytes.getAsLong() > RESERVE_BYTES;
   }
 
   /** Records that memory ran out, so the next attempt flushes the current dataset first. */
-  void lacked() {
-    lacked = true;
+  void onOutOfMemory() {
+    ranOutOfMemory = true;
   }
 
   /**
-   * Records that a load succeeded. This undoes {@link #lacked()}, so the next load may again keep
+   * Records that a load succeeded. This undoes {@link #onOutOfMemory()}, so the next load may again keep
    * the current dataset if there is enough memory.
    */
-  void sufficed() {
-    lacked = false;
+  void onLoadSucceeded() {
+    ranOutOfMemory = false;
   }
 }

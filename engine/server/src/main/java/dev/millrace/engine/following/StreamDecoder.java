@@ -72,10 +72,10 @@ public final class StreamDecoder implements AutoCloseable {
    *
    * @throws IOException if they are not commands in canonical encoding
    */
-  public void take(byte[] bytes, int from, int length, Target target) throws IOException {
+  public void decode(byte[] bytes, int from, int length, Target target) throws IOException {
     buffer.append(bytes, from, length);
     decoder.decode(buffer, Integer.MAX_VALUE);
-    long taken = 0;
+    long consumed = 0;
     for (int i = 0; i < buffer.count(); i++) {
       buffer.select(i, request);
       if (request.wireLength() == 0) {
@@ -85,12 +85,12 @@ public final class StreamDecoder implements AutoCloseable {
                 + "' in a non-canonical encoding");
       }
       target.command(request);
-      taken += request.wireLength();
+      consumed += request.wireLength();
     }
-    if (buffer.error() != null || taken != decoder.consumed()) {
+    if (buffer.error() != null || consumed != decoder.consumed()) {
       throw new IOException("the master sent data that is not a command: " + buffer.error());
     }
-    if (taken == 0) {
+    if (consumed == 0) {
       // Leave an incomplete command in place: moving it for every chunk would take quadratic time.
       return;
     }

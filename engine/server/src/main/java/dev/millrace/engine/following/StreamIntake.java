@@ -84,7 +84,7 @@ public final class StreamIntake implements AutoCloseable {
    * @throws IOException if they are not valid commands, which makes the link unusable
    */
   public void take(byte[] bytes, int length) throws IOException {
-    decoder.take(bytes, 0, length, take);
+    decoder.decode(bytes, 0, length, take);
   }
 
   private void take(Request request) throws IOException {

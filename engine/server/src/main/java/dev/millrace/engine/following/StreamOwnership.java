@@ -66,12 +66,12 @@ final class StreamOwnership {
    * Disconnects our replicas, because this server is about to replicate from a new master. They
    * resync when they reconnect.
    */
-  void dismissReplicas() {
+  void disconnectReplicas() {
     replication.closeReplicas();
   }
 
   /** Switches to the replica role: from now on the stream comes from a master. */
-  void handOver() {
+  void becomeReplica() {
     requests.demoted();
     clients.roleChanged();
 
@@ -90,7 +90,7 @@ final class StreamOwnership {
   }
 
   /** Switches to the master role: from now on we produce the stream, under a new replication ID. */
-  void takeOver() {
+  void becomeMaster() {
 
     stream.publish();
     stream.following(false);
@@ -111,7 +111,7 @@ final class StreamOwnership {
       startNewHistory();
     } else {
       condition.promoted(false);
-      rename(replication.history().fork(newId(), stream.offset()));
+      changeHistory(replication.history().fork(newId(), stream.offset()));
     }
   }
 
@@ -130,10 +130,10 @@ final class StreamOwnership {
   }
 
   /** Adopts the master's current replication ID and its predecessors. */
-  void follow(ReplicationHistory masters) {
-    ReplicationHistory followed = replication.history().adopt(masters, stream.offset());
+  void adoptHistory(ReplicationHistory masterHistory) {
+    ReplicationHistory followed = replication.history().adopt(masterHistory, stream.offset());
     if (!followed.equals(replication.history())) {
-      rename(followed);
+      changeHistory(followed);
     }
   }
 
@@ -141,7 +141,7 @@ final class StreamOwnership {
    * Changes our replication IDs. Also disconnects our replicas, so that they learn the new IDs when
    * they resync.
    */
-  private void rename(ReplicationHistory changed) {
+  private void changeHistory(ReplicationHistory changed) {
     replication.history(changed);
     keeper.historyChanged(changed);
     replication.closeReplicas();
@@ -150,26 +150,26 @@ final class StreamOwnership {
   /**
    * The position to request from a master in PSYNC.
    *
-   * @param mayLack whether an incomplete dataset is acceptable, because {@code repl-sync-less} is
+   * @param allowsIncomplete whether an incomplete dataset is acceptable, because {@code repl-sync-less} is
    *     on
    */
-  MasterLink.Position wanted(boolean mayLack) {
-    long here = stream.offset();
+  MasterLink.Position psyncPosition(boolean allowsIncomplete) {
+    long offset = stream.offset();
     ReplicationHistory history = replication.history();
     // If repl-sync-less skipped the full sync and has since been turned off, ask for a full sync to
     // get the missing keys.
-    boolean lacking = condition.lacksKeys() && !mayLack;
+    boolean lacking = condition.lacksKeys() && !allowsIncomplete;
     return new MasterLink.Position(
-        history.nameOfStream(here),
-        here,
-        history.isNothing(here) || condition.isDiverged() || condition.lacksWrite() || lacking);
+        history.psyncId(offset),
+        offset,
+        history.isBlank(offset) || condition.isDiverged() || condition.lacksWrite() || lacking);
   }
 
   /**
    * Returns our own replication ID and offset. During FAILOVER, we send them in PSYNC to the
    * replica that is to become the master.
    */
-  MasterLink.Position wantedOfReplica() {
+  MasterLink.Position failoverPosition() {
     return new MasterLink.Position(replication.history().id(), stream.offset(), false);
   }
 }

@@ -68,7 +68,7 @@ public final class GlobPattern {
   }
 
   /** Whether the pattern is a single star, which matches every key, including the empty one. */
-  public static boolean isEverything(long pattern, int patternLength) {
+  public static boolean matchesAll(long pattern, int patternLength) {
     return patternLength == 1 && Memory.getByte(pattern) == '*';
   }
 

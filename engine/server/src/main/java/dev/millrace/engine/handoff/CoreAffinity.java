@@ -44,7 +44,7 @@ public final class CoreAffinity {
    * {@code childValue} on the creating thread whenever a {@link Thread} is constructed, so that
    * method unpins the creating thread. Java has no other such hook.
    */
-  private static final ThreadLocal<@Nullable CoreAffinity> OF_THREAD =
+  private static final ThreadLocal<@Nullable CoreAffinity> CURRENT =
       new InheritableThreadLocal<>() {
         @Override
         protected @Nullable CoreAffinity childValue(@Nullable CoreAffinity ofParent) {
@@ -70,7 +70,7 @@ public final class CoreAffinity {
   private int waker = NO_THREAD;
   private final MemorySegment restored = Arena.ofAuto().allocate(ValueLayout.JAVA_LONG, MASK_WORDS);
   private long retryNanos = System.nanoTime();
-  private long lastRefusal;
+  private long lastError;
 
   /**
    * Creates an instance with no thread to pin yet.
@@ -85,10 +85,10 @@ public final class CoreAffinity {
   /**
    * Unpins the calling thread if it is pinned to a core. Call this before waking a virtual thread:
    * the JVM may start a new carrier thread for it, which would inherit the pinning. The hook in
-   * {@link #OF_THREAD} does not run in that case, because carrier threads inherit no thread-locals.
+   * {@link #CURRENT} does not run in that case, because carrier threads inherit no thread-locals.
    */
   public static void releaseCurrentThread() {
-    CoreAffinity own = OF_THREAD.get();
+    CoreAffinity own = CURRENT.get();
     if (own != null) {
       own.release();
     }
@@ -101,7 +101,7 @@ public final class CoreAffinity {
   public synchronized void join() {
     if (Kernel.IS_LINUX) {
       follower = currentThread();
-      OF_THREAD.set(this);
+      CURRENT.set(this);
     }
   }
 
@@ -112,7 +112,7 @@ public final class CoreAffinity {
   public synchronized void leave() {
     release();
     follower = NO_THREAD;
-    OF_THREAD.remove();
+    CURRENT.remove();
   }
 
   /**
@@ -123,11 +123,11 @@ public final class CoreAffinity {
     if (follower == NO_THREAD) {
       return false;
     }
-    int here = (int) Calls.GETCPU.call(errno, 0, 0, 0, 0);
-    return here >= 0 && (here == core || (isAsleep.getAsBoolean() && bind(here)));
+    int currentCore = (int) Calls.GETCPU.call(errno, 0, 0, 0, 0);
+    return currentCore >= 0 && (currentCore == core || (isAsleep.getAsBoolean() && bind(currentCore)));
   }
 
-  private synchronized boolean bind(int here) {
+  private synchronized boolean bind(int currentCore) {
     long now = System.nanoTime();
     if (follower == NO_THREAD || now - retryNanos < 0) {
       return false;
@@ -136,9 +136,9 @@ public final class CoreAffinity {
     // Set "core" before checking isAsleep, because the sleeping thread may wake up right after the
     // check and call release(). With "core" set, release() waits for this lock and then undoes the
     // pinning. Otherwise it would find nothing to undo.
-    core = here;
+    core = currentCore;
     if (isAsleep.getAsBoolean()) {
-      if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(only(here))) {
+      if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(singleCoreMask(currentCore))) {
         waker = currentThread();
         return true;
       }
@@ -197,8 +197,8 @@ public final class CoreAffinity {
 
   private boolean writeMask(MemorySegment cores) {
     long result = Calls.SETAFFINITY.call(setErrno, follower, cores.byteSize(), cores.address(), 0);
-    if (result < 0 && result != lastRefusal) {
-      lastRefusal = result;
+    if (result < 0 && result != lastError) {
+      lastError = result;
       LOG.warn(
           "Cannot set the CPU affinity of the executor, so requests take longer at light load: {}. Allow sched_setaffinity, or set executor-affinity no.",
           SystemCall.describe(result));
@@ -214,9 +214,9 @@ public final class CoreAffinity {
     return count;
   }
 
-  private MemorySegment only(int one) {
+  private MemorySegment singleCoreMask(int cpu) {
     for (int i = 0; i < MASK_WORDS; i++) {
-      mask.setAtIndex(ValueLayout.JAVA_LONG, i, i == one / Long.SIZE ? 1L << one % Long.SIZE : 0);
+      mask.setAtIndex(ValueLayout.JAVA_LONG, i, i == cpu / Long.SIZE ? 1L << cpu % Long.SIZE : 0);
     }
     return mask;
   }

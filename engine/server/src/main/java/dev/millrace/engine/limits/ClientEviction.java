@@ -46,7 +46,7 @@ final class ClientEviction implements Periodic {
   /** The minimum effective {@code maxmemory-clients}. A lower limit would evict every client. */
   private static final long LIMIT_BYTES_MIN = 128 * 1024;
 
-  private static final long UNDER_WAY_BYTES_MAX = 1024 * 1024;
+  private static final long IN_FLIGHT_BYTES_MAX = 1024 * 1024;
 
   private static final long SECOND_MILLIS = 1_000;
 
@@ -59,9 +59,9 @@ final class ClientEviction implements Periodic {
 
   /**
    * The clients that got a reply in the last executor loop iteration. They were measured before
-   * their request batches were released, so {@link #countAgain} measures them again.
+   * their request batches were released, so {@link #recount} measures them again.
    */
-  private final List<Client> answered = new ArrayList<>();
+  private final List<Client> replied = new ArrayList<>();
 
   private final CountedMemory sum = new CountedMemory();
   private long limitBytes = Long.MAX_VALUE;
@@ -85,9 +85,9 @@ final class ClientEviction implements Periodic {
    * Measures a client's memory again. Returns whether the buffers of all clients together exceed
    * the backpressure threshold.
    */
-  boolean isCrowdedWith(Client client) {
+  boolean isOverBudgetWith(Client client) {
     count(client);
-    return sum.bufferedBytes() > budget().holdBytes();
+    return sum.bufferedBytes() > budget().pauseBytes();
   }
 
   /**
@@ -137,42 +137,42 @@ final class ClientEviction implements Periodic {
       limitBytes = limit;
       countAll();
     }
-    answered.clear();
-    answered.addAll(clients.withOutput());
-    countAnswered();
+    replied.clear();
+    replied.addAll(clients.withOutput());
+    countReplied();
     evict(limit);
   }
 
   /**
-   * Measures the memory of the clients in {@link #answered} again. Their request batches have been
+   * Measures the memory of the clients in {@link #replied} again. Their request batches have been
    * released since the last measurement, and that memory should not cause key eviction.
    *
    * @param running the client whose command is being executed, if any. Up to {@link
-   *     #UNDER_WAY_BYTES_MAX} of its current request batch are not counted
+   *     #IN_FLIGHT_BYTES_MAX} of its current request batch are not counted
    * @return the client memory that counts toward {@code maxmemory}
    */
-  long countAgain(@Nullable Client running) {
-    countAnswered();
-    answered.clear();
+  long recount(@Nullable Client running) {
+    countReplied();
+    replied.clear();
     if (running == null || running.batch() == null || running.replica() != null) {
       return sum.maxmemoryBytes();
     }
     boolean buffered = isReadingAhead(running);
     count(running, buffered);
     return sum.maxmemoryBytes()
-        - (buffered ? 0 : Math.min(running.batch().heldBytes(), UNDER_WAY_BYTES_MAX));
+        - (buffered ? 0 : Math.min(running.batch().heldBytes(), IN_FLIGHT_BYTES_MAX));
   }
 
-  private void countAnswered() {
-    for (int i = 0; i < answered.size(); i++) {
-      count(answered.get(i));
+  private void countReplied() {
+    for (int i = 0; i < replied.size(); i++) {
+      count(replied.get(i));
     }
   }
 
   @Override
   public void tick(long nowMillis) {
     if (!isCounting()) {
-      answered.clear();
+      replied.clear();
       if (Math.abs(nowMillis - allCountedMillis) < SECOND_MILLIS && sum.maxmemoryBytes() == 0) {
         return;
       }
@@ -193,7 +193,7 @@ final class ClientEviction implements Periodic {
   }
 
   /** Removes a disconnected client from the totals. */
-  void forget(Client client) {
+  void remove(Client client) {
     client.counted().retire(sum);
   }
 
@@ -207,7 +207,7 @@ final class ClientEviction implements Periodic {
 
   private void count(Client client, boolean readingAhead) {
     if (Clients.isDisconnecting(client) || client.isReplica()) {
-      forget(client);
+      remove(client);
       return;
     }
     long counted =
@@ -291,7 +291,7 @@ final class ClientEviction implements Periodic {
   private void close(Client client) {
     statistics.clientEvicted();
     Connection connection = Objects.requireNonNull(client.connection());
-    forget(client);
+    remove(client);
     client.closeAfterReply();
     client.reply().drop();
     connection.close();

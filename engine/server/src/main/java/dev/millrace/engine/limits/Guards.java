@@ -24,7 +24,7 @@ final class Guards implements Gatekeeper {
   }
 
   @Override
-  public @Nullable String refusal(Command command, Asked asked) {
+  public @Nullable String refusal(Command command, Context asked) {
     String refusal = role.refusal(command, asked);
     if (refusal == null) {
       refusal = writes.refusal(command, asked);

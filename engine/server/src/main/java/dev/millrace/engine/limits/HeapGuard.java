@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  */
 final class HeapGuard implements Gatekeeper, Periodic {
 
-  private enum Room {
+  private enum Headroom {
     ENOUGH,
     LITTLE,
     NONE
@@ -72,7 +72,7 @@ final class HeapGuard implements Gatekeeper, Periodic {
           "acl|setuser");
 
   private final ProcessMemory heap;
-  private Room room = Room.ENOUGH;
+  private Headroom headroom = Headroom.ENOUGH;
   private final Cooldown collection = new Cooldown(RECHECK_MILLIS);
 
   HeapGuard(ProcessMemory heap) {
@@ -80,13 +80,13 @@ final class HeapGuard implements Gatekeeper, Periodic {
   }
 
   @Override
-  public @Nullable String refusal(Command command, Asked asked) {
+  public @Nullable String refusal(Command command, Context asked) {
     // A blocked command may always resume, because finishing it frees heap memory.
-    if (room == Room.ENOUGH || asked == Asked.TO_RESUME) {
+    if (headroom == Headroom.ENOUGH || asked == Context.TO_RESUME) {
       return null;
     }
     boolean grows =
-        asked == Asked.TO_QUEUE
+        asked == Context.TO_QUEUE
             || command.has(CommandFlag.BLOCKING)
             || HEAP_GROWING_COMMANDS.contains(command.fullName());
     return grows ? REFUSAL : null;
@@ -94,36 +94,36 @@ final class HeapGuard implements Gatekeeper, Periodic {
 
   /** Whether the heap has room for another client. */
   boolean admitsClients() {
-    return room != Room.NONE;
+    return headroom != Headroom.NONE;
   }
 
   /** Checks heap usage. */
   @Override
   public void tick(long nowMillis) {
     long max = heap.heapMaxBytes();
-    if (heap.heapUsedBytes() < max / 100 * CHECK_PERCENT && room == Room.ENOUGH) {
+    if (heap.heapUsedBytes() < max / 100 * CHECK_PERCENT && headroom == Headroom.ENOUGH) {
       return;
     }
-    if (!collection.isOver(nowMillis) && room != Room.ENOUGH) {
+    if (!collection.isOver(nowMillis) && headroom != Headroom.ENOUGH) {
       return;
     }
     heap.collectGarbage();
     collection.start(nowMillis);
-    long keptPercent = heap.heapUsedBytes() / Math.max(1, max / 100);
-    Room before = room;
-    room =
-        keptPercent < HIGH_PERCENT
-            ? Room.ENOUGH
-            : keptPercent < CRITICAL_PERCENT ? Room.LITTLE : Room.NONE;
-    if (room != before) {
+    long livePercent = heap.heapUsedBytes() / Math.max(1, max / 100);
+    Headroom before = headroom;
+    headroom =
+        livePercent < HIGH_PERCENT
+            ? Headroom.ENOUGH
+            : livePercent < CRITICAL_PERCENT ? Headroom.LITTLE : Headroom.NONE;
+    if (headroom != before) {
       LOG.warn(
-          room == Room.ENOUGH
+          headroom == Headroom.ENOUGH
               ? "The Java heap has free space again: {}% of {} MB in use"
               : "The Java heap is nearly full: {}% of {} MB in use by clients,"
                   + " subscriptions, watched keys, blocked commands and scripts; commands"
                   + " that add to them are refused (enlarge the heap with, for example,"
                   + " MILLRACE_JAVA_OPTS=-Xmx1g)",
-          keptPercent,
+          livePercent,
           max >> 20);
     }
   }

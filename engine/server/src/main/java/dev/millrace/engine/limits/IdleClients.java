@@ -40,7 +40,7 @@ final class IdleClients implements Periodic {
       if (connection == null || client.isReplica()) {
         continue;
       }
-      long quietMillis = connection.quietMillis(nowMillis);
+      long quietMillis = connection.idleMillis(nowMillis);
       if (client.repliesHeld() > 0) {
         // The client's reply is held until the AOF write completes, so the client does not count as
         // idle.

@@ -86,7 +86,7 @@ public final class Limits {
             propagateEvictions);
     WriteGuard writes =
         new WriteGuard(
-            storage.keeper()::obstacleToWrites,
+            storage.keeper()::writeError,
             storage::lastSaveForbidsWrites,
             // Ignore min-replicas-to-write in consensus mode, where each write waits for the
             // in-sync replicas anyway. The directive would otherwise reject writes while the
@@ -125,8 +125,8 @@ public final class Limits {
   }
 
   /** Called when a client has disconnected. */
-  public void forget(Client client) {
-    clientEviction.forget(client);
+  public void clientClosed(Client client) {
+    clientEviction.remove(client);
     Connection connection = client.connection();
     if (connection != null && connection.wasClosedForInputLimit()) {
       core.statistics().queryBufferExceeded();
@@ -134,8 +134,8 @@ public final class Limits {
   }
 
   /** Combines the per-client output limit with the limit across all clients. */
-  public OutputBound outputBound(OutputBound own) {
-    return new UnreadReplies(own, clientEviction, core.config().network);
+  public OutputBound outputBound(OutputBound perClient) {
+    return new UnreadReplies(perClient, clientEviction, core.config().network);
   }
 
   /** Measures the memory of the clients that got a reply in this executor loop iteration. */

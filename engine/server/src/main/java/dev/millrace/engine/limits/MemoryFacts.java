@@ -112,7 +112,7 @@ final class MemoryFacts implements MemoryStatus {
 
   @Override
   public ScriptMemory scripts() {
-    return scripts.now();
+    return scripts.current();
   }
 
   @Override

@@ -33,7 +33,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   private final Clients clients;
   private final BooleanSupplier streamHasRoom;
   private final BooleanSupplier isSnapshotCongested;
-  private final Runnable whenEvicted;
+  private final Runnable onEvicted;
 
   /** Whether eviction must continue, because it ran out of time or the limit was lowered. */
   private boolean unfinished;
@@ -44,7 +44,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
    * @param streamHasRoom whether AOF writes and replicas are keeping up (law L7)
    * @param isSnapshotCongested whether the buffer of a running snapshot is full. Eviction then
    *     waits, because the snapshot may have to save a key before it is evicted (law L7)
-   * @param whenEvicted propagates the evictions before the command's own writes
+   * @param onEvicted propagates the evictions before the command's own writes
    */
   MemoryGuard(
       Dataset dataset,
@@ -52,7 +52,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
       Clients clients,
       BooleanSupplier streamHasRoom,
       BooleanSupplier isSnapshotCongested,
-      Runnable whenEvicted) {
+      Runnable onEvicted) {
     this.environment = dataset.environment;
     this.dataset = dataset;
     this.keyspace = dataset.keyspace;
@@ -60,17 +60,17 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
     this.clients = clients;
     this.streamHasRoom = streamHasRoom;
     this.isSnapshotCongested = isSnapshotCongested;
-    this.whenEvicted = whenEvicted;
+    this.onEvicted = onEvicted;
   }
 
   @Override
-  public @Nullable String refusal(Command command, Asked asked) {
+  public @Nullable String refusal(Command command, Context asked) {
     if (countedBytes() <= room.bytes() || isPaused()) {
       return null;
     }
-    boolean withinLimit = evict(room.bytesWhile(dataset.call.current()));
-    whenEvicted.run();
-    boolean denied = command.deniedWhenOutOfMemory() || (asked == Asked.TO_QUEUE && !mayQueue());
+    boolean withinLimit = evict(room.recountedBytes(dataset.call.current()));
+    onEvicted.run();
+    boolean denied = command.deniedWhenOutOfMemory() || (asked == Context.TO_QUEUE && !mayQueue());
     return withinLimit || !denied ? null : OUT_OF_MEMORY;
   }
 
@@ -97,7 +97,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   /** Called when {@code maxmemory} changes. */
   void limitChanged() {
     long bytes = room.bytes();
-    keyspace.room(bytes);
+    keyspace.softLimit(bytes);
     unfinished = countedBytes() > bytes;
   }
 
@@ -107,7 +107,7 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
    */
   @Override
   public void tick(long nowMillis) {
-    keyspace.room(room.bytes());
+    keyspace.softLimit(room.bytes());
   }
 
   /**

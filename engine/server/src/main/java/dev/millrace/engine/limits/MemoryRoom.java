@@ -43,29 +43,29 @@ final class MemoryRoom {
   /** The memory available to the keyspace, based on the last measurement of client memory. */
   long bytes() {
     // Fast path: this runs before each command, and usually there is no limit.
-    return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : beside(clients.countedBytes());
+    return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : bytesLeft(clients.countedBytes());
   }
 
   /**
    * Like {@link #bytes}, but first updates the measurement of client memory.
    *
    * @param running the client whose command is being executed, if any. Its current requests are not
-   *     counted; see {@link ClientEviction#countAgain}
+   *     counted; see {@link ClientEviction#recount}
    */
-  long bytesWhile(@Nullable Client running) {
-    return beside(clients.countAgain(running));
+  long recountedBytes(@Nullable Client running) {
+    return bytesLeft(clients.recount(running));
   }
 
   /** The memory that would be available to the keyspace if this replica were promoted. */
   long bytesAsMaster() {
-    return within(config.memory.maxmemory.value(), clients.countedBytes());
+    return bytesLeftOf(config.memory.maxmemory.value(), clients.countedBytes());
   }
 
-  private long beside(long clientBytes) {
-    return within(limitBytes(), clientBytes);
+  private long bytesLeft(long clientBytes) {
+    return bytesLeftOf(limitBytes(), clientBytes);
   }
 
-  private long within(long limit, long clientBytes) {
+  private long bytesLeftOf(long limit, long clientBytes) {
     return limit == 0 ? Long.MAX_VALUE : Math.max(0, limit - clientBytes - otherBytes.getAsLong());
   }
 

@@ -22,51 +22,51 @@ final class UnreadReplies implements OutputBound {
    * The reduced limit on one client's unread replies. It applies while all clients together have
    * too many unread replies.
    */
-  static final long CROWDED_BYTES = 1 << 20;
+  static final long REDUCED_LIMIT_BYTES = 1 << 20;
 
   /**
    * The limit on unread replies for a client that also receives push messages. Above it, the
    * client's commands are paused, but push messages keep arriving. Half of the output buffer is
    * left for them, because an overflow would close the client.
    */
-  static final long BESIDE_MESSAGES_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
+  static final long PUSH_CLIENT_LIMIT_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
 
-  private final OutputBound own;
-  private final ClientEviction all;
+  private final OutputBound perClient;
+  private final ClientEviction allClients;
   private final NetworkSettings settings;
 
   /**
    * Creates the limiter.
    *
-   * @param own applies {@code client-output-buffer-limit}, or its default, to a single client
+   * @param perClient applies {@code client-output-buffer-limit}, or its default, to a single client
    */
-  UnreadReplies(OutputBound own, ClientEviction all, NetworkSettings settings) {
-    this.own = own;
-    this.all = all;
+  UnreadReplies(OutputBound perClient, ClientEviction allClients, NetworkSettings settings) {
+    this.perClient = perClient;
+    this.allClients = allClients;
     this.settings = settings;
   }
 
   @Override
-  public long harmlessBytes() {
-    return Math.min(CROWDED_BYTES, own.harmlessBytes());
+  public long thresholdBytes() {
+    return Math.min(REDUCED_LIMIT_BYTES, perClient.thresholdBytes());
   }
 
   @Override
-  public boolean holdsBack(Client client) {
+  public boolean mustPause(Client client) {
     if (client.isReplica()) {
       return false;
     }
-    if (own.holdsBack(client)) {
+    if (perClient.mustPause(client)) {
       return true;
     }
-    boolean crowded = all.isCrowdedWith(client);
+    boolean overBudget = allClients.isOverBudgetWith(client);
     if (hasHardLimit(client)) {
       return false;
     }
     long unread = client.waitingBytes();
-    return crowded
-        ? unread > CROWDED_BYTES
-        : unread > BESIDE_MESSAGES_BYTES && getsMessages(client);
+    return overBudget
+        ? unread > REDUCED_LIMIT_BYTES
+        : unread > PUSH_CLIENT_LIMIT_BYTES && getsMessages(client);
   }
 
   private boolean hasHardLimit(Client client) {

@@ -22,7 +22,7 @@ final class WriteGuard implements Gatekeeper {
     @Nullable String refusal(long nowMillis);
   }
 
-  private static final String NOT_SAVED =
+  private static final String RDB_ERROR =
       "MISCONF Redis is configured to save RDB snapshots, but it's currently unable to persist to"
           + " disk. Commands that may modify the data set are disabled, because this instance is"
           + " configured to report errors during writes if RDB snapshotting fails"
@@ -52,8 +52,8 @@ final class WriteGuard implements Gatekeeper {
   }
 
   @Override
-  public @Nullable String refusal(Command command, Asked asked) {
-    if (command.has(Trait.TELLS_HEALTH) && asked != Asked.INDIRECTLY) {
+  public @Nullable String refusal(Command command, Context asked) {
+    if (command.has(Trait.TELLS_HEALTH) && asked != Context.INDIRECTLY) {
       return refusalForDisk();
     }
     if (!command.isWrite()) {
@@ -74,6 +74,6 @@ final class WriteGuard implements Gatekeeper {
     if (state == JournalState.FAILED) {
       return "MISCONF Errors writing to the AOF file: Input/output error";
     }
-    return saveFailed.getAsBoolean() ? NOT_SAVED : null;
+    return saveFailed.getAsBoolean() ? RDB_ERROR : null;
   }
 }

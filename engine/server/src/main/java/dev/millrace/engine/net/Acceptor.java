@@ -31,7 +31,7 @@ final class Acceptor {
   private final Listener listener;
   private final BooleanSupplier hasRoom;
   private final Supplier<KeepAlive> keepAlive;
-  private final Consumer<AcceptedSocket> handOver;
+  private final Consumer<AcceptedSocket> onAccept;
   private final Thread thread;
   private volatile boolean closed;
   private long loggedNanos;
@@ -41,13 +41,13 @@ final class Acceptor {
       Listener listener,
       BooleanSupplier hasRoom,
       Supplier<KeepAlive> keepAlive,
-      Consumer<AcceptedSocket> handOver) {
+      Consumer<AcceptedSocket> onAccept) {
     this.environment = environment;
     this.listener = listener;
     this.loggedNanos = environment.nanoTime() - LOG_INTERVAL_NANOS;
     this.hasRoom = hasRoom;
     this.keepAlive = keepAlive;
-    this.handOver = handOver;
+    this.onAccept = onAccept;
     this.thread = environment.newThread("accept-" + port(), this::run);
   }
 
@@ -60,8 +60,8 @@ final class Acceptor {
       Listener listener,
       BooleanSupplier hasRoom,
       Supplier<KeepAlive> keepAlive,
-      Consumer<AcceptedSocket> handOver) {
-    Acceptor acceptor = new Acceptor(environment, listener, hasRoom, keepAlive, handOver);
+      Consumer<AcceptedSocket> onAccept) {
+    Acceptor acceptor = new Acceptor(environment, listener, hasRoom, keepAlive, onAccept);
     acceptor.thread.start();
     return acceptor;
   }
@@ -86,7 +86,7 @@ final class Acceptor {
 
   private void acceptOne() {
     try {
-      handOver.accept(listener.accept(keepAlive));
+      onAccept.accept(listener.accept(keepAlive));
     } catch (IOException e) {
       if (closed) {
         return;

@@ -8,29 +8,29 @@ package dev.millrace.engine.net;
  * <p>Owned by: one event loop.
  */
 final class Backoff {
-  private final int restPerLoss;
+  private final int backoffFactor;
   private final long lossNanosMax;
-  private long restUntil;
+  private long suspendedUntil;
 
   /**
    * Starts with the optimisation enabled. After a long period without failures, one failed attempt
    * is tolerated. So a single GC pause or slow command does not suspend the optimisation.
    *
-   * @param restPerLoss how long to suspend the optimisation, as a multiple of the time lost
+   * @param backoffFactor how long to suspend the optimisation, as a multiple of the time lost
    * @param lossNanosMax the most time that one attempt is charged
    */
-  Backoff(int restPerLoss, long lossNanosMax, long now) {
-    this.restPerLoss = restPerLoss;
+  Backoff(int backoffFactor, long lossNanosMax, long now) {
+    this.backoffFactor = backoffFactor;
     this.lossNanosMax = lossNanosMax;
-    this.restUntil = now - restPerLoss * lossNanosMax;
+    this.suspendedUntil = now - backoffFactor * lossNanosMax;
   }
 
-  boolean isResting(long now) {
-    return now - restUntil < 0;
+  boolean isSuspended(long now) {
+    return now - suspendedUntil < 0;
   }
 
-  void lost(long nanos, long now) {
-    long restLeft = Math.max(restUntil - now, -restPerLoss * lossNanosMax);
-    restUntil = now + restLeft + restPerLoss * Math.min(nanos, lossNanosMax);
+  void recordLoss(long nanos, long now) {
+    long remaining = Math.max(suspendedUntil - now, -backoffFactor * lossNanosMax);
+    suspendedUntil = now + remaining + backoffFactor * Math.min(nanos, lossNanosMax);
   }
 }

@@ -26,21 +26,21 @@ final class BatchPool {
       batch = new RequestBatch(spares);
       mapped.incrementAndGet();
     } else {
-      bytes -= batch.restingBytes();
+      bytes -= batch.retainedBytes();
     }
     batch.connection(connection);
     return batch;
   }
 
   /** Returns a batch to the pool, or unmaps it if the pool is full. */
-  void give(RequestBatch batch) {
+  void release(RequestBatch batch) {
     if (bytes >= BYTES_MAX) {
       drop(batch);
       return;
     }
     batch.connection(null);
     batch.clear();
-    bytes += batch.restingBytes();
+    bytes += batch.retainedBytes();
     free.addLast(batch);
   }
 

@@ -61,7 +61,7 @@ public final class Connection implements ReplySink {
   private final AtomicReference<@Nullable Waiter> waiter = new AtomicReference<>();
   private volatile boolean restricted;
   private volatile Wait wait = Wait.SERVER;
-  private volatile boolean gone;
+  private volatile boolean closed;
   private volatile boolean closing;
   private final AtomicLong bytesRead = new AtomicLong();
   private final AtomicLong bytesSent = new AtomicLong();
@@ -71,7 +71,7 @@ public final class Connection implements ReplySink {
   private long replyBytes;
   private long trafficSeen = -1;
   private long trafficCheckedMillis;
-  private long quietSinceMillis;
+  private long idleSinceMillis;
 
   private record Waiter(long bytes, Runnable action) {}
 
@@ -211,22 +211,22 @@ public final class Connection implements ReplySink {
    * Traffic is noticed only when this method is called, so the result may be too high by up to the
    * interval between calls. Executor thread only.
    */
-  public long quietMillis(long nowMillis) {
+  public long idleMillis(long nowMillis) {
     long traffic = bytesRead.getOpaque() + bytesSent.getOpaque();
     boolean moved = traffic != trafficSeen;
     if (moved) {
-      quietSinceMillis = trafficSeen < 0 ? nowMillis : trafficCheckedMillis;
+      idleSinceMillis = trafficSeen < 0 ? nowMillis : trafficCheckedMillis;
       trafficSeen = traffic;
     }
     trafficCheckedMillis = nowMillis;
-    return moved ? 0 : nowMillis - quietSinceMillis;
+    return moved ? 0 : nowMillis - idleSinceMillis;
   }
 
   /**
    * Adds replies that are being held back to {@link #bytesOutstanding}. Pass a negative value to
    * subtract them.
    */
-  public void held(long bytes) {
+  public void addHeldBytes(long bytes) {
     outstanding.addAndGet(bytes);
   }
 
@@ -247,7 +247,7 @@ public final class Connection implements ReplySink {
 
   /** False once the socket is closed. */
   public boolean isOpen() {
-    return !gone;
+    return !closed;
   }
 
   /**
@@ -266,7 +266,7 @@ public final class Connection implements ReplySink {
   private void runWaiter() {
     Waiter waiting = waiter.get();
     if (waiting != null
-        && (gone || outstanding.get() <= waiting.bytes)
+        && (closed || outstanding.get() <= waiting.bytes)
         && waiter.compareAndSet(waiting, null)) {
       waiting.action.run();
     }
@@ -323,13 +323,13 @@ public final class Connection implements ReplySink {
    * Records what the current request batch is waiting for. The value is reset when the executor
    * returns the batch. Executor thread only.
    */
-  public void waitFor(Wait what) {
-    if (wait != what) {
-      wait = what;
+  public void waitFor(Wait reason) {
+    if (wait != reason) {
+      wait = reason;
       // Notify the event loop if it must react to the change. No change can be missed: this thread
       // writes "wait" and then reads the Intake's state, while the event loop writes that state and
       // then reads "wait". So at least one thread sees the other's write.
-      if (what != Wait.SERVER && intake.dependsOnWait()) {
+      if (reason != Wait.SERVER && intake.dependsOnWait()) {
         mailbox.run(intake::advance);
       }
     }
@@ -382,8 +382,8 @@ public final class Connection implements ReplySink {
     bytesSent.setOpaque(bytesSent.getPlain() + bytes);
   }
 
-  void gone() {
-    gone = true;
+  void markClosed() {
+    closed = true;
     runWaiter();
   }
 

@@ -57,7 +57,7 @@ final class EventLoop {
     boolean running = true;
     while (running) {
       try {
-        running = turn();
+        running = runOnce();
       } catch (RuntimeException | Error e) {
         // Keep serving the other clients; the next iteration picks up the remaining work.
         LOG.error("Unexpected error in the event loop", e);
@@ -68,7 +68,7 @@ final class EventLoop {
     mailbox.finish();
   }
 
-  private boolean turn() {
+  private boolean runOnce() {
     Wait wait = mailbox.take();
     if (finishing && wait == Wait.INDEFINITELY && !driver.hasLinks()) {
       return false;

@@ -383,7 +383,7 @@ final class Intake implements Endpoint {
         if (!connection.isOpen()) {
           throw new ClosedChannelException();
         }
-        taken.complete(new TakenSocket(connection, link.lendDescriptor()));
+        taken.complete(new TakenSocket(connection, link.duplicateDescriptor()));
       } catch (IOException e) {
         taken.completeExceptionally(e);
       }
@@ -419,7 +419,7 @@ final class Intake implements Endpoint {
         return false;
       }
       announced = Announced.DISCONNECTED;
-      server.forget(connection);
+      server.unregister(connection);
     }
     if (!requests.hasUnfinished() && connection.isOpen()) {
       // Send as much as the socket accepts now, and drop the remaining replies. We must not keep
@@ -447,7 +447,7 @@ final class Intake implements Endpoint {
 
   @Override
   public void closed() {
-    connection.gone();
+    connection.markClosed();
     unsent.discard();
     inputEnded();
   }

@@ -118,7 +118,7 @@ final class Listeners {
     }
     unixFile = new UnixSocketFile(path);
     if (permissions != 0) {
-      unixFile.permit(permissions);
+      unixFile.chmod(permissions);
     }
   }
 

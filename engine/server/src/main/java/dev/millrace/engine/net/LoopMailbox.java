@@ -37,7 +37,7 @@ final class LoopMailbox {
       new MpscUnboundedVarHandleArrayQueue<>(CHUNK);
 
   /** True while the loop is awake or being woken, so that no further wake-up is needed. */
-  private final AtomicBoolean attended = new AtomicBoolean();
+  private final AtomicBoolean awake = new AtomicBoolean();
 
   private volatile boolean stopping;
 
@@ -71,8 +71,8 @@ final class LoopMailbox {
   /** Wakes the loop unless it is already awake. Any thread. */
   void wake() {
     if (!queue.isEmpty()
-        && !attended.get()
-        && attended.compareAndSet(false, true)
+        && !awake.get()
+        && awake.compareAndSet(false, true)
         && !driver.wake()) {
       drainAfterStop();
     }
@@ -86,9 +86,9 @@ final class LoopMailbox {
 
   /** Processes pending work between two polls; returns how long the next poll may block. */
   Wait take() {
-    attended.setRelease(true);
+    awake.setRelease(true);
     retryPostponed();
-    offering.handOver();
+    offering.wakeExecutor();
     if (drain()) {
       offering.replied();
       if (driver.sendsInPoll()) {
@@ -100,7 +100,7 @@ final class LoopMailbox {
     }
     // Clear the flag first, and then check the queue once more. A thread that adds a message after
     // this check sees the cleared flag and wakes the loop.
-    attended.set(false);
+    awake.set(false);
     if (!queue.isEmpty()) {
       return Wait.NEVER;
     }
@@ -154,11 +154,11 @@ final class LoopMailbox {
   }
 
   /** Returns a batch to the pool. */
-  void giveBatch(RequestBatch batch) {
+  void releaseBatch(RequestBatch batch) {
     if (stopping) {
       batches.drop(batch);
     } else {
-      batches.give(batch);
+      batches.release(batch);
     }
   }
 
@@ -209,17 +209,17 @@ final class LoopMailbox {
    * after that point has to free it itself, so this method is synchronized.
    */
   private synchronized void drainAfterStop() {
-    attended.set(false);
+    awake.set(false);
     Object message;
     while ((message = queue.poll()) != null) {
       switch (message) {
         case ReplyBuffer replies -> {
           if (replies.completes() instanceof RequestBatch batch) {
-            giveBatch(batch);
+            releaseBatch(batch);
           }
           replies.discardChain();
         }
-        case RequestBatch batch -> giveBatch(batch);
+        case RequestBatch batch -> releaseBatch(batch);
 
         default -> {
           // Other tasks need not run, because all sockets are closed by now.

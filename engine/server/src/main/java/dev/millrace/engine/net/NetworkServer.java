@@ -77,7 +77,7 @@ public final class NetworkServer {
   private volatile boolean lendsCores;
   private volatile KeepAlive keepAlive;
   private boolean stopped;
-  private volatile Traffic trafficBefore = Traffic.NONE;
+  private volatile Traffic trafficBaseline = Traffic.NONE;
 
   /**
    * Prepares the event loops; nothing listens yet.
@@ -191,10 +191,10 @@ public final class NetworkServer {
             transport.listen(address, ipv6Only, options.acceptBacklog()),
             hasRoom,
             () -> keepAlive,
-            socket -> handOver(socket, begin));
+            socket -> assignToLoop(socket, begin));
   }
 
-  private void handOver(AcceptedSocket socket, BiConsumer<Link, LoopMailbox> begin) {
+  private void assignToLoop(AcceptedSocket socket, BiConsumer<Link, LoopMailbox> begin) {
     uncounted.acquireUninterruptibly();
     EventLoop loop = loops[Math.floorMod(accepted.getAndIncrement(), loops.length)];
     loop.mailbox.run(() -> {
@@ -300,7 +300,7 @@ public final class NetworkServer {
 
   /** Client traffic since startup or {@link #resetStatistics}. */
   public Traffic traffic() {
-    return wholeTraffic().minus(trafficBefore);
+    return totalTraffic().minus(trafficBaseline);
   }
 
   /**
@@ -308,15 +308,15 @@ public final class NetworkServer {
    * records a baseline to subtract.
    */
   public void resetStatistics() {
-    trafficBefore = wholeTraffic();
+    trafficBaseline = totalTraffic();
   }
 
-  private Traffic wholeTraffic() {
-    Traffic whole = Traffic.NONE;
+  private Traffic totalTraffic() {
+    Traffic total = Traffic.NONE;
     for (EventLoop loop : loops) {
-      whole = whole.plus(loop.mailbox.traffic());
+      total = total.plus(loop.mailbox.traffic());
     }
-    return whole;
+    return total;
   }
 
   /**
@@ -380,7 +380,7 @@ public final class NetworkServer {
     return connection;
   }
 
-  void forget(Connection connection) {
+  void unregister(Connection connection) {
     connections.remove(connection.id());
   }
 

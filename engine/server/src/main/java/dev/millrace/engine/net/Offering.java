@@ -50,7 +50,7 @@ final class Offering {
    * If the event loop lends its CPU core and gets it back 1 ms late, it stops lending for this many
    * milliseconds. Such delays therefore take at most 0.5 % of the loop's time.
    */
-  private static final int REST_PER_LOSS = 200;
+  private static final int BACKOFF_FACTOR = 200;
 
   /**
    * If the event loop gets its CPU core back late, at most this much of the delay counts toward the
@@ -101,7 +101,7 @@ final class Offering {
 
     this.largePollAt = environment.nanoTime() - AFTER_LARGE_POLL_NANOS;
     this.polling = new Polling(environment.nanoTime());
-    this.lending = new Backoff(REST_PER_LOSS, LOSS_NANOS_MAX, environment.nanoTime());
+    this.lending = new Backoff(BACKOFF_FACTOR, LOSS_NANOS_MAX, environment.nanoTime());
   }
 
   /** Offers a batch to the executor. Returns false if the executor's queue is full. */
@@ -121,12 +121,12 @@ final class Offering {
    * Records a batch that was queued for the executor, and wakes the executor early if enough work
    * is pending.
    */
-  void offered(int commands, long bytes, long nanosSinceClientsLast, long polledAt) {
+  void offered(int commands, long bytes, long clientIntervalNanos, long polledAt) {
     firstRequestAt = polledAt;
     pendingCommands += commands;
     pendingBytes += bytes;
     clientsInPoll++;
-    rate.request(nanosSinceClientsLast);
+    rate.request(clientIntervalNanos);
     if (pendingCommands >= pendingCommandsMax || pendingBytes >= PENDING_BYTES_MAX) {
       largePollAt = polledAt;
       pendingCommands = 0;
@@ -136,7 +136,7 @@ final class Offering {
   }
 
   /** Wakes the executor for all batches offered since the last call. */
-  void handOver() {
+  void wakeExecutor() {
     if (clientsInPoll == 0) {
       return;
     }
@@ -147,7 +147,7 @@ final class Offering {
     // Do not busy-poll after receiving a deep pipeline or a large value. For such requests, it is
     // cheaper to sleep and be woken.
     boolean polls =
-        !isLarge && rate.areFewAndQuick(nanos) && polling.begin(firstRequestAt, now + nanos);
+        !isLarge && rate.isWorthPolling(nanos) && polling.begin(firstRequestAt, now + nanos);
     if (polls) {
       sink.expectMore(now + nanos);
     }
@@ -159,7 +159,7 @@ final class Offering {
     pendingCommands = 0;
     pendingBytes = 0;
 
-    if (isLight && mayLendCore.getAsBoolean() && !lending.isResting(now)) {
+    if (isLight && mayLendCore.getAsBoolean() && !lending.isSuspended(now)) {
       lendCore(now);
     } else {
       sink.offered();
@@ -170,7 +170,7 @@ final class Offering {
     sink.offeredOnThisCore();
     long now = environment.nanoTime();
     if (now - since > LOAN_NANOS) {
-      lending.lost(now - since - LOAN_NANOS, now);
+      lending.recordLoss(now - since - LOAN_NANOS, now);
     }
   }
 
@@ -187,7 +187,7 @@ final class Offering {
     if (clientsInPoll > 0) {
       return true;
     }
-    boolean polls = polling.goesOn(environment.nanoTime());
+    boolean polls = polling.shouldContinue(environment.nanoTime());
     if (polls) {
       environment.yieldCore();
     }

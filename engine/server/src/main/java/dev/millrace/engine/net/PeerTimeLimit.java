@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Threads: any.
  */
 final class PeerTimeLimit {
-  private static final long USUAL_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long DEFAULT_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long EXTENDED_NANOS = TimeUnit.SECONDS.toNanos(120);
   private static final long SLOW_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -27,11 +27,11 @@ final class PeerTimeLimit {
    */
   void progressed(long waitedNanos, long nowNanos) {
     if (waitedNanos >= SLOW_NANOS) {
-      extendedUntilNanos = nowNanos + USUAL_NANOS;
+      extendedUntilNanos = nowNanos + DEFAULT_NANOS;
     }
   }
 
   long nanos(long nowNanos) {
-    return nowNanos - extendedUntilNanos < 0 ? EXTENDED_NANOS : USUAL_NANOS;
+    return nowNanos - extendedUntilNanos < 0 ? EXTENDED_NANOS : DEFAULT_NANOS;
   }
 }

@@ -10,13 +10,13 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Polling wastes CPU time if nothing arrives. It also adds latency if other threads need the
  * core: a polling thread yields to them, and gets the core back later than a woken thread would. So
- * after an unsuccessful attempt, polling is suspended for {@value #REST_PER_LOSS} times the time
+ * after an unsuccessful attempt, polling is suspended for {@value #BACKOFF_FACTOR} times the time
  * lost.
  *
  * <p>Owned by: one event loop.
  */
 final class Polling {
-  private static final int REST_PER_LOSS = 32;
+  private static final int BACKOFF_FACTOR = 32;
 
   private static final long LOSS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(6);
 
@@ -38,7 +38,7 @@ final class Polling {
   private long until;
 
   Polling(long now) {
-    backoff = new Backoff(REST_PER_LOSS, LOSS_NANOS_MAX, now);
+    backoff = new Backoff(BACKOFF_FACTOR, LOSS_NANOS_MAX, now);
   }
 
   /**
@@ -47,7 +47,7 @@ final class Polling {
    */
   boolean begin(long now, long deadline) {
     replied(now);
-    state = backoff.isResting(now) ? State.OFF : State.FOR_REPLY;
+    state = backoff.isSuspended(now) ? State.OFF : State.FOR_REPLY;
     since = now;
     until = deadline;
     return state == State.FOR_REPLY;
@@ -55,28 +55,28 @@ final class Polling {
 
   /** Called when the executor has sent replies. */
   void replied(long now) {
-    if (goesOn(now)) {
+    if (shouldContinue(now)) {
       state = State.FOR_REQUEST;
     } else if (state == State.REPLY_LATE) {
-      lose(now);
+      recordLoss(now);
       state = State.OFF;
     }
   }
 
-  boolean goesOn(long now) {
+  boolean shouldContinue(long now) {
     if (state == State.OFF || state == State.REPLY_LATE) {
       return false;
     }
     if (now - until < 0) {
       return true;
     }
-    lose(now);
+    recordLoss(now);
     state = state == State.FOR_REPLY ? State.REPLY_LATE : State.OFF;
     return false;
   }
 
-  private void lose(long now) {
-    backoff.lost(now - since, now);
+  private void recordLoss(long now) {
+    backoff.recordLoss(now - since, now);
     since = now;
   }
 }

@@ -126,7 +126,7 @@ final class RequestQueue {
       // a new one.
       filling = null;
       carryTail(in);
-      mailbox.giveBatch(in);
+      mailbox.releaseBatch(in);
     }
   }
 
@@ -182,7 +182,7 @@ final class RequestQueue {
   void returned(RequestBatch batch) {
     assert batch == inFlight : "a batch given back twice";
     inFlight = null;
-    mailbox.giveBatch(batch);
+    mailbox.releaseBatch(batch);
     if (decoding == Decoding.POSTPONED) {
       decode();
     }
@@ -201,7 +201,7 @@ final class RequestQueue {
     decoding = Decoding.STOPPED;
     ahead.clear();
     if (filling != null) {
-      mailbox.giveBatch(filling);
+      mailbox.releaseBatch(filling);
       filling = null;
     }
   }

@@ -18,26 +18,26 @@ final class RequestRate {
    * handles many requests, so its cost hardly matters. The limit is much lower on two cores, where
    * polling takes CPU time from clients on the same machine.
    */
-  private static final int CLIENTS_POLLED_FOR = NetworkServer.CORES > 2 ? 16 : 3;
+  private static final int BUSY_POLL_CLIENTS_MAX = NetworkServer.CORES > 2 ? 16 : 3;
 
   /** Each new sample has a weight of 1 / 2^SMOOTHING. */
   private static final int SMOOTHING = 6;
 
   private long lastPoll;
-  private long betweenArrivals = NANOS_MAX;
-  private long betweenRequestsOfAClient;
+  private long arrivalIntervalNanos = NANOS_MAX;
+  private long clientIntervalNanos;
 
   /** Records a socket poll that found requests from {@code clients} clients. */
   void polled(long now, int clients) {
     long each = Math.min(NANOS_MAX, (now - lastPoll) / clients);
-    betweenArrivals += (each - betweenArrivals) >> SMOOTHING;
+    arrivalIntervalNanos += (each - arrivalIntervalNanos) >> SMOOTHING;
     lastPoll = now;
   }
 
   /** Records the interval between two batches of one client. */
-  void request(long nanosSinceItsLast) {
-    long period = Math.min(NANOS_MAX, nanosSinceItsLast);
-    betweenRequestsOfAClient += (period - betweenRequestsOfAClient) >> SMOOTHING;
+  void request(long intervalNanos) {
+    long period = Math.min(NANOS_MAX, intervalNanos);
+    clientIntervalNanos += (period - clientIntervalNanos) >> SMOOTHING;
   }
 
   /**
@@ -45,8 +45,8 @@ final class RequestRate {
    * arrive within {@code nanos}. Busy-polling roughly halves the interval between requests, so a
    * measured interval of up to twice that time qualifies.
    */
-  boolean areFewAndQuick(long nanos) {
-    return betweenArrivals < 2 * nanos
-        && betweenRequestsOfAClient <= CLIENTS_POLLED_FOR * betweenArrivals;
+  boolean isWorthPolling(long nanos) {
+    return arrivalIntervalNanos < 2 * nanos
+        && clientIntervalNanos <= BUSY_POLL_CLIENTS_MAX * arrivalIntervalNanos;
   }
 }

@@ -62,7 +62,7 @@ final class TlsBuffers implements AutoCloseable {
     return buffer == null ? new Buffer() : buffer;
   }
 
-  void give(Buffer buffer) {
+  void release(Buffer buffer) {
     if (free.size() == FREE_MAX) {
       buffer.close();
     } else {

@@ -32,7 +32,7 @@ final class TlsEntrance implements AutoCloseable {
   private final Listeners listeners;
   private final PeerTimeLimit timeLimit = new PeerTimeLimit(System.nanoTime());
   private final Set<TlsLink> handshakes = ConcurrentHashMap.newKeySet();
-  private final Map<LoopMailbox, TlsBuffers> buffersOfLoops = new ConcurrentHashMap<>();
+  private final Map<LoopMailbox, TlsBuffers> buffersByLoop = new ConcurrentHashMap<>();
   private final ScheduledExecutorService timer =
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("tls-timeout").factory());
@@ -73,7 +73,7 @@ final class TlsEntrance implements AutoCloseable {
       records =
           new TlsRecords(
               () -> engines.create(threads.load()),
-              buffersOfLoops.computeIfAbsent(mailbox, _ -> new TlsBuffers()));
+              buffersByLoop.computeIfAbsent(mailbox, _ -> new TlsBuffers()));
     } catch (RuntimeException | Error e) {
       failures.report(socket.socket(), HandshakeFailures.reason(e));
       Refusal.refuse(socket, Refusal.Reason.NO_HANDSHAKE);
@@ -125,6 +125,6 @@ final class TlsEntrance implements AutoCloseable {
   /** Frees the buffers. Call only after the event loops have stopped. */
   @Override
   public void close() {
-    buffersOfLoops.values().forEach(TlsBuffers::close);
+    buffersByLoop.values().forEach(TlsBuffers::close);
   }
 }

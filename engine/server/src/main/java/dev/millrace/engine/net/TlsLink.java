@@ -32,7 +32,7 @@ final class TlsLink implements Link, Endpoint {
   }
 
   final PeerClock peerClock = new PeerClock(System.nanoTime());
-  private final TlsEntrance entrance;
+  private final TlsEntrance acceptor;
   private final Link socket;
   private final LoopMailbox mailbox;
   private final TlsRecords records;
@@ -40,7 +40,7 @@ final class TlsLink implements Link, Endpoint {
   private State state = State.HANDSHAKE;
 
   /** Whether a handshake thread currently owns {@link #records}. */
-  private boolean stepRuns;
+  private boolean stepRunning;
 
   private HandshakeThreads.@Nullable Step lastStep;
   private Progress progress = Progress.UNANSWERED;
@@ -49,8 +49,8 @@ final class TlsLink implements Link, Endpoint {
   private boolean inputEnded;
   private int plaintextInFlight;
 
-  TlsLink(TlsEntrance entrance, Link socket, LoopMailbox mailbox, TlsRecords records) {
-    this.entrance = entrance;
+  TlsLink(TlsEntrance acceptor, Link socket, LoopMailbox mailbox, TlsRecords records) {
+    this.acceptor = acceptor;
     this.socket = socket;
     this.mailbox = mailbox;
     this.records = records;
@@ -76,16 +76,16 @@ final class TlsLink implements Link, Endpoint {
       return;
     }
     socket.receiving(records.inputBytes() < TlsBuffers.RECORD_BYTES_MAX);
-    if (stepRuns || records.hasOutput()) {
+    if (stepRunning || records.hasOutput()) {
       return;
     }
     if (inputForStep) {
       inputForStep = false;
-      stepRuns = true;
+      stepRunning = true;
       records.beginStep();
       peerClock.stop(System.nanoTime());
       try {
-        lastStep = entrance.threads.submit(progress, this::step);
+        lastStep = acceptor.threads.submit(progress, this::step);
       } catch (RejectedExecutionException stopped) {
         stepEnded(this::close);
       }
@@ -107,7 +107,7 @@ final class TlsLink implements Link, Endpoint {
   }
 
   private void stepEnded(Runnable outcome) {
-    stepRuns = false;
+    stepRunning = false;
     if (state == State.CLOSED) {
       records.release();
     } else if (state == State.HANDSHAKE) {
@@ -115,7 +115,7 @@ final class TlsLink implements Link, Endpoint {
       peerClock.start(System.nanoTime());
       if (records.hasOutput()) {
         progress = Progress.ANSWERED;
-        entrance.progressed(this);
+        acceptor.progressed(this);
       }
       outcome.run();
       socket.send();
@@ -125,7 +125,7 @@ final class TlsLink implements Link, Endpoint {
   private void open() {
     state = State.OPEN;
     socket.receiving(true);
-    entrance.completed(this, mailbox);
+    acceptor.completed(this, mailbox);
     decrypt();
     if (inputEnded) {
       inputEnded();
@@ -151,7 +151,7 @@ final class TlsLink implements Link, Endpoint {
   }
 
   private void fail(String reason) {
-    entrance.failures.report(socket(), reason);
+    acceptor.failures.report(socket(), reason);
     close();
   }
 
@@ -198,7 +198,7 @@ final class TlsLink implements Link, Endpoint {
 
   @Override
   public void unsent(Spans into) {
-    if (stepRuns) {
+    if (stepRunning) {
       return;
     }
     if (state == State.OPEN && !records.hasOutput()) {
@@ -231,11 +231,11 @@ final class TlsLink implements Link, Endpoint {
   @Override
   public void closed() {
     state = State.CLOSED;
-    if (!stepRuns || Objects.requireNonNull(lastStep).cancel()) {
+    if (!stepRunning || Objects.requireNonNull(lastStep).cancel()) {
       records.release();
     }
     if (client == null) {
-      entrance.abandoned(this);
+      acceptor.abandoned(this);
     } else {
       client.closed();
     }
@@ -264,7 +264,7 @@ final class TlsLink implements Link, Endpoint {
   }
 
   @Override
-  public OptionalInt lendDescriptor() {
+  public OptionalInt duplicateDescriptor() {
     return OptionalInt.empty();
   }
 
@@ -272,8 +272,8 @@ final class TlsLink implements Link, Endpoint {
   public void close() {
     if (state == State.HANDSHAKE || state == State.OPEN) {
       state = State.CLOSING;
-      if (!stepRuns) {
-        records.sayGoodbye();
+      if (!stepRunning) {
+        records.closeOutbound();
         socket.send();
       }
       socket.close();

@@ -32,7 +32,7 @@ final class TlsRecords {
 
   private final Supplier<SSLEngine> engines;
   private final TlsBuffers buffers;
-  private final ByteBuffer nothing = ByteBuffer.allocate(0);
+  private final ByteBuffer empty = ByteBuffer.allocate(0);
   private @Nullable SSLEngine engine;
   private @Nullable Buffer input;
   private @Nullable Buffer output;
@@ -157,7 +157,7 @@ final class TlsRecords {
 
   private void compactInput() {
     if (input != null && input.length() == 0) {
-      buffers.give(input);
+      buffers.release(input);
       input = null;
     } else if (input != null && input.start > 0) {
       Memory.copy(input.address() + input.start, input.address(), input.length());
@@ -170,8 +170,8 @@ final class TlsRecords {
    * Handles NEED_TASK and NEED_WRAP until the engine needs input or is done. Returns the final
    * status.
    */
-  private HandshakeStatus respond(HandshakeStatus asked) throws SSLException {
-    HandshakeStatus status = asked;
+  private HandshakeStatus respond(HandshakeStatus initial) throws SSLException {
+    HandshakeStatus status = initial;
     while (status == HandshakeStatus.NEED_TASK || status == HandshakeStatus.NEED_WRAP) {
       if (status == HandshakeStatus.NEED_TASK) {
         Runnable task = engine().getDelegatedTask();
@@ -180,7 +180,7 @@ final class TlsRecords {
         }
         status = engine().getHandshakeStatus();
       } else {
-        SSLEngineResult result = wrap(nothing);
+        SSLEngineResult result = wrap(empty);
         if (result.getStatus() != Status.OK) {
           throw new SSLException("cannot answer the peer's TLS message: " + result.getStatus());
         }
@@ -228,13 +228,13 @@ final class TlsRecords {
    * Queues the TLS alert that ends the session: an error alert after a failure, otherwise
    * close_notify.
    */
-  void sayGoodbye() {
+  void closeOutbound() {
     if (engine == null) {
       return;
     }
     engine.closeOutbound();
     try {
-      wrap(nothing);
+      wrap(empty);
     } catch (SSLException e) {
       // Ignored: the peer sees the socket close.
     }
@@ -255,7 +255,7 @@ final class TlsRecords {
     if (output != null) {
       output.start += bytes;
       if (output.length() == 0) {
-        buffers.give(output);
+        buffers.release(output);
         output = null;
       }
     }
@@ -264,11 +264,11 @@ final class TlsRecords {
   /** Frees the buffers and the engine's native memory. */
   void release() {
     if (input != null) {
-      buffers.give(input);
+      buffers.release(input);
       input = null;
     }
     if (output != null) {
-      buffers.give(output);
+      buffers.release(output);
       output = null;
     }
     ReferenceCountUtil.release(engine);

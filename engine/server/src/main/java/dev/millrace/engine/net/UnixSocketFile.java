@@ -69,7 +69,7 @@ final class UnixSocketFile {
   }
 
   /** Sets the file mode, as {@code chmod} does. */
-  void permit(int permissions) throws IOException {
+  void chmod(int permissions) throws IOException {
     Set<PosixFilePermission> set = EnumSet.noneOf(PosixFilePermission.class);
     for (int bit = 0; bit < PERMISSIONS.length; bit++) {
       if ((permissions >> (PERMISSIONS.length - 1 - bit) & 1) != 0) {

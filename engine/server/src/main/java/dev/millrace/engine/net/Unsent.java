@@ -19,7 +19,7 @@ final class Unsent {
   void add(ReplyBuffer first) {
     ReplyBuffer buffer = first;
     while (buffer != null) {
-      ReplyBuffer following = buffer.detach();
+      ReplyBuffer next = buffer.detach();
       if (tail == null) {
         head = buffer;
         tail = buffer;
@@ -27,7 +27,7 @@ final class Unsent {
         tail.link(buffer);
         tail = buffer;
       }
-      buffer = following;
+      buffer = next;
     }
   }
 

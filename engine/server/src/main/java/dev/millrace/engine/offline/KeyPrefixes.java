@@ -47,7 +47,7 @@ public final class KeyPrefixes {
   private final byte[] name = new byte[NAME_BYTES_MAX];
   private final ByteBuffer part = ByteBuffer.wrap(name);
   private final ByteBuffer wildcard = ByteBuffer.wrap(new byte[] {'*', 0});
-  private int nodesMade;
+  private int nodeCount;
 
   private static final class Node {
     final Map<ByteBuffer, Node> children = new HashMap<>();
@@ -151,7 +151,7 @@ public final class KeyPrefixes {
     if (known != null || node.folded) {
       return known;
     }
-    if (nodesMade < NODES_MAX
+    if (nodeCount < NODES_MAX
         && node.children.size() >= (node == root ? FIRST_WORDS_MAX : WORDS_MAX)) {
       fold(node, node.visits / BUSY_DIVISOR);
       return null;
@@ -177,8 +177,8 @@ public final class KeyPrefixes {
 
   private @Nullable Node child(Node node, ByteBuffer label) {
     Node child = node.children.get(label);
-    if (child == null && nodesMade < NODES_MAX) {
-      nodesMade++;
+    if (child == null && nodeCount < NODES_MAX) {
+      nodeCount++;
       child = new Node(false);
       node.children.put(
           ByteBuffer.wrap(Arrays.copyOfRange(label.array(), label.position(), label.limit())),
@@ -195,9 +195,9 @@ public final class KeyPrefixes {
    * Merges a node's children into the wildcard {@code *}. A child is spared if it is a common
    * prefix of IDs, such as {@code stats} in {@code user:stats:7}.
    *
-   * @param keptVisits how many keys must have passed through a child for it to be spared
+   * @param minVisits how many keys must have passed through a child for it to be spared
    */
-  private void fold(Node node, long keptVisits) {
+  private void fold(Node node, long minVisits) {
     node.folded = true;
     for (Map.Entry<ByteBuffer, Node> entry : Map.copyOf(node.children).entrySet()) {
       ByteBuffer label = entry.getKey();
@@ -207,7 +207,7 @@ public final class KeyPrefixes {
         add(child, sumsOf(node));
       } else if (!label.equals(ENDS)
           && label.get(0) != '*'
-          && (child.visits < keptVisits || !hasIds(child))) {
+          && (child.visits < minVisits || !hasIds(child))) {
         node.children.remove(label);
         byte separator = label.get(label.limit() - 1);
         if (SEPARATORS[separator]) {
@@ -227,9 +227,9 @@ public final class KeyPrefixes {
   }
 
   private void adopt(Node parent, ByteBuffer label, Node child) {
-    Node present = parent.children.putIfAbsent(label, child);
-    if (present != null) {
-      merge(child, present);
+    Node existing = parent.children.putIfAbsent(label, child);
+    if (existing != null) {
+      merge(child, existing);
     }
   }
 

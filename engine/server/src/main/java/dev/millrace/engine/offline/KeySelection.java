@@ -29,7 +29,7 @@ public final class KeySelection {
   }
 
   /** All keys. */
-  public static KeySelection everything() {
+  public static KeySelection all() {
     return new KeySelection(new byte[] {'*'}, List.of());
   }
 
@@ -41,7 +41,7 @@ public final class KeySelection {
   }
 
   /** Whether it selects all keys. */
-  public boolean isEverything() {
+  public boolean isAll() {
     return Arrays.equals(pattern, new byte[] {'*'});
   }
 
@@ -58,7 +58,7 @@ public final class KeySelection {
     }
 
     public boolean matches(long address, int length) {
-      return isEverything()
+      return isAll()
           || (pattern != null
               && GlobPattern.matches(glob.address(), pattern.length, address, length))
           || (!slots.isEmpty() && slots.get(SlotHashing.slot(address, length)))

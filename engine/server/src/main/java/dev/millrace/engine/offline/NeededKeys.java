@@ -37,14 +37,14 @@ final class NeededKeys {
   /** Multi-key commands whose effect on one key does not depend on the other keys. */
   private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
 
-  private static final Set<String> ON_ALL =
+  private static final Set<String> ALWAYS_NEEDED =
       Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
 
   /**
    * A command that makes keys depend on each other. An empty key list means that the command may
    * access any key.
    */
-  private record Link(long offset, List<ByteBuffer> keys) {}
+  private record Dependency(long offset, List<ByteBuffer> keys) {}
 
   @FunctionalInterface
   private interface Visitor {
@@ -67,7 +67,7 @@ final class NeededKeys {
   }
 
   private void collect(long start, MemorySegment bytes) throws IOException {
-    List<Link> links = new ArrayList<>();
+    List<Dependency> dependencies = new ArrayList<>();
     Set<ByteBuffer> chosen = new HashSet<>();
     decode(
         start,
@@ -78,9 +78,9 @@ final class NeededKeys {
             return;
           }
           if (usesUndeclaredKeys(command, request)) {
-            links.add(new Link(offset, List.of()));
+            dependencies.add(new Dependency(offset, List.of()));
           }
-          List<KeyFinder.Key> keys = KeyFinder.find(command.called(request), request, 0);
+          List<KeyFinder.Key> keys = KeyFinder.find(command.resolveSubcommand(request), request, 0);
           if (keys.size() > 1) {
             List<ByteBuffer> names = new ArrayList<>();
             for (KeyFinder.Key key : keys) {
@@ -91,15 +91,15 @@ final class NeededKeys {
                 chosen.add(names.getLast());
               }
             }
-            links.add(new Link(offset, names));
+            dependencies.add(new Dependency(offset, names));
           }
         });
-    for (Link link : links.reversed()) {
-      if (link.keys.isEmpty()) {
-        allNeededUpTo = Math.max(allNeededUpTo, link.offset);
-      } else if (link.keys.stream()
+    for (Dependency dependency : dependencies.reversed()) {
+      if (dependency.keys.isEmpty()) {
+        allNeededUpTo = Math.max(allNeededUpTo, dependency.offset);
+      } else if (dependency.keys.stream()
           .anyMatch(key -> chosen.contains(key) || neededUpTo.containsKey(key))) {
-        link.keys.forEach(key -> neededUpTo.putIfAbsent(key, link.offset));
+        dependency.keys.forEach(key -> neededUpTo.putIfAbsent(key, dependency.offset));
       }
     }
   }
@@ -177,9 +177,9 @@ final class NeededKeys {
     if (request.command() instanceof Command command) {
       // The result is false for MULTI and EXEC. They can be skipped, because the replay never stops
       // in the middle of a transaction.
-      return ON_ALL.contains(command.fullName())
+      return ALWAYS_NEEDED.contains(command.fullName())
           || usesUndeclaredKeys(command, request)
-          || KeyFinder.find(command.called(request), request, 0).stream()
+          || KeyFinder.find(command.resolveSubcommand(request), request, 0).stream()
               .anyMatch(key ->
                   isNeeded(
                       request.address(key.argument()), request.length(key.argument()), offset));
@@ -200,7 +200,7 @@ final class NeededKeys {
       for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
         int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
         MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-        decoder.take(
+        decoder.decode(
             chunk,
             0,
             length,

@@ -61,7 +61,7 @@ public final class PastKeys implements AutoCloseable {
 
     /** Whether this is an internal bookkeeping key ({@link CopyMarks}) rather than user data. */
     public boolean isCopyMark() {
-      return CopyMarks.isMark(Entry.keyAddress(entry), Entry.keyLength(entry));
+      return CopyMarks.isMarker(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
 
     /**
@@ -114,7 +114,7 @@ public final class PastKeys implements AutoCloseable {
   @FunctionalInterface
   public interface Reader {
     /** Called once per key. */
-    void take(PastKey key) throws IOException;
+    void accept(PastKey key) throws IOException;
   }
 
   private final PastDataset past;
@@ -128,7 +128,7 @@ public final class PastKeys implements AutoCloseable {
     past =
         new PastDataset(
             ConfigOfTool.with(List.of("--databases", DATABASES)),
-            ServerParts.found(),
+            ServerParts.load(),
             EvictionPolicy.NOEVICTION);
     types = new StoredTypes(past.dataset().keyspace);
     selected = selection.new Filter();
@@ -138,7 +138,7 @@ public final class PastKeys implements AutoCloseable {
   public static PastKeys load(PastStream stream, KeySelection selection) throws IOException {
     PastKeys keys = new PastKeys(selection);
     try {
-      if (selection.isEverything()) {
+      if (selection.isAll()) {
         keys.loadAll(stream);
       } else {
         keys.loadNeeded(stream);
@@ -213,7 +213,7 @@ public final class PastKeys implements AutoCloseable {
         while (!found.isEmpty()) {
           long entry = found.remove();
           if (selected.matches(Entry.keyAddress(entry), Entry.keyLength(entry))) {
-            reader.take(new PastKey(i, entry));
+            reader.accept(new PastKey(i, entry));
           }
         }
       } while (cursor != 0);

@@ -24,9 +24,9 @@ public final class StreamCheck implements ReplayTarget, AutoCloseable {
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final PastDataset commands =
-      new PastDataset(new Config(), ServerParts.found(), EvictionPolicy.NOEVICTION);
+      new PastDataset(new Config(), ServerParts.load(), EvictionPolicy.NOEVICTION);
   private final CommandTrial trial =
-      new CommandTrial(Environment.SYSTEM, new Config(), ServerParts.found());
+      new CommandTrial(Environment.SYSTEM, new Config(), ServerParts.load());
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
   private final byte[] chunk = new byte[CHUNK_BYTES];
   private long commandOffset;
@@ -37,7 +37,7 @@ public final class StreamCheck implements ReplayTarget, AutoCloseable {
     for (long at = 0; at < stream.byteSize(); at += CHUNK_BYTES) {
       int length = (int) Math.min(CHUNK_BYTES, stream.byteSize() - at);
       MemorySegment.copy(stream, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-      decoder.take(chunk, 0, length, this::check);
+      decoder.decode(chunk, 0, length, this::check);
     }
   }
 

@@ -25,7 +25,7 @@ public final class StreamKeys implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final PastDataset commands =
-      new PastDataset(new Config(), ServerParts.found(), EvictionPolicy.NOEVICTION);
+      new PastDataset(new Config(), ServerParts.load(), EvictionPolicy.NOEVICTION);
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
   private boolean found;
 
@@ -46,7 +46,7 @@ public final class StreamKeys implements AutoCloseable {
     for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
       int length = (int) Math.min(CHUNK_BYTES, bytes.byteSize() - at);
       MemorySegment.copy(bytes, ValueLayout.JAVA_BYTE, at, chunk, 0, length);
-      decoder.take(
+      decoder.decode(
           chunk,
           0,
           length,
@@ -65,7 +65,7 @@ public final class StreamKeys implements AutoCloseable {
   /** Calls the visitor with the argument index of each key in the request. */
   public void forEachKey(Request request, IntConsumer visitor) {
     if (request.command() instanceof Command command) {
-      KeyFinder.find(command.called(request), request, 0)
+      KeyFinder.find(command.resolveSubcommand(request), request, 0)
           .forEach(key -> visitor.accept(key.argument()));
     } else if (request.argc() > 1) {
       // An unknown command, from a newer release or a module. Assume that its first argument is a
@@ -75,9 +75,9 @@ public final class StreamKeys implements AutoCloseable {
   }
 
   /** Whether {@code key} is among the keys of a RESP-encoded command from the AOF. */
-  public boolean isOn(byte[] command, byte[] key) throws IOException {
+  public boolean hasKey(byte[] command, byte[] key) throws IOException {
     found = false;
-    decoder.take(
+    decoder.decode(
         command,
         0,
         command.length,

@@ -70,8 +70,8 @@ public final class StreamWrites implements AutoCloseable {
   }
 
   /** Decodes the next chunk, which may end in the middle of a command. */
-  public void take(byte[] bytes, int length) throws IOException {
-    decoder.take(bytes, 0, length, this::command);
+  public void decode(byte[] bytes, int length) throws IOException {
+    decoder.decode(bytes, 0, length, this::command);
   }
 
   /** The end offset of the last complete command. */
@@ -94,7 +94,7 @@ public final class StreamWrites implements AutoCloseable {
       pendingKey = 0;
       pendingAddress = request.wireAddress();
       if (command != null) {
-        KeyFinder.forEachWritten(command.called(request), request, onKey);
+        KeyFinder.forEachWritten(command.resolveSubcommand(request), request, onKey);
       } else if (request.argc() > 1) {
         // An unknown command, from a newer release or a module. Assume that its first argument is a
         // key.

@@ -30,7 +30,7 @@ public interface OwnCommands {
    * Runs a keyless read-only command and returns its RESP3 reply. Works even while the dataset is
    * loading. The command does not appear in statistics, MONITOR or the slow log.
    */
-  byte[] answer(List<byte[]> command);
+  byte[] query(List<byte[]> command);
 
   /**
    * Runs the commands that another master has sent during a slot migration. They run in order on
@@ -40,7 +40,7 @@ public interface OwnCommands {
    * @param commands the commands, with their names already resolved by {@link #lookup}
    * @return the failed command and its error; null if all succeeded
    */
-  @Nullable String runOfMaster(RequestBuffer commands, JsonDialect dialect);
+  @Nullable String runMigrated(RequestBuffer commands, JsonDialect dialect);
 
   /**
    * Returns the error with which the server would currently reject the named command; null if the
@@ -52,7 +52,7 @@ public interface OwnCommands {
    * Exempts the requests that match the predicate from cluster redirection. This node serves them
    * itself, whatever their hash slot.
    */
-  void answerLocally(BiPredicate<Request, Command> requests);
+  void serveLocally(BiPredicate<Request, Command> requests);
 
   /** The full names of all commands that may change the dataset. */
   Set<String> writeCommands();

@@ -28,7 +28,7 @@ public interface OwnDataset extends AutoCloseable {
    * @param protocol the RESP version, 2 or 3
    * @return the reply, possibly an error; the caller must release it
    */
-  ReplyBuffer answer(int protocol, List<byte[]> command);
+  ReplyBuffer execute(int protocol, List<byte[]> command);
 
   /** Builds a reply with the given callback. */
   ReplyBuffer write(int protocol, Consumer<ReplyWriter> reply);

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface ServerPart {
   /** Whether the plugin applies to a server in this mode. */
-  default boolean joins(Mode mode) {
-    return mode.keepsData();
+  default boolean appliesTo(Mode mode) {
+    return mode.hasDataset();
   }
 
   /** Declares the plugin's directives, before any configuration is read. */
@@ -50,13 +50,13 @@ public interface ServerPart {
    *
    * @throws IOException if the server cannot start
    */
-  default void settle(PartContext server) throws IOException {}
+  default void initialize(PartContext server) throws IOException {}
 
-  /** Called after {@link #settle} if the server is a cluster node. */
+  /** Called after {@link #initialize} if the server is a cluster node. */
   default void joinShard(ShardRole role) {}
 
   /**
-   * Called after {@link #settle}, once any existing AOF is open. No old AOF segments have been
+   * Called after {@link #initialize}, once any existing AOF is open. No old AOF segments have been
    * deleted yet. A plugin that still needs some of them must protect them from deletion in this
    * method.
    */
@@ -71,7 +71,7 @@ public interface ServerPart {
    * Returns instances of the plugin's write commands that work on the given dataset instead of the
    * live one. The server uses them when it replays the AOF to rebuild an earlier state.
    */
-  default List<CommandGroup> commandsOn(SharedParts another) {
+  default List<CommandGroup> commandsOn(SharedParts dataset) {
     return List.of();
   }
 
@@ -91,7 +91,7 @@ public interface ServerPart {
 
   /**
    * Returns a check that verifies a master before this server syncs with it. May be called from any
-   * thread, after {@link #settle}.
+   * thread, after {@link #initialize}.
    */
   default MasterCheck masterCheck() {
     return MasterCheck.NONE;

@@ -32,16 +32,16 @@ public final class ServerParts implements PluginCommands {
   }
 
   /** Loads the plugins on the class path that apply to a server with a dataset. */
-  public static ServerParts found() {
-    return found(Mode.STANDALONE);
+  public static ServerParts load() {
+    return load(Mode.STANDALONE);
   }
 
   /** Loads the plugins on the class path that apply to the given mode. */
-  public static ServerParts found(Mode mode) {
+  public static ServerParts load(Mode mode) {
     return new ServerParts(
         ServiceLoader.load(ServerPart.class).stream()
             .map(ServiceLoader.Provider::get)
-            .filter(part -> part.joins(mode))
+            .filter(part -> part.appliesTo(mode))
             .toList());
   }
 
@@ -69,31 +69,31 @@ public final class ServerParts implements PluginCommands {
   /** The cluster membership; null if the server is not in a cluster. */
   public @Nullable Membership membership() {
     for (ServerPart part : all) {
-      Membership place = part.membership();
-      if (place != null) {
-        return place;
+      Membership cluster = part.membership();
+      if (cluster != null) {
+        return cluster;
       }
     }
     return null;
   }
 
   /** Enables cluster redirections if this is a cluster node. Returns the same dispatcher. */
-  public Dispatcher guided(Dispatcher dispatcher) {
-    Membership place = membership();
-    if (place != null) {
-      dispatcher.checkSlots(place.slots());
+  public Dispatcher withSlotCheck(Dispatcher dispatcher) {
+    Membership cluster = membership();
+    if (cluster != null) {
+      dispatcher.checkSlots(cluster.slots());
     }
     return dispatcher;
   }
 
   /** Passes the server's services, and any shard role, to each plugin. */
-  public void settle(PartContext server) throws IOException {
+  public void initialize(PartContext server) throws IOException {
     for (ServerPart part : all) {
-      part.settle(server);
+      part.initialize(server);
     }
-    Membership place = membership();
-    if (place != null) {
-      all.forEach(part -> part.joinShard(place.shardRole()));
+    Membership cluster = membership();
+    if (cluster != null) {
+      all.forEach(part -> part.joinShard(cluster.shardRole()));
     }
   }
 
@@ -119,14 +119,14 @@ public final class ServerParts implements PluginCommands {
 
   /** The commands of all plugins. */
   public CommandGroup commands() {
-    return table -> with(List.of(), ServerPart::commands).forEach(group -> group.declare(table));
+    return table -> collect(List.of(), ServerPart::commands).forEach(group -> group.declare(table));
   }
 
   @Override
   public CommandGroup commandsOn(Dataset dataset) {
-    SharedParts another = new SharedParts(dataset.types, dataset.scratch);
+    SharedParts shared = new SharedParts(dataset.types, dataset.scratch);
     return table ->
-        all.forEach(part -> part.commandsOn(another).forEach(group -> group.declare(table)));
+        all.forEach(part -> part.commandsOn(shared).forEach(group -> group.declare(table)));
   }
 
   /** Lets each plugin wrap a command's handler, and returns the outermost one. */
@@ -140,9 +140,9 @@ public final class ServerParts implements PluginCommands {
 
   /** The gatekeepers of all plugins, followed by the server's own. */
   public List<Gatekeeper> gatekeepers(List<Gatekeeper> own) {
-    List<Gatekeeper> every = with(List.of(), ServerPart::gatekeepers);
-    every.addAll(own);
-    return every;
+    List<Gatekeeper> combined = collect(List.of(), ServerPart::gatekeepers);
+    combined.addAll(own);
+    return combined;
   }
 
   /** Returns a check that runs every plugin's {@link MasterCheck} in order. */
@@ -159,10 +159,10 @@ public final class ServerParts implements PluginCommands {
    * {@link #stop}.
    */
   public List<Periodic> jobs(List<Periodic> own) {
-    jobs = with(List.of(), ServerPart::jobs);
-    List<Periodic> every = new ArrayList<>(own);
-    every.add(this::runJobs);
-    return every;
+    jobs = collect(List.of(), ServerPart::jobs);
+    List<Periodic> combined = new ArrayList<>(own);
+    combined.add(this::runJobs);
+    return combined;
   }
 
   /** Whether any plugin has periodic jobs. Valid after {@link #jobs} has been called. */
@@ -178,12 +178,12 @@ public final class ServerParts implements PluginCommands {
 
   /** The server's own INFO sections, followed by those of all plugins. */
   public List<InfoSection> sections(List<InfoSection> own) {
-    return with(own, ServerPart::sections);
+    return collect(own, ServerPart::sections);
   }
 
-  private <T> List<T> with(List<T> own, Function<ServerPart, List<T>> ofPart) {
-    List<T> every = new ArrayList<>(own);
-    all.forEach(part -> every.addAll(ofPart.apply(part)));
-    return every;
+  private <T> List<T> collect(List<T> own, Function<ServerPart, List<T>> ofPart) {
+    List<T> combined = new ArrayList<>(own);
+    all.forEach(part -> combined.addAll(ofPart.apply(part)));
+    return combined;
   }
 }

@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Records when each part of the replication stream arrived. The resolution is {@value
- * #GRAIN_MILLIS} ms, or coarser for long histories. Arrival times are rounded up.
+ * #RESOLUTION_MILLIS} ms, or coarser for long histories. Arrival times are rounded up.
  *
  * <p>Holds at most {@value #ENTRIES_MAX} entries (law L7); when full, every other entry is dropped.
  *
@@ -14,11 +14,11 @@ import java.util.List;
  */
 public final class ArrivalTimes {
   static final int ENTRIES_MAX = 1 << 14;
-  static final int GRAIN_MILLIS = 10;
+  static final int RESOLUTION_MILLIS = 10;
 
   private final TimeIndex marks = new TimeIndex(ENTRIES_MAX);
-  private long grain = GRAIN_MILLIS;
-  private long grainBegan = Long.MIN_VALUE;
+  private long resolutionMillis = RESOLUTION_MILLIS;
+  private long intervalStartMillis = Long.MIN_VALUE;
 
   /**
    * Creates an instance from the arrival times stored in the AOF's metadata. Any data after the
@@ -27,9 +27,9 @@ public final class ArrivalTimes {
   public static ArrivalTimes of(List<OffsetTime> known, long end, long now) {
     ArrivalTimes times = new ArrivalTimes();
     for (OffsetTime one : known) {
-      times.note(one.offset(), Math.min(one.millis(), now));
+      times.add(one.offset(), Math.min(one.millis(), now));
     }
-    times.note(end, now);
+    times.add(end, now);
     return times;
   }
 
@@ -37,26 +37,26 @@ public final class ArrivalTimes {
    * Records that all data before {@code offset} had arrived by {@code now}. Offsets and times
    * should be roughly increasing across calls.
    */
-  public void note(long offset, long now) {
+  public void add(long offset, long now) {
     int last = marks.size() - 1;
     long millis = last < 0 ? now : Math.max(marks.time(last), now);
-    if (last >= 0 && now - grainBegan < grain) {
+    if (last >= 0 && now - intervalStartMillis < resolutionMillis) {
       marks.set(last, offset, millis);
       return;
     }
     if (marks.isFull()) {
-      thin();
+      downsample();
     }
-    grainBegan = now;
+    intervalStartMillis = now;
     marks.append(offset, millis);
   }
 
-  private void thin() {
+  private void downsample() {
     for (int i = 1; i < marks.size(); i += 2) {
       marks.set(i / 2, marks.offset(i), marks.time(i));
     }
     marks.truncate(marks.size() / 2);
-    grain *= 2;
+    resolutionMillis *= 2;
   }
 
   /** The offset received by {@code time}; -1 if unknown. */
@@ -72,7 +72,7 @@ public final class ArrivalTimes {
   }
 
   /** Drops the entries before {@code offset}, which are no longer needed. */
-  public void forgetBefore(long offset) {
+  public void dropBefore(long offset) {
     marks.dropBefore(offset);
   }
 }

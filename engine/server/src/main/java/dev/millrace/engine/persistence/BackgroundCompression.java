@@ -57,13 +57,13 @@ final class BackgroundCompression implements Periodic {
       state = State.IDLE;
     }
     SegmentedLog log = disk.log();
-    if (state != State.IDLE || isUnwanted() || log == null || !retry.isOver(nowMillis)) {
+    if (state != State.IDLE || shouldStop() || log == null || !retry.isOver(nowMillis)) {
       return;
     }
     SegmentCompression segments = log.compression();
     if (disk.isWriting() && segments.hasWork()) {
       state = State.RUNNING;
-      ThreadPriority.threadGivingWay(environment, "aof-compression", NICE, () -> run(segments))
+      ThreadPriority.newLowPriorityThread(environment, "aof-compression", NICE, () -> run(segments))
           .start();
     }
   }
@@ -71,10 +71,10 @@ final class BackgroundCompression implements Periodic {
   private void run(SegmentCompression segments) {
     State outcome = State.INTERRUPTED;
     try {
-      while (segments.compressNext(this::keepPace)) {
+      while (segments.compressNext(this::throttle)) {
         lastFailure = "";
       }
-      if (isUnwanted() || !segments.hasWork()) {
+      if (shouldStop() || !segments.hasWork()) {
         outcome = State.IDLE;
       }
     } catch (IOException | RuntimeException e) {
@@ -88,12 +88,12 @@ final class BackgroundCompression implements Periodic {
     }
   }
 
-  private boolean keepPace(long bytes) {
-    rate.keep(bytes, this::isUnwanted);
-    return !isUnwanted();
+  private boolean throttle(long bytes) {
+    rate.throttle(bytes, this::shouldStop);
+    return !shouldStop();
   }
 
-  private boolean isUnwanted() {
+  private boolean shouldStop() {
     return isClosed || !settings.aofCompression.value();
   }
 

@@ -56,15 +56,15 @@ public final class BaseRequests implements Slice {
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 
   /** The dataset state that determines whether a base snapshot may start. */
-  record DatasetFacts(DatasetPosition position, ReplicaCondition condition, Loading loading) {}
+  record DatasetState(DatasetPosition position, ReplicaCondition condition, Loading loading) {}
 
   private final LogKeeper keeper;
   private final DiskLog disk;
   private final LogMaker maker;
   private final Bases bases;
   private final Snapshots snapshots;
-  private final DatasetFacts dataset;
-  private final Supplier<LogOfOneBase.Opening> atRest;
+  private final DatasetState dataset;
+  private final Supplier<LogOfOneBase.Opener> standaloneTarget;
   private final LongSupplier monotonicMillis;
   private final Set<Cause> queue = EnumSet.noneOf(Cause.class);
   private final Cooldown retry = new Cooldown(RETRY_MILLIS);
@@ -74,7 +74,7 @@ public final class BaseRequests implements Slice {
   /**
    * Creates an empty queue.
    *
-   * @param atRest opens the directory to which BGREWRITEAOF writes its snapshot if the server has
+   * @param standaloneTarget opens the directory to which BGREWRITEAOF writes its snapshot if the server has
    *     no persistent AOF
    */
   BaseRequests(
@@ -83,8 +83,8 @@ public final class BaseRequests implements Slice {
       LogMaker maker,
       Bases bases,
       Snapshots snapshots,
-      DatasetFacts dataset,
-      Supplier<LogOfOneBase.Opening> atRest,
+      DatasetState dataset,
+      Supplier<LogOfOneBase.Opener> standaloneTarget,
       LongSupplier monotonicMillis) {
     this.keeper = keeper;
     this.disk = disk;
@@ -92,7 +92,7 @@ public final class BaseRequests implements Slice {
     this.bases = bases;
     this.snapshots = snapshots;
     this.dataset = dataset;
-    this.atRest = atRest;
+    this.standaloneTarget = standaloneTarget;
     this.monotonicMillis = monotonicMillis;
   }
 
@@ -168,7 +168,7 @@ public final class BaseRequests implements Slice {
    */
   boolean appendonlyOff() {
     queue.removeAll(EnumSet.of(Cause.APPENDONLY, Cause.FIRST_BASE, Cause.COMMAND));
-    return bases.giveUp();
+    return bases.cancel();
   }
 
   /** Called at shutdown, so that no further AOF or base snapshot is started. */
@@ -188,7 +188,7 @@ public final class BaseRequests implements Slice {
 
   /** Whether a base snapshot is queued or being written. */
   boolean isBasePending() {
-    return isBaseQueued() || bases.isUnderWay();
+    return isBaseQueued() || bases.isInProgress();
   }
 
   /**
@@ -205,7 +205,7 @@ public final class BaseRequests implements Slice {
   /** Whether the server may start a base snapshot automatically. */
   boolean mayAddAutomatic() {
     return disk.isWriting()
-        && !dataset.loading.isUnderWay()
+        && !dataset.loading.isInProgress()
         && retry.isOver(monotonicMillis.getAsLong());
   }
 
@@ -221,7 +221,7 @@ public final class BaseRequests implements Slice {
     LogState state = keeper.state();
     set(
         Cause.FIRST_BASE,
-        state == LogState.AWAITS_BASE && keeper.isWanted() && !bases.isUnderWay());
+        state == LogState.AWAITS_BASE && keeper.isAppendonlyOn() && !bases.isInProgress());
     set(Cause.FAILURE, keeper.isNeededByClients() ? keeper.hasFailed() : keeper.isFailing());
     if (!queue.isEmpty() && !isClosed && !state.isChanging()) {
       changeLog();
@@ -229,8 +229,8 @@ public final class BaseRequests implements Slice {
     return false;
   }
 
-  private void set(Cause cause, boolean holds) {
-    if (holds) {
+  private void set(Cause cause, boolean queued) {
+    if (queued) {
       queue.add(cause);
     } else {
       queue.remove(cause);
@@ -248,7 +248,7 @@ public final class BaseRequests implements Slice {
     }
     if (queue.remove(Cause.FIRST_REPLICA) && keeper.state() == LogState.OFF) {
       startForReplicas();
-    } else if (!snapshots.isRunning() && !dataset.loading.isUnderWay()) {
+    } else if (!snapshots.isRunning() && !dataset.loading.isInProgress()) {
       replaceLog(retry.isOver(monotonicMillis.getAsLong()));
     }
   }
@@ -306,9 +306,9 @@ public final class BaseRequests implements Slice {
     dataset.condition.baseWritten();
   }
 
-  private void ended(boolean goesOnAtOnce) {
+  private void ended(boolean continueNow) {
 
-    if (goesOnAtOnce) {
+    if (continueNow) {
       retry.cancel();
       long nowMillis = disk.environment().currentTimeMillis();
       // Continue immediately, so that INFO shows no idle gap between creating an AOF and writing
@@ -328,7 +328,7 @@ public final class BaseRequests implements Slice {
     if (has(Cause.COMMAND) && !has(Cause.FULL_SYNC) && !keeper.isForRestart()) {
       queue.remove(Cause.COMMAND);
       count++;
-      bases.takeApart(atRest.get(), dataset.position.history(), nowMillis);
+      bases.takeStandalone(standaloneTarget.get(), dataset.position.history(), nowMillis);
       return;
     }
     boolean isCommandLeft = !keeper.isForRestart() && queue.remove(Cause.COMMAND);

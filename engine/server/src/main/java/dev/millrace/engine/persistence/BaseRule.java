@@ -14,7 +14,7 @@ record BaseRule(long percentage, long minBytes) {
    * When disk space is low, the AOF is rewritten early only if that frees enough space: the
    * segments must exceed 1/{@value} of the expected size of the new snapshot.
    */
-  private static final int LEAST_PART = 8;
+  private static final int MIN_GAIN_DIVISOR = 8;
 
   /**
    * Whether a new base snapshot is due.
@@ -23,10 +23,10 @@ record BaseRule(long percentage, long minBytes) {
    * @param duringBytes bytes appended to the AOF while that snapshot was being written
    * @param totalBytes the bytes a restart reads: the snapshot and the segments after it
    * @param datasetBytes the dataset's memory usage
-   * @param roomBytes the disk space still available for snapshots and segments
+   * @param freeBytes the disk space still available for snapshots and segments
    */
   boolean isDue(
-      long baseBytes, long duringBytes, long totalBytes, long datasetBytes, long roomBytes) {
+      long baseBytes, long duringBytes, long totalBytes, long datasetBytes, long freeBytes) {
     if (percentage == 0) {
       return false;
     }
@@ -40,7 +40,7 @@ record BaseRule(long percentage, long minBytes) {
     // one. Clients keep writing during the rewrite, so leave a margin: start once the free space
     // after the new snapshot would be less than twice the size of the current segments.
     long nextBaseBytes = Math.min(totalBytes, datasetBytes);
-    long leftBytes = roomBytes - nextBaseBytes;
-    return leftBytes > 0 && leftBytes < 2 * logBytes && logBytes > nextBaseBytes / LEAST_PART;
+    long leftBytes = freeBytes - nextBaseBytes;
+    return leftBytes > 0 && leftBytes < 2 * logBytes && logBytes > nextBaseBytes / MIN_GAIN_DIVISOR;
   }
 }

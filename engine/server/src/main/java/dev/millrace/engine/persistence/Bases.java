@@ -50,7 +50,7 @@ public final class Bases {
   /** Notified of a base snapshot's progress, on the executor thread. */
   public interface Listener {
     /** Reports the snapshot's replication offset. Called as soon as the listener is registered. */
-    default void cut(long offset) {}
+    default void snapshotAt(long offset) {}
 
     /**
      * Whether a replica is waiting for the snapshot. If so, {@code appendonly no} must not cancel
@@ -110,12 +110,12 @@ public final class Bases {
    * Whether a base snapshot is being written for the live AOF, so that listeners may {@link #join}
    * it.
    */
-  public boolean isTaking() {
-    return isUnderWay() && !standalone;
+  public boolean isJoinable() {
+    return isInProgress() && !standalone;
   }
 
-  /** Whether a base snapshot is being written, either for the live AOF or by {@link #takeApart}. */
-  public boolean isUnderWay() {
+  /** Whether a base snapshot is being written, either for the live AOF or by {@link #takeStandalone}. */
+  public boolean isInProgress() {
     return taking && !cancelled;
   }
 
@@ -165,9 +165,9 @@ public final class Bases {
 
   /** Adds a listener to the running base snapshot. */
   public void join(Listener listener) {
-    assert isTaking();
+    assert isJoinable();
     listeners.add(listener);
-    listener.cut(cutOffset);
+    listener.snapshotAt(cutOffset);
   }
 
   /** Starts a base snapshot. Requires {@link #canBegin}. */
@@ -175,27 +175,27 @@ public final class Bases {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
     Check.that(pin != null, "cannot pin the AOF at its end, offset %d", offset);
-    RdbHeader says = header.apply(offset);
-    lastPoint = says.replication();
+    RdbHeader rdbHeader = header.apply(offset);
+    lastPoint = rdbHeader.replication();
     long expectedBytes = expectedBytes(log, offset);
     DraftStore store = new DraftStore(() -> log.drafts().newBase(offset, expectedBytes));
     snapshots.start(
         store,
         fileAt(offset),
-        says,
+        rdbHeader,
         () -> store.adopt(BaseDraft::adopt),
         outcome -> ended(log, Objects.requireNonNull(pin), outcome));
     listeners.add(listener);
-    listener.cut(offset);
+    listener.snapshotAt(offset);
   }
 
   /**
    * Writes the dataset as a standalone AOF that consists of one base snapshot. The target directory
    * must not hold the live AOF. Requires {@link #canBegin}.
    */
-  public void takeApart(LogOfOneBase.Opening place, ReplicationHistory history, long nowMillis) {
+  public void takeStandalone(LogOfOneBase.Opener target, ReplicationHistory history, long nowMillis) {
     long offset = begin(nowMillis, true);
-    LogOfOneBase log = new LogOfOneBase(place, offset, history);
+    LogOfOneBase log = new LogOfOneBase(target, offset, history);
     snapshots.start(log, fileAt(offset), header.apply(offset), log::complete, this::ended);
   }
 
@@ -217,10 +217,10 @@ public final class Bases {
    * @param offset the dataset's replication offset
    * @return the database selected in the replication stream at that offset
    */
-  public int takeInMemory(MemoryBase into, long offset, Consumer<SnapshotOutcome> whenEnded) {
-    RdbHeader says = header.apply(offset);
-    snapshots.start(into, fileAt(offset), says, () -> {}, whenEnded);
-    return Objects.requireNonNull(says.replication()).selectedDatabase();
+  public int takeInMemory(MemoryBase into, long offset, Consumer<SnapshotOutcome> onEnd) {
+    RdbHeader rdbHeader = header.apply(offset);
+    snapshots.start(into, fileAt(offset), rdbHeader, () -> {}, onEnd);
+    return Objects.requireNonNull(rdbHeader.replication()).selectedDatabase();
   }
 
   /**
@@ -234,10 +234,10 @@ public final class Bases {
         : all.getFirst().bytes() + offset - all.getFirst().offset();
   }
 
-  private long begin(long nowMillis, boolean alone) {
+  private long begin(long nowMillis, boolean isStandalone) {
     assert !taking && canBegin();
     taking = true;
-    standalone = alone;
+    standalone = isStandalone;
     cancelled = false;
     startedMillis = nowMillis;
     cutOffset = cut.getAsLong();
@@ -254,8 +254,8 @@ public final class Bases {
    *
    * @return whether a snapshot was cancelled
    */
-  public boolean giveUp() {
-    if (!isUnderWay() || listeners.stream().anyMatch(Listener::isForReplica)) {
+  public boolean cancel() {
+    if (!isInProgress() || listeners.stream().anyMatch(Listener::isForReplica)) {
       return false;
     }
     cancelled = true;
@@ -265,16 +265,16 @@ public final class Bases {
 
   private void ended(SegmentedLog log, Pin pin, SnapshotOutcome outcome) {
     ended(outcome);
-    List<Listener> told = List.copyOf(listeners);
+    List<Listener> toNotify = List.copyOf(listeners);
     listeners.clear();
     boolean done = outcome.result() == SnapshotOutcome.Result.DONE;
     BaseInfo base = done ? find(log, cutOffset) : null;
     if (base == null) {
-      told.forEach(listener -> listener.failed(reason(outcome)));
+      toNotify.forEach(listener -> listener.failed(reason(outcome)));
     } else {
       lastAdopted = base;
       bytesDuringLast = Math.max(0, log.writtenOffset() - base.offset());
-      told.forEach(listener -> listener.adopted(base));
+      toNotify.forEach(listener -> listener.adopted(base));
     }
     pin.close();
   }
@@ -316,7 +316,7 @@ public final class Bases {
    * Creates an empty RDB with the given replication offset in its header. It is sent to a replica
    * that wants only the replication stream.
    */
-  public byte[] ofNoKeys(long offset) {
+  public byte[] emptyRdb(long offset) {
     return withoutKeys(offset, List.of());
   }
 
@@ -324,7 +324,7 @@ public final class Bases {
    * Creates an RDB that holds the function libraries but no keys, with the given replication offset
    * in its header.
    */
-  public byte[] ofFunctions(long offset) {
+  public byte[] functionsOnlyRdb(long offset) {
     return withoutKeys(offset, snapshots.libraries());
   }
 

@@ -66,7 +66,7 @@ public final class DatasetPosition {
    * Makes {@link #offset} return the offset that a delayed replica has applied. Pass null to make
    * it return the end of the replication stream again.
    */
-  public void trail(@Nullable Applied applied) {
+  public void setDelayed(@Nullable Applied applied) {
     delayed = applied;
   }
 

@@ -38,8 +38,8 @@ public final class DigestsAtOffset {
   private final Supplier<Path> directory;
   private final LongFunction<RdbHeader> header;
   private final int databases;
-  private final PriorityQueue<Wanted> waiting =
-      new PriorityQueue<>(Comparator.comparingLong(Wanted::offset));
+  private final PriorityQueue<DigestRequest> waiting =
+      new PriorityQueue<>(Comparator.comparingLong(DigestRequest::offset));
 
   // The lowest requested offset.
   private long next = Long.MAX_VALUE;
@@ -56,10 +56,10 @@ public final class DigestsAtOffset {
     void failed(String why);
 
     /** Whether the request was abandoned. */
-    boolean isGone();
+    boolean isAbandoned();
   }
 
-  private record Wanted(long offset, int part, Listener listener) {}
+  private record DigestRequest(long offset, int part, Listener listener) {}
 
   /**
    * Starts with no requests.
@@ -99,12 +99,12 @@ public final class DigestsAtOffset {
     // First drop the requests that no client is waiting for any more. The queue then holds at most
     // one request per client (law L7).
     removeAbandoned();
-    waiting.add(new Wanted(offset, part, listener));
+    waiting.add(new DigestRequest(offset, part, listener));
     next = Math.min(next, offset);
   }
 
   private void removeAbandoned() {
-    waiting.removeIf(each -> each.listener().isGone());
+    waiting.removeIf(each -> each.listener().isAbandoned());
     next = waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().offset();
   }
 
@@ -112,7 +112,7 @@ public final class DigestsAtOffset {
    * Starts the digests whose offset has been reached. Call after each command or transaction, once
    * its writes are in the replication stream.
    */
-  public void look() {
+  public void startIfDue() {
     if (next != Long.MAX_VALUE && datasetOffset.getAsLong() >= next) {
       take();
     }
@@ -121,7 +121,7 @@ public final class DigestsAtOffset {
   private void take() {
     removeAbandoned();
     long offset = datasetOffset.getAsLong();
-    List<Wanted> reached = new ArrayList<>();
+    List<DigestRequest> reached = new ArrayList<>();
     while (!waiting.isEmpty() && waiting.element().offset() <= offset) {
       reached.add(waiting.remove());
     }
@@ -137,10 +137,10 @@ public final class DigestsAtOffset {
     }
     Path file = directory.get().resolve("temp-digest-" + environment.nanoTime() + ".rdb");
     Set<Integer> parts =
-        reached.stream().map(Wanted::part).filter(part -> part >= 0).collect(Collectors.toSet());
+        reached.stream().map(DigestRequest::part).filter(part -> part >= 0).collect(Collectors.toSet());
     AtomicReference<@Nullable RdbDigest> digest = new AtomicReference<>();
     snapshots.start(
-        SnapshotStore.UNFORCED_FILES,
+        SnapshotStore.UNSYNCED_FILES,
         file,
         header.apply(offset),
         () -> digest.set(read(file, parts)),
@@ -156,7 +156,7 @@ public final class DigestsAtOffset {
   }
 
   private static void notifyListeners(
-      List<Wanted> reached, long offset, @Nullable RdbDigest digest, SnapshotOutcome outcome) {
+      List<DigestRequest> reached, long offset, @Nullable RdbDigest digest, SnapshotOutcome outcome) {
     if (digest != null && outcome.result() == SnapshotOutcome.Result.DONE) {
       reached.forEach(each -> each.listener().taken(offset, digest));
       return;

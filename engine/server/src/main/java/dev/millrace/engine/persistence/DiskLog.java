@@ -31,7 +31,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    * How long the journal thread sleeps while no AOF is being written. The thread still has to wake
    * up and discard events, so that the ring buffer does not fill up.
    */
-  private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long IDLE_SLEEP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   private final Environment environment;
   private final Backlog backlog;
@@ -52,7 +52,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
 
   // Guarded by this.
   private @Nullable Pace pace;
-  private long writingNapNanos;
+  private long writingSleepNanos;
 
   /**
    * Creates an instance that has no AOF yet.
@@ -82,18 +82,18 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    * Sets how the journal thread sleeps.
    *
    * @param threadPace controls the thread's sleep time
-   * @param napNanos how long the thread sleeps between AOF writes
+   * @param sleepNanos how long the thread sleeps between AOF writes
    */
-  synchronized void pacedBy(Pace threadPace, long napNanos) {
+  synchronized void pacedBy(Pace threadPace, long sleepNanos) {
     pace = threadPace;
-    writingNapNanos = napNanos;
+    writingSleepNanos = sleepNanos;
     adjustPace();
   }
 
   private synchronized void adjustPace() {
     if (pace != null) {
-      pace.napNanos(state() == JournalState.STOPPED ? IDLE_NAP_NANOS : writingNapNanos);
-      pace.hurry();
+      pace.napNanos(state() == JournalState.STOPPED ? IDLE_SLEEP_NANOS : writingSleepNanos);
+      pace.wakeUp();
     }
   }
 
@@ -110,7 +110,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    * @throws IOException if the segment cannot be opened
    */
   public void open(SegmentedLog opened) throws IOException {
-    if (!state().isOver()) {
+    if (!state().isTerminal()) {
       throw new IllegalStateException("the journal is still running");
     }
     Journal writer =
@@ -142,7 +142,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    * Clears the offset recorded by {@link #misreadAt}. Called when the replication stream restarts
    * at a different offset, because the recorded one then has no meaning.
    */
-  void forgetMisread() {
+  void clearMisread() {
     misread = Manifest.NOT_MISREAD;
   }
 
@@ -224,16 +224,16 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /** Stops the AOF writer if it is waiting for disk space. May be called from any thread. */
-  public void giveUp() {
+  public void abortSpaceWait() {
     Journal writer = journal;
     if (writer != null) {
-      writer.giveUp();
+      writer.abortWaits();
     }
   }
 
   @Override
   public void onEvent(StreamEvent event, long sequence, boolean endOfBatch) {
-    Journal writer = prepared();
+    Journal writer = preparedJournal();
     if (writer != null) {
       writer.onEvent(event, sequence, endOfBatch);
       if (event.kind() == StreamEvent.Kind.STOP) {
@@ -250,9 +250,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
    * persist: the offset from {@link #misreadAt}, and the replication IDs from {@link
    * #historyOfNextJournal(ReplicationHistory)}. Journal thread only.
    */
-  private @Nullable Journal prepared() {
+  private @Nullable Journal preparedJournal() {
     Journal writer = journal;
-    if (writer == null || writer.state().isOver()) {
+    if (writer == null || writer.state().isTerminal()) {
       return writer;
     }
     if (misread != Manifest.NOT_MISREAD) {
@@ -260,7 +260,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
     ReplicationHistory missed = historyOfNextJournal;
     if (writer != caughtUp && missed != null) {
-      writer.catchUp(missed);
+      writer.recordHistory(missed);
     }
     caughtUp = writer;
     return writer;
@@ -274,7 +274,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
 
   @Override
   public void onTimeout(long sequence) {
-    Journal writer = prepared();
+    Journal writer = preparedJournal();
     if (writer != null) {
       writer.onTimeout(sequence);
     }

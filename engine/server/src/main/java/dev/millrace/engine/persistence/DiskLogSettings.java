@@ -38,7 +38,7 @@ public final class DiskLogSettings {
    * Returns when the reply to a write may be sent: at once, after the AOF write, or after the
    * fsync.
    */
-  static ReplyGate.Until repliesWait(PersistenceSettings settings) {
+  static ReplyGate.Until replyPolicy(PersistenceSettings settings) {
     if (fsync(settings) == FsyncPolicy.ALWAYS) {
       return ReplyGate.Until.DURABLE;
     }

@@ -25,7 +25,7 @@ final class DiskPressure implements BackPressure {
 
   private static final long UNWRITTEN_NANOS_MAX =
       TimeUnit.MILLISECONDS.toNanos(UNWRITTEN_MILLIS_MAX);
-  private static final long GRAIN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
+  private static final long RESOLUTION_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
   private static final int MARKS = 32;
 
   /** Reports how far AOF writes lag behind the replication stream. */
@@ -59,7 +59,7 @@ final class DiskPressure implements BackPressure {
 
   private final Progress progress;
   private final LongSupplier nanoClock;
-  private final StreamAge unwritten = new StreamAge(GRAIN_NANOS, MARKS);
+  private final StreamAge unwritten = new StreamAge(RESOLUTION_NANOS, MARKS);
   private long appended;
   private Held held = Held.NOTHING;
   private long heldSinceNanos;

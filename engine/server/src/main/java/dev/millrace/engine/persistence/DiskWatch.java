@@ -23,25 +23,25 @@ final class DiskWatch implements Periodic {
   private static final long SLOW_FSYNC_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   private static final long LONG_STALL_NANOS = TimeUnit.SECONDS.toNanos(1);
-  private static final long WARN_AGAIN_MILLIS = 30_000;
-  private static final long GRAIN_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final long WARN_INTERVAL_MILLIS = 30_000;
+  private static final long RESOLUTION_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int MARKS = 2048;
 
   private final Environment environment;
   private final StreamStore store;
   private final DiskPressure pressure;
-  private final StreamAge unsynced = new StreamAge(GRAIN_NANOS, MARKS);
+  private final StreamAge unsynced = new StreamAge(RESOLUTION_NANOS, MARKS);
   private final Alarm slowFsync = new Alarm();
   private final Alarm stall = new Alarm();
 
   /**
    * Tracks one disk problem, such as a slow fsync. Counts how often the problem begins, and allows
-   * one warning every {@value #WARN_AGAIN_MILLIS} ms.
+   * one warning every {@value #WARN_INTERVAL_MILLIS} ms.
    */
   private static final class Alarm {
     boolean on;
     long count;
-    final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
+    final Cooldown warning = new Cooldown(WARN_INTERVAL_MILLIS);
 
     /** Records whether the condition holds now, and returns whether to log a warning. */
     boolean check(boolean condition, long nowMillis) {
@@ -71,7 +71,7 @@ final class DiskWatch implements Periodic {
               + " The durable offset lags by {} bytes and {} ms, which a power failure would lose.",
           millis(fsyncNanos),
           millis(log.fsyncs().lastNanos()),
-          behind(log.durableOffset()),
+          lagBytes(log.durableOffset()),
           lagMillis);
     }
     long stallNanos = pressure.currentStallNanos();
@@ -81,7 +81,7 @@ final class DiskWatch implements Periodic {
               + " The last fsync took {} ms, and the durable offset lags by {} bytes and {} ms.",
           millis(stallNanos),
           millis(log.fsyncs().lastNanos()),
-          behind(log.durableOffset()),
+          lagBytes(log.durableOffset()),
           lagMillis);
     }
   }
@@ -92,7 +92,7 @@ final class DiskWatch implements Periodic {
     return millis(unsynced.nanosAt(log.durableOffset(), now));
   }
 
-  private long behind(long offset) {
+  private long lagBytes(long offset) {
     return Math.max(0, store.stream().offset() - offset);
   }
 
@@ -111,8 +111,8 @@ final class DiskWatch implements Periodic {
     }
     FsyncTimes fsyncs = log.fsyncs();
     return new DiskStatus(
-        behind(log.writtenOffset()),
-        behind(log.durableOffset()),
+        lagBytes(log.writtenOffset()),
+        lagBytes(log.durableOffset()),
         durableLagMillis(log),
         new DiskStatus.Fsyncs(
             fsyncs.isRunning(), fsyncs.currentNanos(), fsyncs.lastNanos(), slowFsync.count),

@@ -16,27 +16,27 @@ import org.jspecify.annotations.Nullable;
 public final class DraftStore implements SnapshotStore {
   /** Creates the temporary file for a new base snapshot. */
   @FunctionalInterface
-  public interface Opening {
+  public interface Opener {
     BaseDraft open() throws IOException;
   }
 
   /** Makes a finished snapshot file part of the AOF. */
   @FunctionalInterface
-  public interface Adoption {
+  public interface Adopter {
     void adopt(BaseDraft draft) throws IOException;
   }
 
-  private final Opening opening;
+  private final Opener opener;
   private @Nullable BaseDraft draft;
 
   /** Creates a store that writes a single base snapshot. */
-  public DraftStore(Opening opening) {
-    this.opening = opening;
+  public DraftStore(Opener opener) {
+    this.opener = opener;
   }
 
   @Override
   public Target create(Path path) throws IOException {
-    BaseDraft opened = opening.open();
+    BaseDraft opened = opener.open();
     draft = opened;
     return new Target() {
       @Override
@@ -46,7 +46,7 @@ public final class DraftStore implements SnapshotStore {
 
       @Override
       public void force() throws IOException {
-        opened.force();
+        opened.fsync();
       }
 
       @Override
@@ -69,10 +69,10 @@ public final class DraftStore implements SnapshotStore {
   }
 
   /** Passes the finished snapshot file to the callback, then closes the file. */
-  public void adopt(Adoption by) throws IOException {
+  public void adopt(Adopter adopter) throws IOException {
     BaseDraft written = Objects.requireNonNull(draft);
     try {
-      by.adopt(written);
+      adopter.adopt(written);
     } finally {
       written.close();
     }

@@ -23,7 +23,7 @@ final class DueSaves {
    * Retry delay when no save points are configured. It is longer, because a failed save then does
    * not block writes.
    */
-  private static final long UNHURRIED_RETRY_MILLIS = 60_000;
+  private static final long SLOW_RETRY_MILLIS = 60_000;
 
   private static final long SECOND_MILLIS = 1_000;
 
@@ -50,7 +50,7 @@ final class DueSaves {
    * only while no snapshot is running.
    */
   boolean retry(long nowMillis) {
-    long pauseMillis = points.get().isEmpty() ? UNHURRIED_RETRY_MILLIS : RETRY_MILLIS;
+    long pauseMillis = points.get().isEmpty() ? SLOW_RETRY_MILLIS : RETRY_MILLIS;
     if (saves.lastOk() || Math.abs(nowMillis - saves.endedMillis()) < pauseMillis) {
       return false;
     }

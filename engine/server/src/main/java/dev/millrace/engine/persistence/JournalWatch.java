@@ -40,9 +40,9 @@ final class JournalWatch implements FailureListener {
   }
 
   @Override
-  public void journalIs(JournalState state, String why) {
+  public void onStateChange(JournalState state, String why) {
     wake.run();
-    ReplyGate.Until until = DiskLogSettings.repliesWait(settings);
+    ReplyGate.Until until = DiskLogSettings.replyPolicy(settings);
     if (state == JournalState.FAILED
         && until != ReplyGate.Until.NOW
         && isNeededByClients.getAsBoolean()) {

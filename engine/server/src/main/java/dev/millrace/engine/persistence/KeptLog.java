@@ -7,7 +7,7 @@ package dev.millrace.engine.persistence;
  */
 public interface KeptLog {
   /** Whether {@code appendonly} is on. */
-  boolean isWanted();
+  boolean isAppendonlyOn();
 
   /**
    * The offset up to which a restart would recover the dataset after a power cut; -1 if it could

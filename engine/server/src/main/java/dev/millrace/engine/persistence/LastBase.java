@@ -41,11 +41,11 @@ final class LastBase {
    * Requests the final base snapshot if it is needed. Returns true while the shutdown must wait for
    * it.
    */
-  boolean isAwaited(boolean isForStockToo) {
+  boolean isAwaited(boolean mustLoadInRedis) {
     if (!disk.isWriting() || !position.mayTakeBase()) {
       return false;
     }
-    boolean isMisread = isForStockToo && position.isAtEnd() && disk.isMisread();
+    boolean isMisread = mustLoadInRedis && position.isAtEnd() && disk.isMisread();
     boolean isNeeded = hasUnloggedKeys || repair.isPossible() || isMisread;
     // Let a pending snapshot finish and then request a new one, because the pending one may miss
     // the latest changes.

@@ -15,12 +15,12 @@ import java.time.Duration;
  *
  * <p>Owned by: snapshot thread.
  */
-final class LogAtRest implements LogOfOneBase.Opening {
+final class LogAtRest implements LogOfOneBase.Opener {
   private final Environment environment;
   private final Config config;
   private final LogDirectories directories;
   private final Path directory;
-  private boolean takenForThis;
+  private boolean lockAcquired;
 
   /** Uses the currently configured AOF directory. */
   LogAtRest(Environment environment, Config config, LogDirectories directories) {
@@ -32,10 +32,10 @@ final class LogAtRest implements LogOfOneBase.Opening {
 
   @Override
   public SegmentedLog open() throws IOException {
-    takenForThis = directories.own(directory, Duration.ZERO);
+    lockAcquired = directories.lock(directory, Duration.ZERO);
     boolean opened = false;
     try {
-      SegmentedLog log = openOwned();
+      SegmentedLog log = openLocked();
       opened = true;
       return log;
     } finally {
@@ -45,24 +45,24 @@ final class LogAtRest implements LogOfOneBase.Opening {
     }
   }
 
-  private SegmentedLog openOwned() throws IOException {
+  private SegmentedLog openLocked() throws IOException {
     String name = config.persistence.appendfilename.value();
     if (RedisLog.isIn(directory, name)) {
-      OldLogs.putAside(environment, directory, name);
+      OldLogs.renameExisting(environment, directory, name);
     }
     try {
       return DiskLogSettings.open(environment, config, directory);
     } catch (AnnotatedLogException e) {
-      OldLogs.putAside(environment, directory, name);
+      OldLogs.renameExisting(environment, directory, name);
       return DiskLogSettings.open(environment, config, directory);
     }
   }
 
   @Override
   public void closed() throws IOException {
-    if (takenForThis) {
-      takenForThis = false;
-      directories.leave(directory);
+    if (lockAcquired) {
+      lockAcquired = false;
+      directories.unlock(directory);
     }
   }
 }

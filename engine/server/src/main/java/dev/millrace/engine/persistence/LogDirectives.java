@@ -69,7 +69,7 @@ final class LogDirectives {
   }
 
   private void holdReplies() {
-    ReplyGate.Until until = DiskLogSettings.repliesWait(settings);
+    ReplyGate.Until until = DiskLogSettings.replyPolicy(settings);
     store.repliesWait(until);
     gate.holdUntil(until);
   }
@@ -111,7 +111,7 @@ final class LogDirectives {
       throw new ConfigException("the server is shutting down");
     }
     try {
-      storage.directories().own(settings.logDirectory(), Duration.ZERO);
+      storage.directories().lock(settings.logDirectory(), Duration.ZERO);
     } catch (DirectoryInUseException e) {
       throw new ConfigException(String.valueOf(e.getMessage()));
     }

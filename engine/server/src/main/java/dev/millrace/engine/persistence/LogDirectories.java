@@ -39,10 +39,10 @@ public final class LogDirectories implements AutoCloseable {
 
   LogDirectories(Environment environment, Config config) {
     this.environment = environment;
-    owner = described(config);
+    owner = describeOwner(config);
   }
 
-  private static String described(Config config) {
+  private static String describeOwner(Config config) {
     long plain = config.network.port.value();
     long port = plain != 0 ? plain : config.tls.port.value();
     String process = "process " + ProcessHandle.current().pid();
@@ -62,21 +62,21 @@ public final class LogDirectories implements AutoCloseable {
   /**
    * Locks a directory for this server, unless it already holds the lock.
    *
-   * @param patience how long to wait for an owner that is shutting down
+   * @param timeout how long to wait for an owner that is shutting down
    * @return true if the lock was newly acquired
    * @throws DirectoryInUseException if another server owns it; the message names the owner
    */
-  public synchronized boolean own(Path directory, Duration patience)
+  public synchronized boolean lock(Path directory, Duration timeout)
       throws DirectoryInUseException {
     if (owned.containsKey(directory)) {
       return false;
     }
-    owned.put(directory, DirectoryLock.take(environment, directory, owner, patience));
+    owned.put(directory, DirectoryLock.take(environment, directory, owner, timeout));
     return true;
   }
 
   /** Releases the lock on a directory. */
-  public synchronized void leave(Path directory) throws IOException {
+  public synchronized void unlock(Path directory) throws IOException {
     DirectoryLock lock = owned.remove(directory);
     if (lock != null) {
       lock.close();
@@ -88,12 +88,12 @@ public final class LogDirectories implements AutoCloseable {
    * -replicas}, {@code -replicas-2} and so on, until it finds a directory that no other server
    * uses.
    */
-  synchronized Path ownForReplicas(Path logDirectory) throws IOException {
+  synchronized Path lockForReplicas(Path logDirectory) throws IOException {
     for (int number = 1; ; number++) {
       String numbered = REPLICAS + (number == 1 ? "" : "-" + number);
       Path free = logDirectory.resolveSibling(logDirectory.getFileName() + numbered);
       try {
-        own(free, Duration.ZERO);
+        lock(free, Duration.ZERO);
         return free;
       } catch (DirectoryInUseException e) {
         // Try the next number.
@@ -102,18 +102,18 @@ public final class LogDirectories implements AutoCloseable {
   }
 
   /** Deletes replica-only AOFs left behind by servers that are no longer running. */
-  public void deleteLeftForReplicas(Path logDirectory) throws IOException {
+  public void deleteOrphanedReplicaLogs(Path logDirectory) throws IOException {
     Path data = logDirectory.resolveSibling("");
     if (!Files.isDirectory(data)) {
       return;
     }
     Pattern name =
         Pattern.compile(Pattern.quote(logDirectory.getFileName() + REPLICAS) + "(-\\d+)?");
-    List<Path> left;
+    List<Path> candidates;
     try (Stream<Path> files = Files.list(data)) {
-      left = files.filter(f -> name.matcher(f.getFileName().toString()).matches()).toList();
+      candidates = files.filter(f -> name.matcher(f.getFileName().toString()).matches()).toList();
     }
-    for (Path directory : left) {
+    for (Path directory : candidates) {
       try (DirectoryLock _ = DirectoryLock.take(environment, directory, owner, Duration.ZERO)) {
         OldLogs.delete(directory);
       } catch (DirectoryInUseException e) {
@@ -148,13 +148,13 @@ public final class LogDirectories implements AutoCloseable {
    * Records in the lock files whether this server is shutting down, so that a new server knows to
    * wait for the locks. Must not be called on the executor thread.
    */
-  public synchronized void ending(boolean isEnding) {
-    owned.values().forEach(lock -> lock.ending(isEnding));
+  public synchronized void setShuttingDown(boolean isShuttingDown) {
+    owned.values().forEach(lock -> lock.setShuttingDown(isShuttingDown));
   }
 
   /** Updates the owner recorded in the locks after a port change. */
   public synchronized void portChanged(Config config) {
-    owner = described(config);
+    owner = describeOwner(config);
     owned.values().forEach(lock -> lock.owner(owner));
   }
 

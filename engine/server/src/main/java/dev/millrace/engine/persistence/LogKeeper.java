@@ -99,7 +99,7 @@ public final class LogKeeper implements KeptLog {
   }
 
   private void enter(LogState next, Purpose nextPurpose, String reason) {
-    Check.that(state.leadsTo(next), "the AOF cannot go from %s to %s", state, next);
+    Check.that(state.canTransitionTo(next), "the AOF cannot go from %s to %s", state, next);
     LOG.debug("AOF state: {} -> {}, because {}", state, next, reason);
     state = next;
     settled = next.isChanging() ? settled : next;
@@ -108,9 +108,9 @@ public final class LogKeeper implements KeptLog {
   }
 
   /** Resumes appending to the AOF recovered at startup. */
-  public void goOn(SegmentedLog found) throws IOException {
-    disk.open(found);
-    stream.continueSegment(found.openSegmentStart());
+  public void resume(SegmentedLog recovered) throws IOException {
+    disk.open(recovered);
+    stream.continueSegment(recovered.openSegmentStart());
     enter(LogState.RUNNING, Purpose.RESTART, "the start has found it");
   }
 
@@ -129,13 +129,13 @@ public final class LogKeeper implements KeptLog {
   /** Stops the AOF writer, if there is one, so that nothing more is appended to the AOF. */
   void detach(String reason) {
     if (state.hasJournal()) {
-      end();
+      stopJournal();
       enter(LogState.DETACHED, purpose, reason);
     }
   }
 
   /** Tells the AOF writer to write all pending data and stop. */
-  void end() {
+  void stopJournal() {
     flushEffects.run();
     stream.publish();
     stream.control(StreamEvent.Kind.STOP, disk.journal());
@@ -168,11 +168,11 @@ public final class LogKeeper implements KeptLog {
    * appendonly} is still on. May be called from any thread.
    */
   boolean isNeededByClients() {
-    return isForRestart() && isWanted();
+    return isForRestart() && isAppendonlyOn();
   }
 
   @Override
-  public boolean isWanted() {
+  public boolean isAppendonlyOn() {
     return config.persistence.appendonly.value();
   }
 
@@ -217,7 +217,7 @@ public final class LogKeeper implements KeptLog {
   /**
    * The AOF error state that forces client writes to be rejected, or null if writes are allowed.
    */
-  public @Nullable JournalState obstacleToWrites() {
+  public @Nullable JournalState writeError() {
     return !isFailing() || !isNeededByClients()
         ? null
         : hasFailed() ? JournalState.FAILED : disk.state();
@@ -261,18 +261,18 @@ public final class LogKeeper implements KeptLog {
    * Whether the given AOF is still the current one, and is not being replaced. Null stands for
    * having no AOF.
    */
-  public boolean isStill(@Nullable SegmentedLog known) {
+  public boolean isCurrent(@Nullable SegmentedLog known) {
     return disk.log() == known && !state.isChanging();
   }
 
   /** Whether all required data reached the disk. Valid once the AOF writer has stopped. */
-  boolean isKept() {
+  boolean isFullyPersisted() {
     return disk.state() == JournalState.STOPPED || acknowledgeableOffset() >= stream.offset();
   }
 
   /** Bytes of the replication stream that remain unwritten because of an AOF error. */
   long unwritableBytes() {
-    return obstacleToWrites() == null
+    return writeError() == null
         ? 0
         : Math.max(0, stream.offset() - disk.require().writtenOffset());
   }
@@ -287,15 +287,15 @@ public final class LogKeeper implements KeptLog {
    * stopped, because only the writer can open the next segment.
    */
   long segmentBytes() {
-    long set = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
-    return set > 0 && disk.require().isInMemory() ? Math.min(set, MEMORY_SEGMENT_BYTES_MAX) : set;
+    long configured = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
+    return configured > 0 && disk.require().isInMemory() ? Math.min(configured, MEMORY_SEGMENT_BYTES_MAX) : configured;
   }
 
   /** The AOF options, adjusted if the AOF only serves replicas. */
   LogOptions options() {
-    LogOptions set = DiskLogSettings.options(disk.environment(), config.persistence);
+    LogOptions configured = DiskLogSettings.options(disk.environment(), config.persistence);
     // An AOF that only serves replicas is never rolled back, so one base snapshot is enough.
-    return purpose == Purpose.REPLICAS ? set.withFsync(FsyncPolicy.NO).withBasesKept(1) : set;
+    return purpose == Purpose.REPLICAS ? configured.withFsync(FsyncPolicy.NO).withBasesKept(1) : configured;
   }
 
   /**
@@ -312,22 +312,22 @@ public final class LogKeeper implements KeptLog {
    * Starts replacing the AOF, and ends the current segment (step 1 in the class comment). Call only
    * between commands, outside a transaction.
    */
-  Change begin(LogState through, Purpose next, String reason) {
+  Change begin(LogState transition, Purpose next, String reason) {
     flushEffects.run();
     Change change = new Change(stream.roll());
     if (state.hasJournal()) {
-      end();
+      stopJournal();
     }
-    if (through == LogState.SWITCHING && state != LogState.OFF) {
+    if (transition == LogState.SWITCHING && state != LogState.OFF) {
       switchedAt = Math.min(switchedAt, change.offset);
     }
     disk.historyOfNextJournal(null);
-    enter(through, next, reason);
+    enter(transition, next, reason);
     return change;
   }
 
   /**
-   * One replacement of the AOF. It ends with {@link #done}, {@link #undone} or {@link #failed}.
+   * One replacement of the AOF. It ends with {@link #done}, {@link #cancel} or {@link #failed}.
    *
    * <p>Owned by: executor thread, except where a method says otherwise.
    */
@@ -357,7 +357,7 @@ public final class LogKeeper implements KeptLog {
      * called from any thread.
      */
     public boolean hasJournalEnded() {
-      return disk.state().isOver();
+      return disk.state().isTerminal();
     }
 
     /**
@@ -382,7 +382,7 @@ public final class LogKeeper implements KeptLog {
       hold.close();
       stream.restartAt(at, database);
       switchedAt = Long.MAX_VALUE;
-      disk.forgetMisread();
+      disk.clearMisread();
       hold = backlog.hold(at);
     }
 
@@ -411,7 +411,7 @@ public final class LogKeeper implements KeptLog {
     }
 
     /** Cancels the change: the new AOF is no longer needed, or is superseded. */
-    public void undone(String reason) {
+    public void cancel(String reason) {
       settle(purposeBefore, hasFailed() ? LogState.FAILED : LogState.DETACHED, reason);
     }
 

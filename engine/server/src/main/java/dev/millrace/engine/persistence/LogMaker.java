@@ -36,7 +36,7 @@ final class LogMaker {
   private final Snapshots snapshots;
   private final RdbHeaders headers;
   private final Executor executor;
-  private Runnable dismissReaders = () -> {};
+  private Runnable disconnectReaders = () -> {};
 
   LogMaker(
       LogKeeper keeper,
@@ -58,8 +58,8 @@ final class LogMaker {
    * Sets the callback that disconnects replicas. An AOF cannot be replaced while replicas are
    * reading it.
    */
-  void dismissReadersBy(Runnable dismissal) {
-    dismissReaders = dismissal;
+  void setDisconnectReaders(Runnable action) {
+    disconnectReaders = action;
   }
 
   /**
@@ -71,12 +71,12 @@ final class LogMaker {
     boolean isOnDisk = purpose == Purpose.RESTART || !keeper.isFailing();
     Change change = keeper.begin(LogState.STARTING, purpose, reason);
     if (!isOnDisk) {
-      disk.giveUp();
+      disk.abortSpaceWait();
     }
-    LogPlaces.Beginning here = places.at(change.offset(), keeper.options());
+    LogPlaces.StartPoint startPoint = places.at(change.offset(), keeper.options());
     Runnable steps =
         () -> {
-          String failure = open(change, purpose, here, isOnDisk);
+          String failure = open(change, purpose, startPoint, isOnDisk);
           executor.execute(() -> {
             if (failure == null) {
               change.done();
@@ -94,25 +94,25 @@ final class LogMaker {
 
   /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
   private @Nullable String open(
-      Change change, Purpose purpose, LogPlaces.Beginning here, boolean isOnDisk) {
+      Change change, Purpose purpose, LogPlaces.StartPoint startPoint, boolean isOnDisk) {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
         // The old AOF's writer is waiting for the disk. Make it discard its unwritten bytes and
         // stop. This is safe because the old AOF only serves replicas, so a restart does not need
         // it.
-        disk.giveUp();
+        disk.abortSpaceWait();
       }
       environment.parkNanos(POLL_NANOS);
     }
     SegmentedLog next = null;
     try {
       next =
-          purpose == Purpose.RESTART ? places.forRestart(here) : places.forReplicas(here, isOnDisk);
+          purpose == Purpose.RESTART ? places.forRestart(startPoint) : places.forReplicas(startPoint, isOnDisk);
       change.startJournal(next);
       return null;
     } catch (IOException | RuntimeException e) {
       String failure = FileTrouble.of(e);
-      LOG.error("cannot start the AOF in {}: {}", here.directory().resolveSibling(""), failure, e);
+      LOG.error("cannot start the AOF in {}: {}", startPoint.directory().resolveSibling(""), failure, e);
       try (SegmentedLog _ = next) {
         change.resumeFormer();
       } catch (IOException again) {
@@ -128,7 +128,7 @@ final class LogMaker {
         environment.parkNanos(READERS_POLL_NANOS);
       }
       former.close();
-      places.leaveReplicas();
+      places.deleteReplicaLog();
     } catch (IOException e) {
       LOG.warn("cannot delete the AOF that was kept only for replicas", e);
     }
@@ -156,7 +156,7 @@ final class LogMaker {
             LOG.info("started a new AOF with a base of {} keys", outcome.keys());
             change.done();
           } else if (outcome.result() == Result.ABORTED) {
-            change.undone(Bases.reason(outcome));
+            change.cancel(Bases.reason(outcome));
           } else {
             LOG.error("cannot start a new AOF, will retry: {}", Bases.reason(outcome));
             change.failed(Bases.reason(outcome));
@@ -183,7 +183,7 @@ final class LogMaker {
       if (polls == READERS_POLLS_MAX) {
         throw new IOException("the previous AOF is still being read");
       }
-      executor.execute(dismissReaders);
+      executor.execute(disconnectReaders);
       environment.parkNanos(READERS_POLL_NANOS);
     }
     log.restart(draft, history);

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class LogOfOneBase implements SnapshotStore {
   /** Opens the AOF to replace, or creates one. */
   @FunctionalInterface
-  public interface Opening {
+  public interface Opener {
     /** Runs on the snapshot thread. */
     SegmentedLog open() throws IOException;
 
@@ -26,16 +26,16 @@ public final class LogOfOneBase implements SnapshotStore {
   }
 
   private final DraftStore draft;
-  private final Opening opening;
+  private final Opener opener;
   private final ReplicationHistory history;
   private @Nullable SegmentedLog log;
 
-  LogOfOneBase(Opening opening, long offset, ReplicationHistory history) {
-    this.opening = opening;
+  LogOfOneBase(Opener opener, long offset, ReplicationHistory history) {
+    this.opener = opener;
     this.history = history;
     this.draft =
         new DraftStore(() -> {
-          SegmentedLog opened = opening.open();
+          SegmentedLog opened = opener.open();
           log = opened;
           return opened.drafts().newRestartBase(offset);
         });
@@ -67,7 +67,7 @@ public final class LogOfOneBase implements SnapshotStore {
   private void close() throws IOException {
     if (log != null) {
       log.close();
-      opening.closed();
+      opener.closed();
     }
   }
 }

@@ -34,14 +34,14 @@ final class LogPlaces {
 
   // The directory of the AOF that only serves replicas, if any. Volatile, because one thread
   // creates that AOF and another replaces it.
-  private volatile @Nullable Path ofReplicas;
+  private volatile @Nullable Path replicaLogDirectory;
 
   /**
    * The starting point of a new AOF.
    *
    * @param directory the configured AOF directory, even if the new AOF is for replicas only
    */
-  record Beginning(Path directory, LogOptions options, long offset, ReplicationHistory history) {}
+  record StartPoint(Path directory, LogOptions options, long offset, ReplicationHistory history) {}
 
   /**
    * Uses the configured directory.
@@ -60,18 +60,18 @@ final class LogPlaces {
   }
 
   /** Captures the starting point for a new AOF. Executor thread. */
-  Beginning at(long offset, LogOptions options) {
-    return new Beginning(config.persistence.logDirectory(), options, offset, history.get());
+  StartPoint at(long offset, LogOptions options) {
+    return new StartPoint(config.persistence.logDirectory(), options, offset, history.get());
   }
 
   /**
    * Creates a persistent AOF in the configured directory. If that directory already exists, it is
    * renamed first.
    */
-  SegmentedLog forRestart(Beginning from) throws IOException {
-    directories.own(from.directory, Duration.ZERO);
-    OldLogs.putAside(environment, from.directory, from.options.name());
-    return in(from.directory, from);
+  SegmentedLog forRestart(StartPoint from) throws IOException {
+    directories.lock(from.directory, Duration.ZERO);
+    OldLogs.renameExisting(environment, from.directory, from.options.name());
+    return createIn(from.directory, from);
   }
 
   /**
@@ -79,18 +79,18 @@ final class LogPlaces {
    *
    * @param onDisk false to use memory, because the previous AOF's disk failed
    */
-  SegmentedLog forReplicas(Beginning from, boolean onDisk) throws IOException {
+  SegmentedLog forReplicas(StartPoint from, boolean onDisk) throws IOException {
     Path data = from.directory.resolveSibling("");
     if (onDisk && Files.isWritable(data)) {
-      Path directory = directories.ownForReplicas(from.directory);
+      Path directory = directories.lockForReplicas(from.directory);
       try {
         OldLogs.delete(directory);
-        SegmentedLog opened = in(directory, from);
-        ofReplicas = directory;
+        SegmentedLog opened = createIn(directory, from);
+        replicaLogDirectory = directory;
         return opened;
       } catch (IOException e) {
         LOG.warn("{}", FileTrouble.of(e));
-        directories.leave(directory);
+        directories.unlock(directory);
       }
     }
     LOG.warn("cannot create files in {}: the replication stream is kept in memory only", data);
@@ -98,7 +98,7 @@ final class LogPlaces {
         from.options, new UnitScanner(), environment::currentTimeMillis, from.offset, from.history);
   }
 
-  private SegmentedLog in(Path directory, Beginning from) throws IOException {
+  private SegmentedLog createIn(Path directory, StartPoint from) throws IOException {
     SegmentedLog opened =
         LogForReplicas.startIn(
             from.options,
@@ -115,12 +115,12 @@ final class LogPlaces {
    * Deletes the AOF that only served replicas, if there is one. Call after it has been replaced and
    * closed.
    */
-  void leaveReplicas() throws IOException {
-    Path left = ofReplicas;
-    if (left != null) {
-      ofReplicas = null;
-      OldLogs.delete(left);
-      directories.leave(left);
+  void deleteReplicaLog() throws IOException {
+    Path directory = replicaLogDirectory;
+    if (directory != null) {
+      replicaLogDirectory = null;
+      OldLogs.delete(directory);
+      directories.unlock(directory);
     }
   }
 }

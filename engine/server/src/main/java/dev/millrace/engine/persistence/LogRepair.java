@@ -27,7 +27,7 @@ final class LogRepair implements Periodic {
   private static final long WARN_EVERY_SECONDS = 5;
 
   /** The state of the final AOF file check, which a shutdown waits for. */
-  private static final class LastCheck {
+  private static final class FinalCheck {
     long startedNanos;
     // The background thread sets this flag as soon as the check ends. Relying on the completion
     // callback would not work, because the executor runs no callbacks during a slow script.
@@ -47,7 +47,7 @@ final class LogRepair implements Periodic {
   private String lastFailure = "";
 
   private boolean isReported;
-  private @Nullable LastCheck lastCheck;
+  private @Nullable FinalCheck finalCheck;
 
   /**
    * Monitors the current AOF of {@code disk}.
@@ -99,7 +99,7 @@ final class LogRepair implements Periodic {
   }
 
   private void scrub(SegmentedLog log) {
-    Scrub current = scrub != null && scrub.isOf(log) ? scrub : new Scrub(log);
+    Scrub current = scrub != null && scrub.belongsTo(log) ? scrub : new Scrub(log);
     long bytes = scrubBytesPerSecond.getAsLong();
     scrub = current;
     isScrubbing = true;
@@ -160,7 +160,7 @@ final class LogRepair implements Periodic {
     if (log == null) {
       return false;
     }
-    LastCheck check = lastCheck == null ? beginLastCheck(log) : lastCheck;
+    FinalCheck check = finalCheck == null ? beginFinalCheck(log) : finalCheck;
     long seconds = TimeUnit.NANOSECONDS.toSeconds(environment.nanoTime() - check.startedNanos);
     if (!check.isDone && seconds >= check.warnedSeconds + WARN_EVERY_SECONDS) {
       check.warnedSeconds = seconds;
@@ -169,10 +169,10 @@ final class LogRepair implements Periodic {
     return !check.isDone;
   }
 
-  private LastCheck beginLastCheck(SegmentedLog log) {
-    LastCheck check = new LastCheck();
+  private FinalCheck beginFinalCheck(SegmentedLog log) {
+    FinalCheck check = new FinalCheck();
     check.startedNanos = environment.nanoTime();
-    lastCheck = check;
+    finalCheck = check;
     thread.run(
         () -> {
           log.checks().checkForRestart();
@@ -190,7 +190,7 @@ final class LogRepair implements Periodic {
    * Discards the result of the final file check, so that the next shutdown checks again. Called
    * when a shutdown starts or is cancelled.
    */
-  void forgetLastCheck() {
-    lastCheck = null;
+  void resetFinalCheck() {
+    finalCheck = null;
   }
 }

@@ -36,7 +36,7 @@ public enum LogState {
     return this == AWAITS_BASE || this == RUNNING;
   }
 
-  boolean leadsTo(LogState next) {
+  boolean canTransitionTo(LogState next) {
     return switch (this) {
       case OFF -> next == RUNNING || next == STARTING || next == SWITCHING;
       case AWAITS_BASE, RUNNING -> next != OFF && next != AWAITS_BASE && next != RENEWING;

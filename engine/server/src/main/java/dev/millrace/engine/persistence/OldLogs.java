@@ -21,30 +21,30 @@ public final class OldLogs {
   private static final Logger LOG = LoggerFactory.getLogger(OldLogs.class);
 
   /** Added to the directory name when an AOF written by redis-server is renamed. */
-  public static final String OF_REDIS = ".redis-";
+  public static final String REDIS_SUFFIX = ".redis-";
 
   /** Added to the directory name when a Millrace AOF or a leftover directory is renamed. */
-  public static final String OLDER = ".old-";
+  public static final String OLD_SUFFIX = ".old-";
 
   private OldLogs() {}
 
   /** Renames an existing AOF directory to preserve its contents. */
-  public static void putAside(Environment environment, Path directory, String logName)
+  public static void renameExisting(Environment environment, Path directory, String logName)
       throws IOException {
     if (Files.exists(directory)) {
       boolean redis = RedisLog.isIn(directory, logName);
-      Path aside = aside(environment, directory, redis ? OF_REDIS : OLDER);
-      Files.move(directory, aside);
+      Path renamed = renamedPath(environment, directory, redis ? REDIS_SUFFIX : OLD_SUFFIX);
+      Files.move(directory, renamed);
       LOG.warn(
           "{} contained {} AOF, which was renamed to {} and can be deleted",
           directory,
           redis ? "a redis-server" : "an older",
-          aside);
+          renamed);
     }
   }
 
   /** The path to which an old AOF is renamed. */
-  public static Path aside(Environment environment, Path log, String kind) {
+  public static Path renamedPath(Environment environment, Path log, String kind) {
     return log.resolveSibling(log.getFileName() + kind + environment.nanoTime());
   }
 

@@ -56,7 +56,7 @@ final class PersistenceFacts implements PersistenceStatus {
   @Override
   public boolean isSaving() {
     // Also report a snapshot for a full sync as a background save, as Redis does.
-    return saveRequests.isSaving() || (bases.isTaking() && replicasAwaitBase.getAsBoolean());
+    return saveRequests.isSaving() || (bases.isJoinable() && replicasAwaitBase.getAsBoolean());
   }
 
   @Override
@@ -110,13 +110,13 @@ final class PersistenceFacts implements PersistenceStatus {
   }
 
   @Override
-  public boolean isLogOn() {
+  public boolean isAofEnabled() {
     return settings.appendonly.value();
   }
 
   @Override
   public boolean isTakingBase() {
-    return bases.isUnderWay()
+    return bases.isInProgress()
         || (baseRequests.isBaseQueued() && saveRequests.isSavingFlush())
         || (baseRequests.isStartingForRestart() && !snapshots.isRunning())
         || baseRequests.has(BaseRequests.Cause.PROMOTION)
@@ -136,7 +136,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public long baseStartedMillis() {
-    return bases.isUnderWay() ? bases.startedMillis() : dataset.clock.getAsLong();
+    return bases.isInProgress() ? bases.startedMillis() : dataset.clock.getAsLong();
   }
 
   @Override
@@ -150,12 +150,12 @@ final class PersistenceFacts implements PersistenceStatus {
   }
 
   @Override
-  public boolean lastLogWriteOk() {
+  public boolean lastAofWriteOk() {
     return !keeper.isFailing();
   }
 
   @Override
-  public long logBytes() {
+  public long aofBytes() {
     return keeper.bytesToRead();
   }
 

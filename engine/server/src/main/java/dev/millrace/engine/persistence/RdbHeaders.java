@@ -47,11 +47,11 @@ final class RdbHeaders {
   }
 
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {
-    Map<String, String> more = keyspace.skipped().auxFields();
+    Map<String, String> auxFields = keyspace.skipped().auxFields();
     if (keyspace.jsonDialect() != JsonDialect.MILLRACE) {
-      more.put(JsonDialect.AUX, keyspace.jsonDialect().word());
+      auxFields.put(JsonDialect.AUX, keyspace.jsonDialect().configName());
     }
     return new RdbHeader(
-        Release.REDIS, clock.getAsLong() / 1000, keyspace.usedBytes(), point, isBase, more);
+        Release.REDIS, clock.getAsLong() / 1000, keyspace.usedBytes(), point, isBase, auxFields);
   }
 }

@@ -35,7 +35,7 @@ public final class ReplacedDatasets {
   private static final Logger LOG = LoggerFactory.getLogger(ReplacedDatasets.class);
   private static final String PREFIX = "replaced-";
 
-  private record Kept(Path file, FileTime written, long bytes) {}
+  private record SavedFile(Path file, FileTime written, long bytes) {}
 
   private final Config config;
   private final Snapshots snapshots;
@@ -63,7 +63,7 @@ public final class ReplacedDatasets {
     Path rdb = config.persistence.rdbFile();
     String suffix = "-" + rdb.getFileName();
     long offset = position.offset();
-    String id = position.history().nameOfStream(offset).toString();
+    String id = position.history().psyncId(offset).toString();
     Path file = rdb.resolveSibling(PREFIX + id + "-" + offset + suffix);
     // Use the same temporary name as SAVE, so that startup deletes the file after a crash.
     Path temporary = rdb.resolveSibling("temp-" + ProcessHandle.current().pid() + suffix);
@@ -95,18 +95,18 @@ public final class ReplacedDatasets {
 
   private static void deleteOldest(Path newest, String suffix, long filesMax) throws IOException {
     Pattern name = Pattern.compile(PREFIX + "[0-9a-f]{40}-\\d+" + Pattern.quote(suffix));
-    List<Kept> older = new ArrayList<>();
+    List<SavedFile> older = new ArrayList<>();
     try (Stream<Path> files = Files.list(WholeFile.directoryOf(newest))) {
       for (Path file : files.toList()) {
         String fileName = String.valueOf(file.getFileName());
         if (name.matcher(fileName).matches() && !newest.endsWith(fileName)) {
-          older.add(new Kept(file, Files.getLastModifiedTime(file), Files.size(file)));
+          older.add(new SavedFile(file, Files.getLastModifiedTime(file), Files.size(file)));
         }
       }
     }
-    older.sort(Comparator.comparing(Kept::written));
+    older.sort(Comparator.comparing(SavedFile::written));
     if (filesMax > 1 && !older.isEmpty()) {
-      Kept largest = Collections.max(older, Comparator.comparingLong(Kept::bytes));
+      SavedFile largest = Collections.max(older, Comparator.comparingLong(SavedFile::bytes));
       older.remove(largest);
       older.addLast(largest);
     }

@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.engine.admin.Persistence.Answer;
+import dev.millrace.engine.admin.Persistence.Outcome;
 import dev.millrace.engine.admin.Persistence.Cancelled;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.PersistenceSettings;
@@ -52,20 +52,20 @@ final class SaveRequests {
   }
 
   /** See {@link dev.millrace.engine.admin.Persistence#save}. */
-  Answer add(boolean mayWait, Request request, long nowMillis) {
+  Outcome add(boolean mayWait, Request request, long nowMillis) {
     boolean inTransaction = call.client().isExecuting();
     if (isSaveRequested()) {
-      return Answer.ALREADY;
+      return Outcome.ALREADY;
     }
     if (snapshots.isRunning() && !mayWait && !inTransaction && !isSavingFlush()) {
-      return Answer.BUSY;
+      return Outcome.BUSY;
     }
-    boolean atOnce = !snapshots.isRunning() && !inTransaction;
+    boolean startsNow = !snapshots.isRunning() && !inTransaction;
     queued.add(request);
-    if (atOnce) {
+    if (startsNow) {
       startNext(nowMillis);
     }
-    return atOnce || (isSavingFlush() && !inTransaction) ? Answer.STARTED : Answer.SCHEDULED;
+    return startsNow || (isSavingFlush() && !inTransaction) ? Outcome.STARTED : Outcome.SCHEDULED;
   }
 
   /** Cancels a requested save, but never the one that follows a FLUSHALL. */

@@ -43,19 +43,19 @@ final class ServerPersistence implements Persistence, Slice {
   }
 
   @Override
-  public Answer save(boolean mayWait, Consumer<Boolean> ended) {
+  public Outcome save(boolean mayWait, Consumer<Boolean> ended) {
     return saveRequests.add(mayWait, new Request(Kind.BACKGROUND, ended), clockMillis.getAsLong());
   }
 
   @Override
-  public Answer saveInForeground(Consumer<Boolean> ended) {
+  public Outcome saveInForeground(Consumer<Boolean> ended) {
     return saveRequests.add(true, new Request(Kind.FOREGROUND, ended), clockMillis.getAsLong());
   }
 
   @Override
-  public Answer takeBase() {
-    if (bases.isUnderWay() || baseRequests.isStartingForRestart()) {
-      return Answer.ALREADY;
+  public Outcome takeBase() {
+    if (bases.isInProgress() || baseRequests.isStartingForRestart()) {
+      return Outcome.ALREADY;
     }
     baseRequests.add(BaseRequests.Cause.COMMAND);
     // Do not start inside a transaction. Its writes are not in the replication stream yet, so they
@@ -63,7 +63,7 @@ final class ServerPersistence implements Persistence, Slice {
     if (!call.client().isExecuting()) {
       run(clockMillis.getAsLong());
     }
-    return bases.isUnderWay() ? Answer.STARTED : Answer.SCHEDULED;
+    return bases.isInProgress() ? Outcome.STARTED : Outcome.SCHEDULED;
   }
 
   @Override
@@ -74,7 +74,7 @@ final class ServerPersistence implements Persistence, Slice {
   /** See {@link SaveRequests#flushingAll}. */
   @Nullable BooleanSupplier flushingAll() {
     BooleanSupplier isUnsaved = saveRequests.flushingAll();
-    if (isUnsaved != null && bases.isTaking()) {
+    if (isUnsaved != null && bases.isJoinable()) {
       // Cancel the running snapshot, so that the RDB save for this FLUSHALL need not wait for it.
       // With appendonly off, that snapshot is for a full sync, and its keys are about to be
       // deleted. As in Redis, the replicas then sync the empty dataset.

@@ -38,7 +38,7 @@ public final class Snapshots implements Slice {
 
   private final Environment environment;
   private final Keyspace keyspace;
-  private final BooleanSupplier isTorn;
+  private final BooleanSupplier hasPartialWrites;
   private final RequestRing ring;
   private final Supplier<SnapshotFile.Options> options;
   private @Nullable SnapshotChannel channel;
@@ -49,25 +49,25 @@ public final class Snapshots implements Slice {
   private @Nullable SnapshotEntries entries;
   private boolean running;
   private long emittedByWalk; // set when the keyspace scan has finished
-  private long cuts;
+  private long startCount;
   private final AtomicLong chunksWritten = new AtomicLong();
-  private long lastCutNanos;
+  private long lastStartPauseNanos;
   private Supplier<List<byte[]>> libraries = List::of;
 
   /**
    * Takes snapshots of the keyspace.
    *
-   * @param isTorn whether the keyspace holds partial writes of an abandoned script, which must not
+   * @param hasPartialWrites whether the keyspace holds partial writes of an abandoned script, which must not
    *     be saved
    */
   public Snapshots(
       Keyspace keyspace,
-      BooleanSupplier isTorn,
+      BooleanSupplier hasPartialWrites,
       RequestRing ring,
       Supplier<SnapshotFile.Options> options) {
     this.environment = ring.environment();
     this.keyspace = keyspace;
-    this.isTorn = isTorn;
+    this.hasPartialWrites = hasPartialWrites;
     this.ring = ring;
     this.options = options;
   }
@@ -96,7 +96,7 @@ public final class Snapshots implements Slice {
    * Whether expiry and lazy freeing should pause, because too many entries are queued for the
    * snapshot thread. Deleting a key that is not saved yet would add it to that queue.
    */
-  public boolean isCrowded() {
+  public boolean isAboveSoftLimit() {
     SnapshotChannel open = channel;
     return open != null && open.isCrowded();
   }
@@ -126,7 +126,7 @@ public final class Snapshots implements Slice {
       Completion whenWritten,
       Consumer<SnapshotOutcome> whenEnded) {
     assert !running;
-    long begun = environment.nanoTime();
+    long startNanos = environment.nanoTime();
     List<SnapshotFile.DatabaseSize> sizes = new ArrayList<>();
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(i);
@@ -148,14 +148,14 @@ public final class Snapshots implements Slice {
                 whenEnded.accept(last);
               });
             });
-    SnapshotChannel to = file.libraries(libraries.get()).whenConsumed(this::consumed).start();
-    channel = to;
-    SnapshotEntries into = new SnapshotEntries(to, keyspace);
-    entries = into;
-    walk = keyspace.startWalk(into);
-    cuts++;
-    lastCutNanos = environment.nanoTime() - begun;
-    if (isTorn.getAsBoolean()) {
+    SnapshotChannel output = file.libraries(libraries.get()).whenConsumed(this::consumed).start();
+    channel = output;
+    SnapshotEntries entryWriter = new SnapshotEntries(output, keyspace);
+    entries = entryWriter;
+    walk = keyspace.startWalk(entryWriter);
+    startCount++;
+    lastStartPauseNanos = environment.nanoTime() - startNanos;
+    if (hasPartialWrites.getAsBoolean()) {
       cancel();
     }
   }
@@ -171,19 +171,19 @@ public final class Snapshots implements Slice {
   }
 
   /** The number of snapshots begun since startup or the last {@link #resetStatistics}. */
-  public long cuts() {
-    return cuts;
+  public long startCount() {
+    return startCount;
   }
 
   /** How long the last {@link #start} blocked the executor, in nanoseconds. */
-  public long lastCutNanos() {
-    return lastCutNanos;
+  public long lastStartPauseNanos() {
+    return lastStartPauseNanos;
   }
 
   /** Resets the counters, for CONFIG RESETSTAT. */
   public void resetStatistics() {
-    cuts = 0;
-    lastCutNanos = 0;
+    startCount = 0;
+    lastStartPauseNanos = 0;
   }
 
   /** Post-processing of a finished snapshot file. */
@@ -220,32 +220,32 @@ public final class Snapshots implements Slice {
 
   @Override
   public boolean run(long nowMillis) {
-    SnapshotWalk going = walk;
-    SnapshotEntries into = entries;
-    SnapshotChannel to = channel;
-    if (going == null || into == null || to == null) {
+    SnapshotWalk activeWalk = walk;
+    SnapshotEntries entryWriter = entries;
+    SnapshotChannel output = channel;
+    if (activeWalk == null || entryWriter == null || output == null) {
       return false;
     }
-    if (to.hasFailed()) {
+    if (output.hasFailed()) {
       stopWalk();
       return false;
     }
-    if (!to.hasRoom()) {
+    if (!output.hasRoom()) {
       return false;
     }
-    if (into.isWritingValues()) {
-      into.advance(environment::nanoTime, SLICE_NANOS);
+    if (entryWriter.isWritingValues()) {
+      entryWriter.advance(environment::nanoTime, SLICE_NANOS);
       return true;
     }
-    if (going.advance(BUCKETS_PER_SLICE, SLICE_NANOS) || into.isWritingValues()) {
+    if (activeWalk.advance(BUCKETS_PER_SLICE, SLICE_NANOS) || entryWriter.isWritingValues()) {
       return true;
     }
-    emittedByWalk = going.emittedEntries();
+    emittedByWalk = activeWalk.emittedEntries();
     walk = null;
     entries = null;
     channel = null;
-    finished = to;
-    to.finish();
+    finished = output;
+    output.finish();
     return false;
   }
 
@@ -260,20 +260,20 @@ public final class Snapshots implements Slice {
   }
 
   private void stopWalk() {
-    SnapshotWalk going = walk;
-    SnapshotEntries into = entries;
-    SnapshotChannel to = channel;
+    SnapshotWalk activeWalk = walk;
+    SnapshotEntries entryWriter = entries;
+    SnapshotChannel output = channel;
     walk = null;
     entries = null;
     channel = null;
-    if (going != null) {
-      going.cancel();
+    if (activeWalk != null) {
+      activeWalk.cancel();
     }
-    if (into != null) {
-      into.cancel();
+    if (entryWriter != null) {
+      entryWriter.cancel();
     }
-    if (to != null) {
-      to.abort();
+    if (output != null) {
+      output.abort();
     }
   }
 }

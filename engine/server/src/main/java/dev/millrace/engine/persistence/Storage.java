@@ -127,7 +127,7 @@ public final class Storage implements StorageAtShutdown {
             maker,
             bases,
             snapshots,
-            new BaseRequests.DatasetFacts(position, core.condition(), core.loading()),
+            new BaseRequests.DatasetState(position, core.condition(), core.loading()),
             () -> new LogAtRest(environment, config, directories),
             () -> TimeUnit.NANOSECONDS.toMillis(environment.nanoTime()));
     persistence =
@@ -186,8 +186,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   /** Sets the callback that disconnects replicas when the AOF they read is replaced. */
-  public void dismissReadersBy(Runnable dismissal) {
-    maker.dismissReadersBy(dismissal);
+  public void setDisconnectReaders(Runnable action) {
+    maker.setDisconnectReaders(action);
   }
 
   /** The AOF that a restart would load. */
@@ -242,7 +242,7 @@ public final class Storage implements StorageAtShutdown {
 
   @Override
   public boolean hasLogFailed() {
-    return keeper.obstacleToWrites() == JournalState.FAILED;
+    return keeper.writeError() == JournalState.FAILED;
   }
 
   @Override
@@ -251,8 +251,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   @Override
-  public boolean isBaseAwaited(boolean isForStockToo) {
-    return (awaitsRenewal() && !keeper.hasFailed()) || lastBase.isAwaited(isForStockToo);
+  public boolean isBaseAwaited(boolean mustLoadInRedis) {
+    return (awaitsRenewal() && !keeper.hasFailed()) || lastBase.isAwaited(mustLoadInRedis);
   }
 
   @Override
@@ -266,8 +266,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   @Override
-  public void forgetLastCheck() {
-    repair.forgetLastCheck();
+  public void resetFinalCheck() {
+    repair.resetFinalCheck();
     lastBase.reset();
   }
 
@@ -276,7 +276,7 @@ public final class Storage implements StorageAtShutdown {
    * because writing clients are waiting. Runs on the snapshot thread.
    */
   private long snapshotRate() {
-    return core.shutdown().isUnderWay() || keeper.state() == LogState.RENEWING
+    return core.shutdown().isInProgress() || keeper.state() == LogState.RENEWING
         ? 0
         : core.config().persistence.snapshotMaxRate.value();
   }
@@ -344,7 +344,7 @@ public final class Storage implements StorageAtShutdown {
         new DueSaves(settings.save::value, saveRequests.saves(), core.dataset().call::changesTotal);
     Periodic due = new DueSnapshots(settings, snapshots, saves, store, bases, baseRequests);
     return nowMillis -> {
-      if (!core.shutdown().isUnderWay() && !core.loading().isUnderWay()) {
+      if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
         repair.tick(nowMillis);
         compression.tick(nowMillis);
         due.tick(nowMillis);
@@ -401,13 +401,13 @@ public final class Storage implements StorageAtShutdown {
     while (executor.call(() -> keeper.state().isChanging())) {
       if (store.log().state().isWaiting()) {
         // Do not wait for disk space during shutdown.
-        store.log().giveUp();
+        store.log().abortSpaceWait();
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
     }
     executor.run(writeTimes::end);
     writeTimes.awaitWritten();
-    executor.run(keeper::end);
+    executor.run(keeper::stopJournal);
     store.awaitDrained(executor::submit);
   }
 
@@ -424,10 +424,10 @@ public final class Storage implements StorageAtShutdown {
     if (failedBeforeStop) {
       return AofLoss.FAILED;
     }
-    if (!keeper.isKept()) {
+    if (!keeper.isFullyPersisted()) {
       return AofLoss.UNWRITTEN_END;
     }
-    return keeper.isWanted() && awaitsRenewal() ? AofLoss.NO_BASE_OF_PROMOTION : AofLoss.NONE;
+    return keeper.isAppendonlyOn() && awaitsRenewal() ? AofLoss.NO_BASE_OF_PROMOTION : AofLoss.NONE;
   }
 
   public Environment environment() {

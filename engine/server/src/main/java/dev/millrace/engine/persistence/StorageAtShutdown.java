@@ -27,10 +27,10 @@ public interface StorageAtShutdown {
    * AOF lacks some keys or needs a repair. The wait ends when the snapshot is written or has
    * failed.
    *
-   * @param isForStockToo whether to also request a snapshot when stock Redis would need one to load
+   * @param mustLoadInRedis whether to also request a snapshot when stock Redis would need one to load
    *     the AOF
    */
-  boolean isBaseAwaited(boolean isForStockToo);
+  boolean isBaseAwaited(boolean mustLoadInRedis);
 
   /** Whether a file needed for a restart is missing or corrupt. */
   boolean needsRepair();
@@ -38,7 +38,7 @@ public interface StorageAtShutdown {
   /**
    * Discards the result of the last AOF file check. Called when a shutdown starts or is cancelled.
    */
-  void forgetLastCheck();
+  void resetFinalCheck();
 
   /**
    * Starts saving the RDB file. Call only between executor loop iterations.

@@ -5,21 +5,21 @@ import dev.millrace.engine.core.TimeIndex;
 /**
  * Measures how far, in time, a consumer such as the journal lags behind the replication stream. The
  * lag is the age of the oldest byte that the consumer has not processed. It is never
- * underestimated. It may be overestimated by the sampling interval {@code grainNanos}, or by more
+ * underestimated. It may be overestimated by the sampling interval {@code resolutionNanos}, or by more
  * once the sample buffer is full. Does not allocate.
  *
  * <p>Owned by: executor thread.
  */
 final class StreamAge {
-  private final long grainNanos;
+  private final long resolutionNanos;
 
   // Samples of the form (offset, time). The bytes from that offset on were appended at that time or
   // later.
   private final TimeIndex marks;
   private long end;
 
-  StreamAge(long grainNanos, int capacity) {
-    this.grainNanos = grainNanos;
+  StreamAge(long resolutionNanos, int capacity) {
+    this.resolutionNanos = resolutionNanos;
     this.marks = new TimeIndex(capacity);
   }
 
@@ -32,7 +32,7 @@ final class StreamAge {
       marks.truncate(0);
     } else if (offset > end
         && !marks.isFull()
-        && (marks.size() == 0 || nowNanos - marks.time(marks.size() - 1) >= grainNanos)) {
+        && (marks.size() == 0 || nowNanos - marks.time(marks.size() - 1) >= resolutionNanos)) {
       marks.append(end, nowNanos);
     }
     end = offset;

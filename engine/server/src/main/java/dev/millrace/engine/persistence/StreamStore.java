@@ -39,7 +39,7 @@ public final class StreamStore {
    * <p>Do not make the delay much longer. Together with scheduling latency, it would look like a
    * slow disk to {@link DiskPressure}, which stalls writing clients.
    */
-  private static final long JOURNAL_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long JOURNAL_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   private final Environment environment;
   private final Backlog backlog;
@@ -49,7 +49,7 @@ public final class StreamStore {
   private final ReplicationStream stream;
   private final DatasetPosition position;
   private ReplyGate.Until repliesWait = ReplyGate.Until.NOW;
-  private long replicasNapNanos = Long.MAX_VALUE;
+  private long replicasLingerNanos = Long.MAX_VALUE;
 
   /** Creates an empty replication stream at offset 0. Starts no thread. */
   public StreamStore(
@@ -137,28 +137,28 @@ public final class StreamStore {
   }
 
   /** Limits the journal's write delay, because replicas only receive data after it is written. */
-  public void replicasWait(long napNanos) {
-    if (napNanos != replicasNapNanos) {
-      replicasNapNanos = napNanos;
+  public void limitLinger(long lingerNanos) {
+    if (lingerNanos != replicasLingerNanos) {
+      replicasLingerNanos = lingerNanos;
       paceJournal();
     }
   }
 
   /** Wakes the journal, because a client is waiting for replicas. Any thread. */
-  public void hurryJournal() {
-    journalPace.hurry();
+  public void wakeJournal() {
+    journalPace.wakeUp();
   }
 
   private void paceJournal() {
-    long napNanos = repliesWait == ReplyGate.Until.NOW ? JOURNAL_NAP_NANOS : 0;
-    log.pacedBy(journalPace, Math.min(napNanos, replicasNapNanos));
+    long lingerNanos = repliesWait == ReplyGate.Until.NOW ? JOURNAL_LINGER_NANOS : 0;
+    log.pacedBy(journalPace, Math.min(lingerNanos, replicasLingerNanos));
   }
 
   /** Sets whether writers wait for the journal to catch up. */
   void awaitWrites(boolean awaited) {
     log.notifyOfWrites(awaited || repliesWait == ReplyGate.Until.WRITTEN);
     if (awaited) {
-      journalPace.hurry();
+      journalPace.wakeUp();
     }
   }
 
@@ -172,12 +172,12 @@ public final class StreamStore {
     long warnedSeconds = 0;
     CompletableFuture<Boolean> drained;
     do {
-      CompletableFuture<Boolean> asked = new CompletableFuture<>();
-      executor.accept(() -> asked.complete(stream.isDrained()));
-      drained = asked;
+      CompletableFuture<Boolean> result = new CompletableFuture<>();
+      executor.accept(() -> result.complete(stream.isDrained()));
+      drained = result;
       if (log.state().isWaiting()) {
         // Do not wait for disk space during shutdown. The unwritten data is reported as lost.
-        log.giveUp();
+        log.abortSpaceWait();
       }
       long seconds = TimeUnit.NANOSECONDS.toSeconds(environment.nanoTime() - startNanos);
       if (seconds >= warnedSeconds + WARN_EVERY_SECONDS) {

@@ -32,19 +32,19 @@ final class WriteBursts {
   }
 
   /** Records the current end of the stream. Allocates only when a burst begins or ends. */
-  void observe(long end, TimeMark.Origin by) {
+  void observe(long end, TimeMark.Origin writeOrigin) {
     if (end == offset && lastWriteMillis == NO_BURST) {
       return;
     }
     long now = clockMillis.getAsLong();
     if (now / 1000 != lastWriteMillis / 1000
-        || by != origin
+        || writeOrigin != origin
         || (end == offset && now - lastWriteMillis >= PAUSE_MILLIS)) {
       endBurst();
     }
     if (end != offset) {
       if (lastWriteMillis == NO_BURST) {
-        origin = by;
+        origin = writeOrigin;
         marks.accept(new TimeMark(offset, now, origin));
       }
       offset = end;

@@ -80,9 +80,9 @@ public final class WriteTimesFile {
    * Appends a record. If the file has records with a higher offset, they describe writes that have
    * since been discarded, so they are dropped first.
    *
-   * @param heldFrom the first offset that the AOF retains
+   * @param retainedFrom the first offset that the AOF retains
    */
-  void append(TimeMark mark, long heldFrom) throws IOException {
+  void append(TimeMark mark, long retainedFrom) throws IOException {
     Path ledger = Objects.requireNonNull(path.getParent());
     if (!Files.isDirectory(ledger)) {
       try {
@@ -103,7 +103,7 @@ public final class WriteTimesFile {
         write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
       }
       write(file, count++, mark);
-      long obsolete = countBefore(file, heldFrom);
+      long obsolete = countBefore(file, retainedFrom);
       if (obsolete >= OBSOLETE_RECORDS_MIN && obsolete > count / 2) {
         keepFrom(file, obsolete * RECORD_BYTES);
       }

@@ -20,7 +20,7 @@ public interface CallObserver {
    * Called when a command blocks on keys. {@link #ran} follows only if the command is later served
    * with data.
    */
-  default void waits(Client client, Request request, Command command) {}
+  default void blocked(Client client, Request request, Command command) {}
 
   /**
    * Called before a command such as EVAL runs, so that MONITOR can show it ahead of the commands

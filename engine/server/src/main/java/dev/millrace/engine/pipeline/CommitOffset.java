@@ -20,7 +20,7 @@ public final class CommitOffset {
   /** Supplies this node's leadership status and commit offset from the consensus plugin. */
   public interface Source {
     /** Whether this node is the leader, as far as it knows. */
-    boolean leads();
+    boolean isLeader();
 
     /**
      * Returns the commit offset if this node is the confirmed leader, otherwise {@link #NOTHING}.
@@ -70,7 +70,7 @@ public final class CommitOffset {
   private volatile long published;
 
   /** Enables synchronous replication. Call only during startup. */
-  public void synchronizeBy(Source node) {
+  public void enableSynchronous(Source node) {
     source = node;
   }
 
@@ -83,9 +83,9 @@ public final class CommitOffset {
   }
 
   /** Whether replication is synchronous and this node is the elected leader. */
-  public boolean leads() {
+  public boolean isLeader() {
     Source node = source;
-    return node != null && node.leads();
+    return node != null && node.isLeader();
   }
 
   /**
@@ -95,7 +95,7 @@ public final class CommitOffset {
   public long refresh() {
     Source node = source;
     long committed = node == null ? NOTHING : node.committed();
-    if (committed != NOTHING || !leads()) {
+    if (committed != NOTHING || !isLeader()) {
       confirmed = Math.max(0, committed);
       publish();
     }
@@ -129,7 +129,7 @@ public final class CommitOffset {
    * decides when its replies are sent.
    */
   boolean allowsReply(long offset) {
-    return offset <= refresh() || !leads();
+    return offset <= refresh() || !isLeader();
   }
 
   /**
@@ -138,7 +138,7 @@ public final class CommitOffset {
    */
   long releasable() {
     long committed = refresh();
-    return leads() ? committed : Math.max(published, reads().confirmedOffset());
+    return isLeader() ? committed : Math.max(published, reads().confirmedOffset());
   }
 
   /**
@@ -147,6 +147,6 @@ public final class CommitOffset {
    */
   Reads reads() {
     Source node = source;
-    return node == null || node.leads() ? Reads.UNCHECKED : node.reads();
+    return node == null || node.isLeader() ? Reads.UNCHECKED : node.reads();
   }
 }

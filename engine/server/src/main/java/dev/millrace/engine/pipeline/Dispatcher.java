@@ -17,7 +17,7 @@ import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.memory.MemoryRefusedError;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -47,7 +47,7 @@ public final class Dispatcher implements AutoCloseable {
   private final TransactionDispatch transactions;
   private final ScriptDispatch scripts;
   private final TransactionQueues queues = new TransactionQueues();
-  private @Nullable String busy;
+  private @Nullable String busyError;
 
   // The client and the results of the apply() call in progress.
   private @Nullable Client applying;
@@ -104,7 +104,7 @@ public final class Dispatcher implements AutoCloseable {
    */
   public long dispatch(Client client, Request request, long nowMillis, long startNanos) {
     call.current(client);
-    if (busy == null) {
+    if (busyError == null) {
       statistics.unitBegun();
     }
     long replyMark = client.reply().bytesPending();
@@ -161,16 +161,16 @@ public final class Dispatcher implements AutoCloseable {
       return null;
     }
     client.interacted(nowMillis, command);
-    String refusal = forbidden(client, request, command);
+    String refusal = accessError(client, request, command);
     if (refusal == null && slots != null && !client.isMasterOrInternal()) {
-      String elsewhere = slots.redirection(client, request, command);
-      if (elsewhere != null) {
-        errors.redirect(client, command, elsewhere);
+      String redirection = slots.redirection(client, request, command);
+      if (redirection != null) {
+        errors.redirect(client, command, redirection);
         return null;
       }
     }
     if (refusal == null) {
-      refusal = refusal(client, request, command, command.judged(request));
+      refusal = refusal(client, request, command, command.resolveFlags(request));
     }
     if (refusal != null) {
       errors.refuse(client, request, command, refusal);
@@ -189,7 +189,7 @@ public final class Dispatcher implements AutoCloseable {
         && !command.has(CommandFlag.NO_MULTI)
         && !command.has(Trait.NEVER_QUEUED)) {
       if (transaction.hasRoomFor(request) || client.isMasterOrInternal()) {
-        transaction.queue(request, command.judged(request), queues);
+        transaction.queue(request, command.resolveFlags(request), queues);
         client.reply().simple("QUEUED");
       } else {
         errors.refuse(client, request, command, "ERR transaction is too large: more than 1 GB");
@@ -197,14 +197,14 @@ public final class Dispatcher implements AutoCloseable {
       return startNanos;
     }
     long endNanos = run(client, request, command, nowMillis, startNanos);
-    if (busy == null) {
+    if (busyError == null) {
       effects.flushTo(sink);
     }
     return endNanos;
   }
 
   /**
-   * Runs {@code work}, which dispatches commands of a slot migration. Their writes enter the
+   * Runs {@code invokeHandler}, which dispatches commands of a slot migration. Their writes enter the
    * replication stream atomically.
    */
   public void asMigration(MigrationLabel label, Client client, Runnable work) {
@@ -246,15 +246,15 @@ public final class Dispatcher implements AutoCloseable {
    */
   public long dispatchInScript(
       Client client, Request request, long nowMillis, long startNanos, String refusal) {
-    Call.Moment script = call.moment();
+    Call.SavedState script = call.saveState();
     Client caller = call.current();
-    busy = refusal;
+    busyError = refusal;
     try {
       return dispatch(client, request, nowMillis, startNanos);
     } finally {
-      busy = null;
+      busyError = null;
       call.current(caller);
-      call.resume(script);
+      call.restoreState(script);
     }
   }
 
@@ -295,12 +295,12 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private void failedToApply(Client client, Request request, Command command, Throwable error) {
-    String named =
+    String description =
         error instanceof CommandError refusal ? Unsupported.byError(command, refusal) : null;
-    unsupported = unsupported == null ? named : unsupported;
+    unsupported = unsupported == null ? description : unsupported;
     // Do not count a write that failed inside a script. A master propagates a script even if one of
     // its commands fails, so the same write may have failed on the master too.
-    if (named == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {
+    if (description == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {
       String failed = Unsupported.countFailed(call.keyspace().skipped(), request, command, error);
       failedWrite = failedWrite == null ? failed : failedWrite;
     }
@@ -348,7 +348,7 @@ public final class Dispatcher implements AutoCloseable {
    * Checks authentication, MULTI restrictions and ACLs. Returns the error, or null if the client
    * may run the command.
    */
-  private @Nullable String forbidden(Client client, Request request, Command command) {
+  private @Nullable String accessError(Client client, Request request, Command command) {
     if (!client.isAuthenticated() && !command.has(CommandFlag.NO_AUTH) && !access.isOpen()) {
       return "NOAUTH Authentication required.";
     }
@@ -361,24 +361,24 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   private @Nullable String refusal(
-      Client client, Request request, Command command, Command judged) {
+      Client client, Request request, Command command, Command effective) {
     if (client.isMasterOrInternal()) {
       return null;
     }
-    String closed =
+    String stateError =
         refusal(
-            judged,
+            effective,
             client.transaction().isOpen() && !command.has(Trait.ENDS_TRANSACTION)
-                ? Asked.TO_QUEUE
-                : Asked.TO_RUN);
-    if (closed == null && command.has(Trait.RUNS_QUEUE)) {
-      closed = refusalOfQueued(client.transaction());
+                ? Context.TO_QUEUE
+                : Context.TO_RUN);
+    if (stateError == null && command.has(Trait.RUNS_QUEUE)) {
+      stateError = refusalOfQueued(client.transaction());
     }
-    if (closed != null) {
-      return command.has(Trait.TELLS_HEALTH) ? ReplicaGreeting.refusal(client, closed) : closed;
+    if (stateError != null) {
+      return command.has(Trait.TELLS_HEALTH) ? ReplicaGreeting.refusal(client, stateError) : stateError;
     }
-    if (busy != null && !command.runsAmidstScript(request)) {
-      return busy;
+    if (busyError != null && !command.isAllowedWhileBusy(request)) {
+      return busyError;
     }
     if (client.isSubscriber()
         && client.reply().protocol() == 2
@@ -397,7 +397,7 @@ public final class Dispatcher implements AutoCloseable {
   private @Nullable String refusalOfQueued(Transaction transaction) {
     List<Command> kinds = transaction.kinds();
     for (int i = 0; i < kinds.size(); i++) {
-      String refusal = refusal(kinds.get(i), Asked.INDIRECTLY);
+      String refusal = refusal(kinds.get(i), Context.INDIRECTLY);
       if (refusal != null) {
         return refusal;
       }
@@ -413,12 +413,12 @@ public final class Dispatcher implements AutoCloseable {
     CommandHandler handler = command.handler();
     assert handler != null;
     statistics.commandStarted();
-    if (command.showsItself()) {
+    if (command.feedsMonitorFirst()) {
       for (CallObserver observer : observers) {
         observer.begins(client, request, command);
       }
     }
-    boolean failed = work(client, request, command, handler, nowMillis);
+    boolean failed = invokeHandler(client, request, command, handler, nowMillis);
     client.countCommand();
     long endNanos = environment.nanoTime();
     if (client.blocker() instanceof KeyWait wait) {
@@ -429,7 +429,7 @@ public final class Dispatcher implements AutoCloseable {
         wait.countCall();
       }
       for (CallObserver observer : observers) {
-        observer.waits(client, request, command);
+        observer.blocked(client, request, command);
       }
       return endNanos;
     }
@@ -444,7 +444,7 @@ public final class Dispatcher implements AutoCloseable {
    *
    * @return whether the command failed
    */
-  boolean work(
+  boolean invokeHandler(
       Client client, Request request, Command command, CommandHandler handler, long nowMillis) {
     call.begin(client, request, command, nowMillis);
     if (command.touchesData() && command.has(CommandFlag.PUBSUB)) {
@@ -517,13 +517,13 @@ public final class Dispatcher implements AutoCloseable {
    */
   public @Nullable String refusalForAll(Command command) {
     String outage = slots != null && command.touchesData() ? slots.outage(command.isWrite()) : null;
-    return outage != null ? outage : refusal(command, Asked.TO_RUN);
+    return outage != null ? outage : refusal(command, Context.TO_RUN);
   }
 
   /** Why the server cannot run a command at this moment (memory, disk, replicas), or null. */
-  @Nullable String refusal(Command command, Asked asked) {
+  @Nullable String refusal(Command command, Context context) {
     for (Gatekeeper gatekeeper : gatekeepers) {
-      String refusal = gatekeeper.refusal(command, asked);
+      String refusal = gatekeeper.refusal(command, context);
       if (refusal != null) {
         Client client = call.current();
         if (client != null) {
@@ -555,8 +555,8 @@ public final class Dispatcher implements AutoCloseable {
    */
   public boolean flushEffectsSoFar() {
     Client client = call.current();
-    boolean amidst = client != null && (client.mayNotBlock() || client.runsScript());
-    boolean between = busy == null && !amidst;
+    boolean insideUnit = client != null && (client.mayNotBlock() || client.runsScript());
+    boolean between = busyError == null && !insideUnit;
     if (between) {
       effects.flushEachTo(sink);
     }

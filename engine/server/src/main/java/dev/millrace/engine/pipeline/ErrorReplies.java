@@ -43,7 +43,7 @@ final class ErrorReplies {
 
   /** Refuses a command that does not exist, or closes the connection if it is speaking HTTP. */
   void unknownCommand(Client client, Request request) {
-    if (!webRequests.end(client, request)) {
+    if (!webRequests.closeIfHttp(client, request)) {
       refuse(client, request, null, UnknownCommand.refusal(request, call.repliesAsRedis70()));
     }
   }

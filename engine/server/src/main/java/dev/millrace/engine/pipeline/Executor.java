@@ -51,7 +51,7 @@ public final class Executor implements Runnable {
   private static final int COMMANDS_PER_ROUND = 256;
 
   /** The pause between steps of background work on an idle server. It lets other threads run. */
-  private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+  private static final long SLICE_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   private static final long FINE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -74,11 +74,11 @@ public final class Executor implements Runnable {
   private final @Nullable RequestBatch[] taken = new @Nullable RequestBatch[BATCHES_PER_ROUND];
 
   /** Nanoseconds to pause before the next step of background work; -1 if there is no such work. */
-  private long restBeforeSlices = -1;
+  private long slicePauseNanos = -1;
 
   private int takenCount;
   private int takenNext;
-  private @Nullable String busy;
+  private @Nullable String busyError;
   private boolean betweenKeys;
   private boolean moreWork;
 
@@ -120,9 +120,9 @@ public final class Executor implements Runnable {
    * Sets the periodic jobs, the background tasks and the end-of-iteration callback. Call before the
    * thread starts.
    */
-  public void between(Ticks byTheClock, List<Slice> everyRound, Runnable roundEnd) {
+  public void setJobs(Ticks periodic, List<Slice> everyRound, Runnable roundEnd) {
     this.roundEnd = roundEnd;
-    this.ticks = byTheClock;
+    this.ticks = periodic;
     this.slices = List.copyOf(everyRound);
   }
 
@@ -155,19 +155,19 @@ public final class Executor implements Runnable {
   private long runRound(long lastEnded) {
     // Any command may queue an event for the journal thread, such as the record of a resync. So
     // accept commands only while that queue has room.
-    boolean room = stream.takesControl();
+    boolean room = stream.hasControlRoom();
     ring.await(moreWork ? lastEnded : nextWake(lastEnded, room), room);
     long now = environment.nanoTime();
     clock.refresh();
     ring.runControl();
     gate.release();
     if (room) {
-      followBackPressure(now);
+      applyBackPressure(now);
       takeBatches(now);
     }
     clients.expireBlocked(clock.getAsLong());
     resumeClients();
-    if (restBeforeSlices >= 0 && !clients.withOutput().isEmpty()) {
+    if (slicePauseNanos >= 0 && !clients.withOutput().isEmpty()) {
       // Send the replies now, so that background work does not delay them.
       endRound();
     }
@@ -177,7 +177,7 @@ public final class Executor implements Runnable {
       serveReady();
     }
     moreWork = clients.hasRunnable();
-    if (restBeforeSlices >= 0 || pauses.forDisk() != Held.NOTHING || !room) {
+    if (slicePauseNanos >= 0 || pauses.forDisk() != Held.NOTHING || !room) {
       ticks.active(now);
     }
     if (ticks.isDue(now)) {
@@ -201,8 +201,8 @@ public final class Executor implements Runnable {
 
   private long nextWake(long now, boolean room) {
     long nextTick = ticks.dueNanos();
-    if (restBeforeSlices >= 0) {
-      return now + restBeforeSlices;
+    if (slicePauseNanos >= 0) {
+      return now + slicePauseNanos;
     }
     if (!room || pauses.forDisk() != Held.NOTHING) {
       return Math.min(nextTick, now + FINE_TICK_NANOS);
@@ -217,7 +217,7 @@ public final class Executor implements Runnable {
   }
 
   /** Pauses or resumes writers as the disk's lag changes. Resumed writers run before new ones. */
-  private void followBackPressure(long nowNanos) {
+  private void applyBackPressure(long nowNanos) {
     Held before = pauses.forDisk();
     Held held = backPressure.held(nowNanos);
     pauses.forDisk(held);
@@ -282,14 +282,14 @@ public final class Executor implements Runnable {
   public void serveOthers(Client running, String refusal) {
     ring.runConnections();
     gate.release();
-    busy = refusal;
+    busyError = refusal;
     try {
       runTaken(environment.nanoTime());
       pollBatches();
       runTaken(environment.nanoTime());
       ring.release();
     } finally {
-      busy = null;
+      busyError = null;
     }
     List<Client> withOutput = clients.withOutput();
     long offset = stream.offset();
@@ -385,7 +385,7 @@ public final class Executor implements Runnable {
     long nowMillis = clock.getAsLong();
     clients.wrote(client);
     while (client.nextCommand() < batch.count() && !client.isClosing()) {
-      if (flow.holdsBack(client)) {
+      if (flow.mustPause(client)) {
         return at;
       }
       int next = client.nextCommand();
@@ -393,7 +393,7 @@ public final class Executor implements Runnable {
         lookAhead.advance(batch, next, client.database());
       }
       // A busy script still uses 'request', so other clients' commands use 'busyRequest'.
-      Request current = busy == null ? request : busyRequest;
+      Request current = busyError == null ? request : busyRequest;
       batch.select(next, current);
       Command command = (Command) current.command();
       long mark = client.reply().bytesPending();
@@ -421,13 +421,13 @@ public final class Executor implements Runnable {
       }
       if (client.dropsReplies()) {
         if (client.replyMode() == Client.ReplyMode.STREAM && client.reply().bytesPending() > mark) {
-          disconnectAnswered(client, current, client.reply().errors() - errors);
+          disconnectReplica(client, current, client.reply().errors() - errors);
         }
         client.reply().truncate(mark);
-        client.releaseAside();
+        client.flushDeferredMessages();
       }
       client.afterCommand();
-      if (busy == null && dispatcher.hasReady()) {
+      if (busyError == null && dispatcher.hasReady()) {
         serveReady();
         at = environment.nanoTime();
       }
@@ -451,7 +451,7 @@ public final class Executor implements Runnable {
    * Disconnects a replica whose command produced a reply. The replica would mistake the reply for
    * part of the replication stream (law L1).
    */
-  private void disconnectAnswered(Client client, Request answered, long errors) {
+  private void disconnectReplica(Client client, Request answered, long errors) {
     Connection connection = client.connection();
     if (connection != null) {
       LOG.warn(
@@ -467,7 +467,7 @@ public final class Executor implements Runnable {
   }
 
   private long dispatch(Client client, Request current, long nowMillis, long startNanos) {
-    String refusal = busy;
+    String refusal = busyError;
     return refusal == null
         ? dispatcher.dispatch(client, current, nowMillis, startNanos)
         : dispatcher.dispatchInScript(client, current, nowMillis, startNanos, refusal);
@@ -499,7 +499,7 @@ public final class Executor implements Runnable {
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
     // Skip the check if the command waits for MIGRATE. The key may have expired locally. The check
     // would then reply ASK, sending the client to the target node before the key arrives there.
-    return busy == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
+    return busyError == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
   }
 
   /**
@@ -508,23 +508,23 @@ public final class Executor implements Runnable {
    */
   private boolean mustPrepare(Client client, Request request, Command command) {
     Preparation needed = command.preparation(request);
-    if (needed == null || betweenKeys || needed.isOver()) {
+    if (needed == null || betweenKeys || needed.isDone()) {
       return false;
     }
     clients.suspend(client, Hold.PREPARATION);
-    needed.whenOver(() -> ring.submit(() -> clients.resume(client)));
+    needed.whenDone(() -> ring.submit(() -> clients.resume(client)));
     return true;
   }
 
   private void runSlices() {
-    long rest = -1;
+    long pauseNanos = -1;
     for (int i = 0; i < slices.size(); i++) {
       Slice slice = slices.get(i);
       if (slice.run(clock.getAsLong())) {
-        rest = rest == 0 || !slice.mayRest() ? 0 : REST_NANOS;
+        pauseNanos = pauseNanos == 0 || !slice.mayPause() ? 0 : SLICE_PAUSE_NANOS;
       }
     }
-    restBeforeSlices = rest;
+    slicePauseNanos = pauseNanos;
   }
 
   private void endRound() {
@@ -547,7 +547,7 @@ public final class Executor implements Runnable {
 
   private void send(Client client, long offset) {
     client.outputPending(false);
-    client.releaseAside();
+    client.flushDeferredMessages();
     if (dispatcher.isSealed()) {
       client.reply().truncate(0);
       client.closeAfterReply();
@@ -576,7 +576,7 @@ public final class Executor implements Runnable {
   }
 
   /** Logs the fatal error of a thread that the process cannot run without. */
-  public static void died(Thread thread, Throwable cause) {
+  public static void logThreadDeath(Thread thread, Throwable cause) {
     LOG.error("Thread {} terminated unexpectedly; shutting down", thread.getName(), cause);
   }
 }

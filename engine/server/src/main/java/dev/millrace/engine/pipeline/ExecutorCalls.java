@@ -61,7 +61,7 @@ public final class ExecutorCalls {
    * Runs work and returns its result. An exception is thrown only on the calling thread. Ignores
    * interrupts.
    */
-  public <T> T ask(Supplier<T> work) {
+  public <T> T query(Supplier<T> work) {
     try {
       return start(work, failure -> false).join();
     } catch (CompletionException e) {
@@ -76,7 +76,7 @@ public final class ExecutorCalls {
    * @throws ExecutionException if the task failed. If the cause is an {@link Error}, that error is
    *     also thrown on the executor.
    */
-  public <T> T ask(Supplier<T> work, Duration timeout)
+  public <T> T query(Supplier<T> work, Duration timeout)
       throws InterruptedException, ExecutionException, TimeoutException {
     return environment.await(start(work, Error.class::isInstance), timeout.toNanos());
   }

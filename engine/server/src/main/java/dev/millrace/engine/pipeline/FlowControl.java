@@ -33,25 +33,25 @@ final class FlowControl {
    * Whether to stop running the client's commands, because the client has too many unread replies
    * or is being closed.
    */
-  boolean holdsBack(Client client) {
+  boolean mustPause(Client client) {
     Connection connection = client.connection();
     if (connection == null
-        || client.reply().bytesPending() + connection.bytesOutstanding() <= output.harmlessBytes()
-        || !output.holdsBack(client)) {
+        || client.reply().bytesPending() + connection.bytesOutstanding() <= output.thresholdBytes()
+        || !output.mustPause(client)) {
       return false;
     }
     if (!client.isClosing()) {
       clients.suspend(client, Hold.UNREAD_REPLIES);
       connection.whenBelow(
-          output.harmlessBytes() / 2, () -> ring.submit(() -> clients.resume(client)));
+          output.thresholdBytes() / 2, () -> ring.submit(() -> clients.resume(client)));
     }
     return true;
   }
 
   /** Applies the output limits, and tells the connection what the client is waiting for. */
   void beforeSend(Client client) {
-    if (client.waitingBytes() > output.harmlessBytes()) {
-      boolean _ = output.holdsBack(client);
+    if (client.waitingBytes() > output.thresholdBytes()) {
+      boolean _ = output.mustPause(client);
     }
     Connection connection = client.connection();
     if (connection != null) {

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface Gatekeeper {
   /** The context in which a command is checked. */
-  enum Asked {
+  enum Context {
     /** Sent by a client, to run immediately. */
     TO_RUN,
 
@@ -37,7 +37,7 @@ public interface Gatekeeper {
    *     If the same rules apply to several of them ({@link Command#isRefusedLike}), only one of
    *     those is checked.
    */
-  @Nullable String refusal(Command command, Asked asked);
+  @Nullable String refusal(Command command, Context context);
 
   /** Called after this gatekeeper refuses a command from the client or from the client's script. */
   default void refused(Client client) {}

@@ -134,7 +134,7 @@ public final class LookAhead {
 
   /** Prefetches the entries found so far. */
   public void endEntries() {
-    touched += Memory.loadAhead(entries, found);
+    touched += Memory.prefetch(entries, found);
     found = 0;
   }
 

@@ -12,12 +12,12 @@ public interface OutputBound {
    * Returns the amount of pending output that any client may have. Output limits are checked only
    * above this size.
    */
-  long harmlessBytes();
+  long thresholdBytes();
 
   /**
-   * Closes the client if it exceeds its output limit. Call only above {@link #harmlessBytes}.
+   * Closes the client if it exceeds its output limit. Call only above {@link #thresholdBytes}.
    *
    * @return true if the client must read its replies before more of its commands run
    */
-  boolean holdsBack(Client client);
+  boolean mustPause(Client client);
 }

@@ -13,15 +13,15 @@ import java.util.zip.CRC32C;
 final class Prover {
 
   // A copy buffer, because CRC32C cannot read from a raw address. It fits in the CPU's L1 cache.
-  private final byte[] piece = new byte[8192];
+  private final byte[] chunk = new byte[8192];
   private final byte[] proof = Proof.blank();
   private final CRC32C crc = new CRC32C();
 
   byte[] of(long address, long bytes) {
-    for (long done = 0; done < bytes; done += piece.length) {
-      int length = (int) Math.min(piece.length, bytes - done);
-      Memory.get(address + done, piece, 0, length);
-      crc.update(piece, 0, length);
+    for (long done = 0; done < bytes; done += chunk.length) {
+      int length = (int) Math.min(chunk.length, bytes - done);
+      Memory.get(address + done, chunk, 0, length);
+      crc.update(chunk, 0, length);
     }
     return finish();
   }

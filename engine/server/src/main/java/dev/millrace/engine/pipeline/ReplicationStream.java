@@ -89,11 +89,11 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
 
   /** Whether more may be appended now. False while the journal thread is too far behind. */
   public boolean hasRoom() {
-    return backlog.hasRoom(1) && takesControl();
+    return backlog.hasRoom(1) && hasControlRoom();
   }
 
   /** Whether the stream ring has room for a {@link #control} event. */
-  public boolean takesControl() {
+  public boolean hasControlRoom() {
     return ring.hasRoom();
   }
 
@@ -279,16 +279,16 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
    * @return the offset where the next segment begins
    */
   public long roll() {
-    long here = backlog.appendedOffset();
+    long end = backlog.appendedOffset();
     if (!following) {
       selected = NO_DATABASE;
     }
-    if (here != segmentStart) {
-      announce(here);
-      segmentStart = here;
+    if (end != segmentStart) {
+      announce(end);
+      segmentStart = end;
       control(StreamEvent.Kind.ROLL, null);
     }
-    return here;
+    return end;
   }
 
   /**
@@ -296,19 +296,19 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
    * full.
    */
   public void publish() {
-    long here = backlog.appendedOffset();
-    announce(here);
+    long end = backlog.appendedOffset();
+    announce(end);
     ring.flush();
-    if (segmentBytes > 0 && here - segmentStart >= segmentBytes) {
+    if (segmentBytes > 0 && end - segmentStart >= segmentBytes) {
       roll();
     }
   }
 
-  private void announce(long here) {
-    if (here != announced) {
-      announced = here;
+  private void announce(long end) {
+    if (end != announced) {
+      announced = end;
       backlog.publish();
-      ring.tryPublishAppended(here, selected);
+      ring.tryPublishAppended(end, selected);
     }
   }
 

@@ -48,7 +48,7 @@ public final class ReplyGate {
      */
     @Nullable BooleanSupplier isPending;
 
-    boolean mayLeave(long safeOffset, long confirmedTicket) {
+    boolean maySend(long safeOffset, long confirmedTicket) {
       return offset <= safeOffset
           && ticket <= confirmedTicket
           && (isPending == null || !isPending.getAsBoolean());
@@ -134,7 +134,7 @@ public final class ReplyGate {
     }
     long ticket = sawKeys ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
     if (ticket == Reads.NO_TICKET
-        && mayLeave(client, sawData, offset)
+        && maySend(client, sawData, offset)
         && !(gotMessage && holdsMessage(offset))) {
       client.reply().flush(completes, client.isClosing());
       return;
@@ -145,7 +145,7 @@ public final class ReplyGate {
     entry.client = client;
     entry.first = client.reply().take();
     entry.bytes = entry.first == null ? 0 : entry.first.chainMemoryBytes();
-    connection.held(entry.bytes);
+    connection.addHeldBytes(entry.bytes);
     client.repliesHeld(client.repliesHeld() + 1);
     entry.completes = completes;
     entry.closeAfter = client.isClosing();
@@ -160,7 +160,7 @@ public final class ReplyGate {
     return commit.isSynchronous() && offset > commit.releasable();
   }
 
-  private boolean mayLeave(Client client, boolean sawData, long offset) {
+  private boolean maySend(Client client, boolean sawData, long offset) {
     if (client.repliesHeld() > 0) {
       return false;
     }
@@ -184,13 +184,13 @@ public final class ReplyGate {
     long safe = safeOffset();
     long ticket = commit.reads().confirmedTicket();
     for (Held entry = held.peek();
-        entry != null && entry.mayLeave(safe, ticket);
+        entry != null && entry.maySend(safe, ticket);
         entry = held.peek()) {
       held.poll();
       Connection connection = connectionOf(entry);
-      connection.held(-entry.bytes);
+      connection.addHeldBytes(-entry.bytes);
       connection.send(entry.first, entry.completes, entry.closeAfter);
-      forget(entry);
+      recycle(entry);
     }
   }
 
@@ -209,11 +209,11 @@ public final class ReplyGate {
    * Replaces all held replies with an error and closes their connections. The commands ran locally,
    * but whether they will be committed is unknown.
    */
-  public void giveUp(String error) {
+  public void failAll(String error) {
     release();
     for (Held entry = held.poll(); entry != null; entry = held.poll()) {
       Client client = clientOf(entry);
-      connectionOf(entry).held(-entry.bytes);
+      connectionOf(entry).addHeldBytes(-entry.bytes);
       if (entry.first != null) {
         entry.first.discardChain();
       }
@@ -226,11 +226,11 @@ public final class ReplyGate {
         client.closeAfterReply();
       }
       client.reply().flush(entry.completes, true);
-      forget(entry);
+      recycle(entry);
     }
   }
 
-  private void forget(Held entry) {
+  private void recycle(Held entry) {
     Client client = clientOf(entry);
     client.repliesHeld(client.repliesHeld() - 1);
     entry.client = null;

@@ -113,11 +113,11 @@ public final class RequestRing {
    * it, and yields the core. Any thread.
    */
   public void lendCore() {
-    boolean isHere = affinity.bindHere();
+    boolean isBound = affinity.bindHere();
     doorbell.ring();
     // Let the executor use this core by yielding, not by sleeping. If this I/O thread slept, Linux
     // would wake it on another core when the replies arrive.
-    if (isHere && !doorbell.isAsleep()) {
+    if (isBound && !doorbell.isAsleep()) {
       environment.yieldCore();
     }
     if (!doorbell.isAsleep()) {
@@ -175,7 +175,7 @@ public final class RequestRing {
   public void await(long deadlineNanos, boolean batchesToo) {
     if (!batchesToo) {
       doorbell.await(controlToDo, deadlineNanos);
-    } else if (affinity.isBound() || !findsWorkAwake(deadlineNanos)) {
+    } else if (affinity.isBound() || !spinForWork(deadlineNanos)) {
       doorbell.await(somethingToDo, deadlineNanos);
     }
     woken = false;
@@ -187,7 +187,7 @@ public final class RequestRing {
     }
   }
 
-  private boolean findsWorkAwake(long deadlineNanos) {
+  private boolean spinForWork(long deadlineNanos) {
     long since = environment.nanoTime();
     for (long now = since; !hasWork(); now = environment.nanoTime()) {
       if ((now - pollUntilNanos >= 0 && now - since >= spinNanos) || now - deadlineNanos >= 0) {

@@ -6,7 +6,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.script.ScriptRunner;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -44,7 +44,7 @@ final class ScriptDispatch implements ScriptRunner {
 
   @Override
   public @Nullable String refusal(Command command) {
-    return dispatcher.refusal(command, Asked.INDIRECTLY);
+    return dispatcher.refusal(command, Context.INDIRECTLY);
   }
 
   @Override
@@ -83,7 +83,7 @@ final class ScriptDispatch implements ScriptRunner {
     assert handler != null;
     statistics.commandStarted();
     long startNanos = environment.nanoTime();
-    boolean failed = dispatcher.work(client, request, command, handler, nowMillis);
+    boolean failed = dispatcher.invokeHandler(client, request, command, handler, nowMillis);
     if (!propagate) {
       effects.truncate(mark);
     }

@@ -18,7 +18,7 @@ public interface Slice {
    * Whether an otherwise idle executor may pause briefly between steps, to let other threads run.
    * Urgent work returns false.
    */
-  default boolean mayRest() {
+  default boolean mayPause() {
     return true;
   }
 }

@@ -25,7 +25,7 @@ public interface SlotCheck {
   int slot(Client client, Request request, Command command);
 
   /** Whether this node, or its master, owns a slot. */
-  boolean isOfThisShard(int slot);
+  boolean isOwnedByShard(int slot);
 
   /** Whether a slot is MIGRATING or IMPORTING on this node. */
   boolean isMigrating(int slot);

@@ -73,7 +73,7 @@ final class TransactionDispatch implements TransactionRunner {
   }
 
   private long runQueued(Client client, long nowMillis, long at) {
-    Command command = Objects.requireNonNull((Command) queued.command()).called(queued);
+    Command command = Objects.requireNonNull((Command) queued.command()).resolveSubcommand(queued);
     if (!client.user().mayDoAll()) {
       String denied = dispatcher.access().refusalInExec(client, queued, command);
       if (denied != null) {

@@ -44,9 +44,9 @@ public final class Unsupported {
         return unknown(request.text(0, NAME_BYTES_MAX) + " " + request.text(1, NAME_BYTES_MAX));
       }
     }
-    return command.accepts(request.argc()) || !(queued || matters(command))
+    return command.accepts(request.argc()) || !(queued || canDiverge(command))
         ? null
-        : inThisForm(command, "ERR wrong number of arguments");
+        : unsupportedArguments(command, "ERR wrong number of arguments");
   }
 
   /**
@@ -71,8 +71,8 @@ public final class Unsupported {
    * description. Returns null if the failure is harmless or was caused by the data.
    */
   public static @Nullable String byError(Command command, CommandError error) {
-    return matters(command) && error.kind() != CommandError.Kind.DATA
-        ? inThisForm(command, error.reply())
+    return canDiverge(command) && error.kind() != CommandError.Kind.DATA
+        ? unsupportedArguments(command, error.reply())
         : null;
   }
 
@@ -85,7 +85,7 @@ public final class Unsupported {
         command.fullName(),
         request.address(key),
         key == 0 ? 0 : request.length(key));
-    return named(
+    return describe(
         command, "that succeeded on its source and fails here", String.valueOf(error.getMessage()));
   }
 
@@ -94,7 +94,7 @@ public final class Unsupported {
    * commands that change no data, such as REPLCONF and PUBLISH. Also false for scripts, because a
    * propagated script may have failed on the master too.
    */
-  private static boolean matters(Command command) {
+  private static boolean canDiverge(Command command) {
     return command.isWrite() || command.name().equals("select") || command.name().equals("multi");
   }
 
@@ -107,16 +107,16 @@ public final class Unsupported {
             + (feature == null ? "" : " (" + feature + ")"));
   }
 
-  private static String inThisForm(Command command, String error) {
-    return named(command, "with arguments that this server does not support", error);
+  private static String unsupportedArguments(Command command, String error) {
+    return describe(command, "with arguments that this server does not support", error);
   }
 
-  private static String named(Command command, String trouble, String error) {
+  private static String describe(Command command, String problem, String error) {
     return printable(
         "the command '"
             + command.fullName().replace('|', ' ').toUpperCase(Locale.ROOT)
             + "' "
-            + trouble
+            + problem
             + " ("
             + UserData.forLog(error.substring(0, Math.min(error.length(), ERROR_CHARS_MAX)))
             + ")");

@@ -10,7 +10,7 @@ import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyAttempt;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.KeyWaiters;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -36,17 +36,17 @@ final class WaiterDispatch {
   private final Effects.Sink sink;
   private final ErrorReplies errors;
   private final Request served = new Request();
-  private final Attempted attempted = new Attempted();
+  private final AttemptHandler handler = new AttemptHandler();
 
   /** Wraps an attempt to serve a blocked client as a command handler. */
-  private static final class Attempted implements CommandHandler {
+  private static final class AttemptHandler implements CommandHandler {
     private @Nullable KeyAttempt attempt;
     private int firstKey;
     private int keys;
     private boolean answered;
 
-    void begin(KeyAttempt with, int first, int count) {
-      attempt = with;
+    void begin(KeyAttempt next, int first, int count) {
+      attempt = next;
       firstKey = first;
       keys = count;
     }
@@ -105,17 +105,17 @@ final class WaiterDispatch {
       return true;
     }
     SlotCheck slots = dispatcher.slots();
-    String elsewhere = slots == null ? null : slots.redirectionOfBlocked(client, served, command);
-    if (elsewhere != null) {
-      attempted.begin(refusal(elsewhere), argument, 1);
+    String redirection = slots == null ? null : slots.redirectionOfBlocked(client, served, command);
+    if (redirection != null) {
+      handler.begin(refusal(redirection), argument, 1);
     } else if (call.repliesAsRedis70()) {
-      attempted.begin(attempt, argument, 1);
+      handler.begin(attempt, argument, 1);
     } else {
-      attempted.begin(attempt, wait.firstKey(), wait.keys());
+      handler.begin(attempt, wait.firstKey(), wait.keys());
     }
     call.current(client);
-    boolean failed = dispatcher.work(client, served, command, attempted, nowMillis);
-    boolean answered = attempted.answered;
+    boolean failed = dispatcher.invokeHandler(client, served, command, handler, nowMillis);
+    boolean answered = handler.answered;
     effects.flushTo(sink);
     wait.spent(environment.nanoTime() - startNanos);
     if (answered) {
@@ -136,7 +136,7 @@ final class WaiterDispatch {
     // loading.
     return denied != null || !command.isWrite()
         ? denied
-        : dispatcher.refusal(command, Asked.TO_RESUME);
+        : dispatcher.refusal(command, Context.TO_RESUME);
   }
 
   /**

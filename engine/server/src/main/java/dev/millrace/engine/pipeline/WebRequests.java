@@ -22,14 +22,14 @@ final class WebRequests {
   private static final byte[] HOST = "host:".getBytes(StandardCharsets.US_ASCII);
 
   /** Rate-limits the warning, so that repeated attempts do not flood the server log. */
-  private static final long SILENCE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long WARN_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final Environment environment;
-  private long quietUntilNanos;
+  private long nextWarnNanos;
 
   WebRequests(Environment environment) {
     this.environment = environment;
-    this.quietUntilNanos = environment.nanoTime();
+    this.nextWarnNanos = environment.nanoTime();
   }
 
   /**
@@ -37,14 +37,14 @@ final class WebRequests {
    *
    * @return true if it is, and the connection was closed
    */
-  boolean end(Client client, Request unknown) {
+  boolean closeIfHttp(Client client, Request unknown) {
     Connection connection = client.connection();
     if (connection == null || !(unknown.is(0, POST) || unknown.is(0, HOST))) {
       return false;
     }
     long now = environment.nanoTime();
-    if (now - quietUntilNanos >= 0) {
-      quietUntilNanos = now + SILENCE_NANOS;
+    if (now - nextWarnNanos >= 0) {
+      nextWarnNanos = now + WARN_INTERVAL_NANOS;
       LOG.warn(
           "Possible SECURITY ATTACK detected. It looks like somebody is sending POST or Host:"
               + " commands to Millrace. This is likely due to an attacker attempting to use Cross"

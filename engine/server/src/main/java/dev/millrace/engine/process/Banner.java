@@ -20,8 +20,8 @@ final class Banner {
     long port = plain != 0 ? plain : config.tls.port.value();
     // The launcher sets this property when it runs on a terminal. Detecting a terminal in Java
     // would slow startup noticeably.
-    boolean isSeen = Boolean.getBoolean("millrace.terminal") && !config.server.logfile.isSet();
-    if (isSeen || config.server.alwaysShowLogo.value()) {
+    boolean isTerminal = Boolean.getBoolean("millrace.terminal") && !config.server.logfile.isSet();
+    if (isTerminal || config.server.alwaysShowLogo.value()) {
       LOG.info(
           """
 

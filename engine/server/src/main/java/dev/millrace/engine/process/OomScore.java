@@ -20,7 +20,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class OomScore {
   /** The procfs file. Writing it involves no disk I/O and does not block. */
-  public static final Path OF_THIS_PROCESS = Path.of("/proc/self/oom_score_adj");
+  public static final Path PROC_FILE = Path.of("/proc/self/oom_score_adj");
 
   private static final int SCORE_MAX = 1000;
   private static final Logger LOG = LoggerFactory.getLogger(OomScore.class);

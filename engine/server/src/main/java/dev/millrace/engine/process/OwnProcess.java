@@ -48,7 +48,7 @@ public final class OwnProcess {
     StopSignals.ignoreOthers();
     ServerLogSettings.apply(config);
     Banner.log(config);
-    config.remarks().forEach(LOG::info);
+    config.notices().forEach(LOG::info);
     warnOfLimit(config);
     return new OwnProcess(
         config, Supervision.begin(config.server.supervised.value(), System.getenv()));
@@ -59,9 +59,9 @@ public final class OwnProcess {
    * the server log.
    */
   private static void warnOfLimit(Config config) {
-    long limit = SystemMemory.HERE.groupBytes();
+    long limit = SystemMemory.CURRENT.cgroupLimitBytes();
     if (limit != Long.MAX_VALUE
-        && config.mode().keepsData()
+        && config.mode().hasDataset()
         && config.memory.maxmemory.value() == 0) {
       LOG.warn(
           "maxmemory is not set, and this container or service will be OOM-killed at"
@@ -103,7 +103,7 @@ public final class OwnProcess {
 
   /** Notifies the service manager that the server is about to stop. */
   public void stopping() {
-    supervision.ending();
+    supervision.stopping();
   }
 
   /** Deletes the PID file and logs the exit, after the server has stopped. */

@@ -77,12 +77,12 @@ final class PidFile {
   }
 
   static void delete(Config config) throws IOException {
-    if (config.server.pidfile.isSet() && holdsOurs(path(config))) {
+    if (config.server.pidfile.isSet() && containsOwnPid(path(config))) {
       Files.delete(path(config));
     }
   }
 
-  private static boolean holdsOurs(Path file) throws IOException {
+  private static boolean containsOwnPid(Path file) throws IOException {
     return Files.exists(file)
         && Files.readString(file).strip().equals(Long.toString(ProcessHandle.current().pid()));
   }

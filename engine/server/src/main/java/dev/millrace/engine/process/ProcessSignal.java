@@ -20,7 +20,7 @@ final class ProcessSignal {
    *
    * @param name without SIG, such as {@code TERM}
    */
-  static void heed(String name, Runnable action) {
+  static void register(String name, Runnable action) {
     handle(
         name,
         handler ->
@@ -39,18 +39,18 @@ final class ProcessSignal {
   }
 
   /** Produces a {@code sun.misc.SignalHandler}: a callback, or a constant such as SIG_IGN. */
-  private interface Handling {
-    Object by(Class<?> handler) throws ReflectiveOperationException;
+  private interface HandlerFactory {
+    Object create(Class<?> handler) throws ReflectiveOperationException;
   }
 
-  private static void handle(String name, Handling handling) {
+  private static void handle(String name, HandlerFactory factory) {
     try {
       Class<?> signal = Class.forName("sun.misc.Signal");
       Class<?> handler = Class.forName("sun.misc.SignalHandler");
       signal
           .getMethod("handle", signal, handler)
           .invoke(
-              null, signal.getConstructor(String.class).newInstance(name), handling.by(handler));
+              null, signal.getConstructor(String.class).newInstance(name), factory.create(handler));
     } catch (ReflectiveOperationException e) {
       // This happens with -Xrs, for example, which disables the JVM's signal handling.
       LOG.warn(

@@ -16,16 +16,16 @@ import java.nio.file.StandardOpenOption;
  */
 final class ServerLogFile extends AppenderBase<ILoggingEvent> {
   private final Path file;
-  private final ServerLogLayout line;
+  private final ServerLogLayout layout;
 
   /**
    * Creates the appender and checks that the file is writable.
    *
    * @throws IOException if it is not
    */
-  ServerLogFile(Path file, ServerLogLayout line) throws IOException {
+  ServerLogFile(Path file, ServerLogLayout layout) throws IOException {
     this.file = file;
-    this.line = line;
+    this.layout = layout;
     write("");
   }
 
@@ -37,7 +37,7 @@ final class ServerLogFile extends AppenderBase<ILoggingEvent> {
   @Override
   protected void append(ILoggingEvent event) {
     try {
-      write(line.doLayout(event));
+      write(layout.doLayout(event));
     } catch (IOException e) {
       addError("cannot write a line to the server log", e);
     }

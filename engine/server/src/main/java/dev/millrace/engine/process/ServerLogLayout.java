@@ -32,7 +32,7 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
       new CachingDateFormatter("dd MMM yyyy HH:mm:ss.SSS");
   private final CachingDateFormatter isoTime =
       new CachingDateFormatter("yyyy-MM-dd'T'HH:mm:ss.SSSxxx");
-  private final long process = ProcessHandle.current().pid();
+  private final long pid = ProcessHandle.current().pid();
 
   /** Sets the supplier of the role letter, such as M or S. Any thread may call the supplier. */
   static void role(Supplier<String> letter) {
@@ -40,9 +40,9 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
   }
 
   /** Applies {@code log-format} and {@code log-timestamp-format}. */
-  static void format(LogFormat ofLine, LogTimestampFormat ofTimestamp) {
-    format = ofLine;
-    timestampFormat = ofTimestamp;
+  static void format(LogFormat lineFormat, LogTimestampFormat timeFormat) {
+    format = lineFormat;
+    timestampFormat = timeFormat;
   }
 
   @Override
@@ -59,7 +59,7 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
     }
     return switch (format) {
       case LEGACY ->
-          process + ":" + role.get() + " " + time + " " + Severity.of(event).sign + " " + text;
+          pid + ":" + role.get() + " " + time + " " + Severity.of(event).sign + " " + text;
       case LOGFMT -> structured(LOGFMT, time, Severity.of(event), text);
       case JSON -> structured(JSON, time, Severity.of(event), text);
     };
@@ -74,7 +74,7 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
           default -> "sentinel";
         };
     return pattern.formatted(
-        process, roleName, time, severity.word, JsonEscapeUtil.jsonEscapeString(text.strip()));
+        pid, roleName, time, severity.label, JsonEscapeUtil.jsonEscapeString(text.strip()));
   }
 
   private enum Severity {
@@ -83,11 +83,11 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
     WARNING("#", "warning");
 
     final String sign;
-    final String word;
+    final String label;
 
-    Severity(String sign, String word) {
+    Severity(String sign, String label) {
       this.sign = sign;
-      this.word = word;
+      this.label = label;
     }
 
     static Severity of(ILoggingEvent event) {

@@ -16,13 +16,13 @@ import java.util.function.BooleanSupplier;
  * <p>Threads: the thread that starts the server, then the executor.
  */
 final class ServerLogSettings {
-  private static volatile boolean ours;
+  private static volatile boolean enabled;
 
   private ServerLogSettings() {}
 
   /** Enables these settings. Called when {@link StandardOutputLog} has configured logging. */
-  static void areInForce() {
-    ours = true;
+  static void enable() {
+    enabled = true;
   }
 
   /**
@@ -31,7 +31,7 @@ final class ServerLogSettings {
    * @throws IOException if the log file cannot be written
    */
   static void apply(Config config) throws IOException {
-    if (!ours) {
+    if (!enabled) {
       return;
     }
     role(config.mode(), () -> false);
@@ -60,9 +60,9 @@ final class ServerLogSettings {
 
   /** Sets the source of the role shown in each log line. */
   static void role(Mode mode, BooleanSupplier isReplica) {
-    if (ours) {
+    if (enabled) {
       ServerLogLayout.role(
-          mode.keepsData() ? () -> isReplica.getAsBoolean() ? "S" : "M" : () -> "X");
+          mode.hasDataset() ? () -> isReplica.getAsBoolean() ? "S" : "M" : () -> "X");
     }
   }
 }

@@ -29,12 +29,12 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
         || System.getProperty("logback.configurationFile") != null) {
       return ExecutionStatus.INVOKE_NEXT_IF_ANY;
     }
-    ServerLogLayout line = new ServerLogLayout();
-    line.setContext(context);
-    line.start();
+    ServerLogLayout layout = new ServerLogLayout();
+    layout.setContext(context);
+    layout.start();
     LayoutWrappingEncoder<ILoggingEvent> encoder = new LayoutWrappingEncoder<>();
     encoder.setContext(context);
-    encoder.setLayout(line);
+    encoder.setLayout(layout);
     encoder.start();
     ConsoleAppender<ILoggingEvent> out = new ConsoleAppender<>();
     out.setContext(context);
@@ -58,7 +58,7 @@ public final class StandardOutputLog extends ContextAwareBase implements Configu
     ch.qos.logback.classic.Logger root = context.getLogger(Logger.ROOT_LOGGER_NAME);
     root.setLevel(Level.WARN);
     root.addAppender(out);
-    ServerLogSettings.areInForce();
+    ServerLogSettings.enable();
     return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
   }
 

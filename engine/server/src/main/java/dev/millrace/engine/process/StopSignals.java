@@ -34,7 +34,7 @@ public final class StopSignals {
   private final Failover failover;
   private final Lifecycle lifecycle;
   private final Consumer<Runnable> executor;
-  private final Consumer<Boolean> ending;
+  private final Consumer<Boolean> setShuttingDown;
 
   /** True from a signal until its shutdown fails or is aborted. */
   private final AtomicBoolean shutdownRequested = new AtomicBoolean();
@@ -43,7 +43,7 @@ public final class StopSignals {
    * Creates the handlers.
    *
    * @param executor runs a task on the executor thread, even during a slow script
-   * @param ending records in the directory locks whether this server is stopping, so that a new
+   * @param setShuttingDown records in the directory locks whether this server is stopping, so that a new
    *     server waits for the locks; does file I/O
    */
   public StopSignals(
@@ -51,14 +51,14 @@ public final class StopSignals {
       ServerSettings settings,
       Lifecycle lifecycle,
       Consumer<Runnable> executor,
-      Consumer<Boolean> ending,
+      Consumer<Boolean> setShuttingDown,
       Failover failover) {
     this.environment = environment;
     this.failover = failover;
     this.settings = settings;
     this.lifecycle = lifecycle;
     this.executor = executor;
-    this.ending = ending;
+    this.setShuttingDown = setShuttingDown;
   }
 
   /**
@@ -71,14 +71,14 @@ public final class StopSignals {
   }
 
   /** Installs the handlers. Until then the signals terminate the process. */
-  public void heed() {
-    ProcessSignal.heed("TERM", () -> end("SIGTERM", settings.shutdownOnSigterm.value()));
-    ProcessSignal.heed(
+  public void install() {
+    ProcessSignal.register("TERM", () -> end("SIGTERM", settings.shutdownOnSigterm.value()));
+    ProcessSignal.register(
         "INT",
         () -> {
           if (shutdownRequested.get()) {
-            lifecycle.forcing();
-            announce("You insist... exiting now.");
+            lifecycle.startForcedExitTimer();
+            logWithTimeout("You insist... exiting now.");
 
             System.exit(1);
           }
@@ -89,7 +89,7 @@ public final class StopSignals {
   /** Handles a stop signal: logs it, fails over if configured, and requests a shutdown. */
   public void end(String signal, Set<ShutdownMode> modes) {
     shutdownRequested.set(true);
-    announce("Received " + signal + " scheduling shutdown...");
+    logWithTimeout("Received " + signal + " scheduling shutdown...");
 
     if (modes.contains(ShutdownMode.FAILOVER)) {
       try {
@@ -102,7 +102,7 @@ public final class StopSignals {
   }
 
   /** Logs a message with a short timeout, because the server log may be on a hung disk. */
-  private void announce(String message) {
+  private void logWithTimeout(String message) {
     Thread logging = environment.newThread("signal-log", () -> LOG.warn("{}", message));
     logging.start();
     try {
@@ -116,26 +116,26 @@ public final class StopSignals {
    * Requests a shutdown. As in Redis, a signal does not change the options of a shutdown in
    * progress.
    *
-   * @param goesOn called on the executor thread if the shutdown fails or is aborted
+   * @param onAborted called on the executor thread if the shutdown fails or is aborted
    */
-  public void end(Set<ShutdownMode> modes, Runnable goesOn) {
+  public void end(Set<ShutdownMode> modes, Runnable onAborted) {
     Boolean save = modes.contains(ShutdownMode.SAVE) ? Boolean.TRUE : null;
-    Lifecycle.Shutdown how =
+    Lifecycle.Shutdown options =
         new Lifecycle.Shutdown(
             modes.contains(ShutdownMode.NOSAVE) ? Boolean.FALSE : save,
             modes.contains(ShutdownMode.NOW),
             modes.contains(ShutdownMode.FORCE));
-    if (how.force()) {
-      lifecycle.forcing();
+    if (options.force()) {
+      lifecycle.startForcedExitTimer();
     }
-    ending.accept(true);
+    setShuttingDown.accept(true);
     executor.accept(() ->
         lifecycle.shutdown(
-            lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : how,
+            lifecycle.isShuttingDown() ? Lifecycle.Shutdown.DEFAULT : options,
             reason -> {
-              goesOn.run();
+              onAborted.run();
               // Updating the directory locks does file I/O, so keep it off the executor.
-              environment.newThread("goes-on", () -> ending.accept(false)).start();
+              environment.newThread("goes-on", () -> setShuttingDown.accept(false)).start();
             }));
   }
 }

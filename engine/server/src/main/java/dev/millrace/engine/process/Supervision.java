@@ -27,10 +27,10 @@ public final class Supervision {
   private static final int SIGSTOP = 19;
   private static final int POLL_SECONDS = 1;
   private static final int EXTEND_EVERY_SECONDS = 10;
-  private static final String MORE_TIME =
+  private static final String EXTEND_TIMEOUT =
       "EXTEND_TIMEOUT_USEC=" + TimeUnit.SECONDS.toMicros(3L * EXTEND_EVERY_SECONDS);
 
-  private final Supervised by;
+  private final Supervised manager;
   private final @Nullable NotifySocket systemd;
   private final @Nullable ScheduledThreadPoolExecutor thread;
 
@@ -39,8 +39,8 @@ public final class Supervision {
 
   private volatile boolean saveAnnounced;
 
-  private Supervision(Supervised by, @Nullable NotifySocket systemd) {
-    this.by = by;
+  private Supervision(Supervised manager, @Nullable NotifySocket systemd) {
+    this.manager = manager;
     this.systemd = systemd;
     this.thread =
         systemd == null
@@ -50,7 +50,7 @@ public final class Supervision {
   }
 
   private void start() {
-    takesTime("STATUS=Millrace is loading...");
+    beginSlowOperation("STATUS=Millrace is loading...");
     if (thread != null) {
       var _ =
           thread.scheduleWithFixedDelay(
@@ -95,7 +95,7 @@ public final class Supervision {
 
   /** The service manager's name, as shown in INFO. */
   public String name() {
-    return by.name().toLowerCase(Locale.ROOT);
+    return manager.name().toLowerCase(Locale.ROOT);
   }
 
   /**
@@ -106,7 +106,7 @@ public final class Supervision {
    */
   void ready(boolean isReplica, BooleanSupplier isLinked) {
     busy = false;
-    if (by == Supervised.UPSTART) {
+    if (manager == Supervised.UPSTART) {
       LOG.info("supervised by upstart, will stop to signal readiness.");
       SystemCall.returningInt("kill").call(ProcessHandle.current().pid(), SIGSTOP);
     } else if (isReplica) {
@@ -121,11 +121,11 @@ public final class Supervision {
 
   private void awaitSync(BooleanSupplier isLinked) {
     if (thread != null) {
-      var _ = thread.schedule(() -> synced(isLinked), POLL_SECONDS, TimeUnit.SECONDS);
+      var _ = thread.schedule(() -> checkSync(isLinked), POLL_SECONDS, TimeUnit.SECONDS);
     }
   }
 
-  private void synced(BooleanSupplier isLinked) {
+  private void checkSync(BooleanSupplier isLinked) {
     if (!isLinked.getAsBoolean()) {
       awaitSync(isLinked);
     } else if (!busy) {
@@ -138,11 +138,11 @@ public final class Supervision {
   /** Reports that a shutdown has started saving a snapshot. */
   public void saving() {
     saveAnnounced = true;
-    takesTime("STATUS=Saving the final RDB snapshot");
+    beginSlowOperation("STATUS=Saving the final RDB snapshot");
   }
 
   /** Reports that the shutdown was aborted. */
-  public void staysOn() {
+  public void shutdownAborted() {
     if (saveAnnounced) {
       saveAnnounced = false;
       busy = false;
@@ -151,18 +151,18 @@ public final class Supervision {
   }
 
   /** Reports that the process is exiting. */
-  void ending() {
-    takesTime("STOPPING=1");
+  void stopping() {
+    beginSlowOperation("STOPPING=1");
   }
 
-  private void takesTime(String first) {
+  private void beginSlowOperation(String status) {
     busy = true;
-    sendAsync(first + "\n" + MORE_TIME);
+    sendAsync(status + "\n" + EXTEND_TIMEOUT);
   }
 
   private void extend() {
     if (busy) {
-      send(MORE_TIME);
+      send(EXTEND_TIMEOUT);
     }
   }
 

@@ -171,13 +171,13 @@ public abstract sealed class ReplyBuffer {
     closeAfter = false;
     next = null;
     length = 0;
-    goHome();
+    recycle();
     if (target != null) {
       target.released(bytes);
     }
   }
 
-  abstract void goHome();
+  abstract void recycle();
 
   /** A reusable buffer that owns its memory. */
   static final class Pooled extends ReplyBuffer {
@@ -191,8 +191,8 @@ public abstract sealed class ReplyBuffer {
     }
 
     @Override
-    void goHome() {
-      pool.give(this);
+    void recycle() {
+      pool.release(this);
     }
 
     void unmap() {
@@ -211,8 +211,8 @@ public abstract sealed class ReplyBuffer {
     }
 
     @Override
-    void goHome() {
-      loan.giveBack();
+    void recycle() {
+      loan.release();
     }
   }
 
@@ -231,7 +231,7 @@ public abstract sealed class ReplyBuffer {
     }
 
     @Override
-    void goHome() {
+    void recycle() {
       try {
         released.run();
       } finally {

@@ -31,7 +31,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   private @Nullable ReplyBuffer head;
   private @Nullable ReplyBuffer tail;
 
-  /** The write address. Call {@link #room} or {@link #spaceFor} before writing. */
+  /** The write address. Call {@link #ensureRoom} or {@link #spaceFor} before writing. */
   long at;
 
   private long limit;
@@ -177,11 +177,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
       Memory.copy(address, at, length);
       at += length;
     } else {
-      spread(address, length);
+      copyAcrossBuffers(address, length);
     }
   }
 
-  private void spread(long address, long length) {
+  private void copyAcrossBuffers(long address, long length) {
     long from = address;
     long left = length;
     while (left > 0) {
@@ -202,7 +202,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     // Add a writable tail buffer, because the zero-copy buffer is read-only.
     next(1);
     if (overflowed) {
-      value.giveBack();
+      value.release();
       return;
     }
     ReplyBuffer last = Objects.requireNonNull(tail);
@@ -217,7 +217,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
 
   /** Leaves room for a header that is written later. Gaps may be nested. */
   final void openGap() {
-    room(HEADER_BYTES);
+    ensureRoom(HEADER_BYTES);
     if (openCount == openPosition.length) {
       openBuffer = Arrays.copyOf(openBuffer, openCount * 2);
       openPosition = Arrays.copyOf(openPosition, openCount * 2);
@@ -279,7 +279,7 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /** Ensures contiguous space for a small number of bytes. */
-  final void room(int bytes) {
+  final void ensureRoom(int bytes) {
     if (limit - at < bytes) {
       next(bytes);
     }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * One executor's pool of reply buffers, in three sizes. Any thread may return a buffer. A bounded
  * number of free buffers is kept, and the rest are unmapped.
  *
- * <p>Owned by: executor thread; {@link #give} any thread.
+ * <p>Owned by: executor thread; {@link #release} any thread.
  */
 public final class ReplyPool implements AutoCloseable {
   /** The default buffer size. */
@@ -29,9 +29,9 @@ public final class ReplyPool implements AutoCloseable {
   private static final int MEDIUM_KEPT = 512;
   private static final int LARGE_KEPT = 64;
 
-  private final Shelf small = new Shelf(SMALL_BYTES, SMALL_KEPT);
-  private final Shelf medium = new Shelf(MEDIUM_BYTES, MEDIUM_KEPT);
-  private final Shelf large = new Shelf(LARGE_BYTES, LARGE_KEPT);
+  private final FreeList small = new FreeList(SMALL_BYTES, SMALL_KEPT);
+  private final FreeList medium = new FreeList(MEDIUM_BYTES, MEDIUM_KEPT);
+  private final FreeList large = new FreeList(LARGE_BYTES, LARGE_KEPT);
   private final AtomicInteger mapped = new AtomicInteger();
   private final DoubleFormat doubles;
   private volatile boolean closed;
@@ -57,25 +57,25 @@ public final class ReplyPool implements AutoCloseable {
 
   /** Returns the smallest buffer that fits {@code bytes}, or a large one if none does. */
   ReplyBuffer take(long bytes) {
-    Shelf shelf = shelfFor(bytes);
-    Pooled free = shelf.take();
+    FreeList freeList = freeListFor(bytes);
+    Pooled free = freeList.take();
     if (free == null) {
-      free = new Pooled(this, Region.staggered(shelf.bufferBytes));
+      free = new Pooled(this, Region.staggered(freeList.bufferBytes));
       mapped.incrementAndGet();
     }
     return free;
   }
 
-  private Shelf shelfFor(long bytes) {
+  private FreeList freeListFor(long bytes) {
     if (bytes <= SMALL_BYTES) {
       return small;
     }
     return bytes <= MEDIUM_BYTES ? medium : large;
   }
 
-  void give(Pooled buffer) {
-    Shelf shelf = shelfFor(buffer.capacity());
-    if (closed || !shelf.returned.offer(buffer)) {
+  void release(Pooled buffer) {
+    FreeList freeList = freeListFor(buffer.capacity());
+    if (closed || !freeList.returned.offer(buffer)) {
       unmap(buffer);
     } else if (closed) {
       close(); // a concurrent close() may have missed this buffer
@@ -102,22 +102,22 @@ public final class ReplyPool implements AutoCloseable {
   /**
    * The free buffers of one size. LIFO, because recently used buffers are still in the CPU cache.
    */
-  private final class Shelf {
+  private final class FreeList {
     final int bufferBytes;
     final MpscVarHandleArrayQueue<Pooled> returned;
     private @Nullable Pooled top;
 
-    Shelf(int bufferBytes, int kept) {
+    FreeList(int bufferBytes, int kept) {
       this.bufferBytes = bufferBytes;
       returned = new MpscVarHandleArrayQueue<>(kept);
     }
 
     @Nullable Pooled take() {
       if (top == null) {
-        Pooled back;
-        while ((back = returned.poll()) != null) {
-          back.next = top;
-          top = back;
+        Pooled buffer;
+        while ((buffer = returned.poll()) != null) {
+          buffer.next = top;
+          top = buffer;
         }
       }
       Pooled taken = top;

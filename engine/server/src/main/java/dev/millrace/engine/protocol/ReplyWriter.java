@@ -62,10 +62,10 @@ public final class ReplyWriter extends ReplyChain {
    * passed to {@link #raw} later.
    */
   public byte[] encode(Consumer<ReplyWriter> reply) {
-    ReplyWriter aside = new ReplyWriter(pool, new DroppedReplies());
-    aside.protocol(protocol);
-    reply.accept(aside);
-    ReplyBuffer first = Objects.requireNonNull(aside.take());
+    ReplyWriter scratch = new ReplyWriter(pool, new DroppedReplies());
+    scratch.protocol(protocol);
+    reply.accept(scratch);
+    ReplyBuffer first = Objects.requireNonNull(scratch.take());
     try {
       return first.chainToArray();
     } finally {
@@ -75,7 +75,7 @@ public final class ReplyWriter extends ReplyChain {
 
   /** Writes {@code +OK}. */
   public void ok() {
-    room(Long.BYTES);
+    ensureRoom(Long.BYTES);
     Memory.putLong(at, OK);
     at += OK_BYTES;
   }
@@ -123,7 +123,7 @@ public final class ReplyWriter extends ReplyChain {
       header((byte) '$', length);
       append(value, length);
     } catch (MemoryRefusedError refused) {
-      value.giveBack();
+      value.release();
       throw refused;
     }
     crlf();
@@ -144,7 +144,7 @@ public final class ReplyWriter extends ReplyChain {
   /** Writes a number's decimal digits as a bulk string. */
   public void bulkInteger(long value) {
     header((byte) '$', Decimal.length(value));
-    room(HEADER_BYTES);
+    ensureRoom(HEADER_BYTES);
     at = Decimal.write(at, value);
     crlf();
   }
@@ -152,7 +152,7 @@ public final class ReplyWriter extends ReplyChain {
   /** Writes a stream entry ID as a bulk string: two unsigned numbers separated by a hyphen. */
   public void bulkId(long millis, long sequence) {
     header((byte) '$', Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
-    room(2 * HEADER_BYTES);
+    ensureRoom(2 * HEADER_BYTES);
     at = Decimal.writeUnsigned(at, millis);
     put((byte) '-');
     at = Decimal.writeUnsigned(at, sequence);
@@ -202,7 +202,7 @@ public final class ReplyWriter extends ReplyChain {
       bulkDouble(value);
       return;
     }
-    room(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
+    ensureRoom(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
     put((byte) ',');
     at += doubles.write(value, at);
     crlf();
@@ -210,13 +210,13 @@ public final class ReplyWriter extends ReplyChain {
 
   /** Writes a double as a bulk string, even in RESP3. */
   public void bulkDouble(double value) {
-    room(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
+    ensureRoom(HEADER_BYTES + DoubleFormat.MAX_LENGTH);
     bulkWritten(doubles.write(value, at + 5));
   }
 
   /** Writes a double as a bulk string with a fixed number of decimal places, at most 19. */
   public void bulkFixed(double value, int decimals) {
-    room(HEADER_BYTES + FIXED_BYTES);
+    ensureRoom(HEADER_BYTES + FIXED_BYTES);
     int length = RealText.writeFixed(value, decimals, false, at + 5);
     bulkWritten(length);
   }
@@ -230,7 +230,7 @@ public final class ReplyWriter extends ReplyChain {
       doubleValue(value);
       return;
     }
-    room(HEADER_BYTES + FIXED_BYTES);
+    ensureRoom(HEADER_BYTES + FIXED_BYTES);
     if (protocol == 2) {
       bulkWritten(RealText.writeFixed(value, decimals, true, at + 5));
       return;
@@ -263,7 +263,7 @@ public final class ReplyWriter extends ReplyChain {
     if (protocol == 2) {
       integer(value ? 1 : 0);
     } else {
-      room(4);
+      ensureRoom(4);
       put((byte) '#');
       put(value ? (byte) 't' : (byte) 'f');
       crlf();
@@ -350,7 +350,7 @@ public final class ReplyWriter extends ReplyChain {
     if (protocol == 2) {
       bulk(text);
     } else {
-      room(1);
+      ensureRoom(1);
       put((byte) ',');
       raw(text);
       crlf();
@@ -358,14 +358,14 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   private void line(byte type, String text) {
-    room(1);
+    ensureRoom(1);
     put(type);
     chars(text, true);
     crlf();
   }
 
   private void header(byte type, long n) {
-    room(HEADER_BYTES);
+    ensureRoom(HEADER_BYTES);
     at = writeHeader(at, type, n);
   }
 
@@ -395,7 +395,7 @@ public final class ReplyWriter extends ReplyChain {
   }
 
   private void crlf() {
-    room(2);
+    ensureRoom(2);
     Memory.putShort(at, (short) ('\n' << 8 | '\r'));
     at += 2;
   }

@@ -28,7 +28,7 @@ public class RequestBuffer implements AutoCloseable {
   /** The initial capacity. Its pages are touched only as bytes arrive. */
   public static final int INITIAL_BYTES = 128 * 1024;
 
-  private static final int GROWS_AT_ONCE_BYTES = 4 * INITIAL_BYTES;
+  private static final int EARLY_GROWTH_BYTES_MAX = 4 * INITIAL_BYTES;
   private static final int DOUBLING_BYTES_MAX = 1 << 30;
   private static final int INITIAL_ARGUMENTS = 2048;
   private static final int INITIAL_COMMANDS = 64;
@@ -50,9 +50,9 @@ public class RequestBuffer implements AutoCloseable {
   private boolean borrowed;
 
   /** High-water marks of bytes and arguments, updated by {@link #clear}. */
-  private int filledMost;
+  private int filledPeak;
 
-  private int argumentsMost;
+  private int argumentsPeak;
 
   private Region argumentRegion = Region.staggered(8L * INITIAL_ARGUMENTS);
   private long arguments = argumentRegion.address();
@@ -166,9 +166,9 @@ public class RequestBuffer implements AutoCloseable {
    * Returns how much memory stays resident after {@link #clear}. A page counts if the buffer keeps
    * it and has ever written to it.
    */
-  public final long restingBytes() {
-    return Pages.roundUp(Math.min(filledMost, initial.bytes()))
-        + Pages.roundUp(8L * Math.min(argumentsMost, argumentCapacity));
+  public final long retainedBytes() {
+    return Pages.roundUp(Math.min(filledPeak, initial.bytes()))
+        + Pages.roundUp(8L * Math.min(argumentsPeak, argumentCapacity));
   }
 
   /** The off-heap bytes used by the argument index. */
@@ -193,7 +193,7 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   private void growEarly() {
-    if (expected > capacity && expected <= GROWS_AT_ONCE_BYTES && filled >= INITIAL_BYTES / 4) {
+    if (expected > capacity && expected <= EARLY_GROWTH_BYTES_MAX && filled >= INITIAL_BYTES / 4) {
       // The rest of the incoming command will not fit. Growing the buffer copies its contents, so
       // grow now, before more bytes arrive.
       ensureRoom(expected - filled);
@@ -281,7 +281,7 @@ public class RequestBuffer implements AutoCloseable {
     endCommand(start, 0, lookup, lookup.hashing());
   }
 
-  /** Appends one argument of a server-generated command; finish with {@link #endMade}. */
+  /** Appends one argument of a server-generated command; finish with {@link #endGenerated}. */
   public final void argument(long address, int bytes) {
     int position = filled;
     append(address, bytes);
@@ -299,17 +299,17 @@ public class RequestBuffer implements AutoCloseable {
    * Completes a server-generated command after its arguments were appended. No RESP framing is
    * stored.
    */
-  public final void endMade(CommandLookup lookup) {
+  public final void endGenerated(CommandLookup lookup) {
     endCommand(filled, 0, lookup, lookup.hashing());
   }
 
   /** Empties the buffer and releases any memory beyond the initial capacity. */
   public void clear() {
-    filledMost = Math.max(filledMost, filled);
-    argumentsMost = Math.max(argumentsMost, argumentCount);
+    filledPeak = Math.max(filledPeak, filled);
+    argumentsPeak = Math.max(argumentsPeak, argumentCount);
     borrowed = false;
     if (region != initial) {
-      giveBack(region);
+      releaseRegion(region);
       region = initial;
       view = initialView;
     }
@@ -346,7 +346,7 @@ public class RequestBuffer implements AutoCloseable {
     return argumentCount;
   }
 
-  final int argumentsOfWholeCommands() {
+  final int completedArguments() {
     return firstArgument[count];
   }
 
@@ -370,7 +370,7 @@ public class RequestBuffer implements AutoCloseable {
    * Drops the bytes after the last complete command. The caller has already copied them to another
    * buffer.
    */
-  final void cut(int filledBytes) {
+  final void truncate(int filledBytes) {
     filled = filledBytes;
     argumentCount = firstArgument[count];
   }
@@ -440,7 +440,7 @@ public class RequestBuffer implements AutoCloseable {
     Region larger = spares == null ? new Region(target) : spares.take(target);
     Memory.copy(base, larger.address(), filled);
     if (region != initial) {
-      giveBack(region);
+      releaseRegion(region);
     }
     region = larger;
     view = larger.view();
@@ -453,11 +453,11 @@ public class RequestBuffer implements AutoCloseable {
     }
   }
 
-  private void giveBack(Region grown) {
+  private void releaseRegion(Region grown) {
     if (spares == null) {
       grown.close();
     } else {
-      spares.give(grown);
+      spares.release(grown);
     }
   }
 

@@ -131,11 +131,11 @@ public final class RequestDecoder {
     int bytes = from.filled() - start;
     to.append(from.base() + start, bytes);
     int partial = from.argumentCount();
-    for (int i = from.argumentsOfWholeCommands(); i < partial; i++) {
+    for (int i = from.completedArguments(); i < partial; i++) {
       long word = from.argumentWord(i);
       to.addArgument((int) (word >>> 32) - start, (int) word);
     }
-    from.cut(start);
+    from.truncate(start);
     position -= start;
     scanned = Math.max(0, scanned - start);
     commandStart = 0;
@@ -296,7 +296,7 @@ public final class RequestDecoder {
       return false;
     }
     moveTo(newline + 1);
-    if (in.argumentCount() > in.argumentsOfWholeCommands()) {
+    if (in.argumentCount() > in.completedArguments()) {
       in.endCommand(commandStart, 0, lookup, hashing);
     }
     return true;

@@ -16,25 +16,25 @@ import java.util.function.IntSupplier;
  */
 public final class KeyspaceNotifications implements KeyEventListener, AutoCloseable {
   private final PubSub pubSub;
-  private final IntSupplier wanted;
+  private final IntSupplier enabledFlags;
   private final Frame channel = new Frame();
   private final Frame message = new Frame();
 
   /**
    * Publishes through {@code pubSub}.
    *
-   * @param wanted the enabled {@link KeyspaceEvents} flags
+   * @param enabledFlags the enabled {@link KeyspaceEvents} flags
    */
-  public KeyspaceNotifications(PubSub pubSub, IntSupplier wanted) {
+  public KeyspaceNotifications(PubSub pubSub, IntSupplier enabledFlags) {
     this.pubSub = pubSub;
-    this.wanted = wanted;
+    this.enabledFlags = enabledFlags;
   }
 
   @Override
-  public void happened(
+  public void onEvent(
       int eventClass, String event, Database database, long keyAddress, int keyLength) {
-    int flags = wanted.getAsInt();
-    if ((flags & eventClass) == 0 || !pubSub.hasListeners()) {
+    int flags = enabledFlags.getAsInt();
+    if ((flags & eventClass) == 0 || !pubSub.hasSubscribers()) {
       return;
     }
     if ((flags & KeyspaceEvents.KEYSPACE) != 0) {
@@ -49,9 +49,9 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
   }
 
   @Override
-  public void happenedToFields(
+  public void onFieldEvent(
       FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {
-    int flags = wanted.getAsInt();
+    int flags = enabledFlags.getAsInt();
     if ((flags & KeyspaceEvents.HASH) == 0) {
       return;
     }
@@ -113,7 +113,7 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
 
   @Override
   public boolean wants(int eventClasses) {
-    return pubSub.hasListeners() && (wanted.getAsInt() & eventClasses) != 0;
+    return pubSub.hasSubscribers() && (enabledFlags.getAsInt() & eventClasses) != 0;
   }
 
   @Override

@@ -14,5 +14,5 @@ public interface MessageRoute {
    *
    * @param toShard whether the channel is a shard channel
    */
-  void passOn(Call call, boolean toShard);
+  void forward(Call call, boolean toShard);
 }

@@ -47,9 +47,9 @@ public final class Messaging implements AutoCloseable {
       outbox.deferMessagesTo(call::current);
     }
     keyspace.onAdded((database, key, length) ->
-        keyEvents.happened(KeyspaceEvents.NEW, "new", database, key, length));
+        keyEvents.onEvent(KeyspaceEvents.NEW, "new", database, key, length));
     keyspace.onMissed((database, key, length) ->
-        keyEvents.happened(KeyspaceEvents.KEY_MISS, "keymiss", database, key, length));
+        keyEvents.onEvent(KeyspaceEvents.KEY_MISS, "keymiss", database, key, length));
   }
 
   /** Removes a client's subscriptions and MONITOR state on disconnect or RESET. */

@@ -81,7 +81,7 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
   }
 
   @Override
-  public void waits(Client client, Request request, Command command) {
+  public void blocked(Client client, Request request, Command command) {
     if (!watching.isEmpty()) {
       showUnlessHidden(client, request, command);
     }
@@ -132,11 +132,11 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
     }
     line.raw(" [").digits(client.database()).raw(' ');
     line.raw(byScript ? "lua" : address(client)).raw(']');
-    boolean hasSecrets = Redaction.concerns(command);
+    boolean hasSecrets = Redaction.mayHaveSecrets(command);
     for (int i = 0; i < request.argc(); i++) {
       line.raw(' ');
       if (hasSecrets && Redaction.isSecret(request, command, i)) {
-        line.raw('"').raw(Redaction.SHOWN).raw('"');
+        line.raw('"').raw(Redaction.PLACEHOLDER).raw('"');
       } else {
         quote(request.address(i), request.length(i));
       }

@@ -50,7 +50,7 @@ public final class Outbox implements OutputBound {
   private final Supplier<OutputBufferLimits> limits;
   private Supplier<@Nullable Client> running = () -> null;
   private long closed;
-  private long harmlessBytes = UNREAD_BYTES_MAX;
+  private long thresholdBytes = UNREAD_BYTES_MAX;
 
   public Outbox(Clients clients, Supplier<OutputBufferLimits> limits) {
     this.clients = clients;
@@ -61,7 +61,7 @@ public final class Outbox implements OutputBound {
   /** Reloads the limits after a configuration change. */
   public void limitsChanged() {
     OutputBufferLimits all = limits.get();
-    harmlessBytes = Math.min(UNREAD_BYTES_MAX, Math.min(orMax(all.normal()), orMax(all.pubsub())));
+    thresholdBytes = Math.min(UNREAD_BYTES_MAX, Math.min(orMax(all.normal()), orMax(all.pubsub())));
   }
 
   private static long orMax(OutputBufferLimits.Limit limit) {
@@ -69,12 +69,12 @@ public final class Outbox implements OutputBound {
   }
 
   @Override
-  public long harmlessBytes() {
-    return harmlessBytes;
+  public long thresholdBytes() {
+    return thresholdBytes;
   }
 
   @Override
-  public boolean holdsBack(Client client) {
+  public boolean mustPause(Client client) {
     OutputBufferLimits.Limit limit = limitFor(client);
     if (limit.hardBytes() == 0) {
       return client.waitingBytes() > UNREAD_BYTES_MAX;
@@ -127,14 +127,14 @@ public final class Outbox implements OutputBound {
   void sendMessage(Client client, long head, long headBytes, long tail, long tailBytes) {
     // Deferred messages are stored on the Java heap, so defer only if the heap has room.
     boolean deferred =
-        client == running.get() && HeapShare.holds(client.waitingBytes() + headBytes + tailBytes);
+        client == running.get() && HeapShare.fits(client.waitingBytes() + headBytes + tailBytes);
     write(client, head, headBytes, tail, tailBytes, deferred || client.dropsReplies());
   }
 
   /** Sends a client's deferred messages after its command, transaction or script has replied. */
   public void unitEnded(Client client) {
     if (!client.dropsReplies()) {
-      client.releaseAside();
+      client.flushDeferredMessages();
     }
   }
 
@@ -145,8 +145,8 @@ public final class Outbox implements OutputBound {
       return;
     }
     if (deferred) {
-      client.putAside(head, headBytes);
-      client.putAside(tail, tailBytes);
+      client.deferMessage(head, headBytes);
+      client.deferMessage(tail, tailBytes);
     } else {
       client.reply().raw(head, headBytes);
       client.reply().raw(tail, tailBytes);

@@ -60,7 +60,7 @@ public final class PubSub implements AutoCloseable {
   }
 
   /** Whether any channel or pattern has a subscriber. */
-  public boolean hasListeners() {
+  public boolean hasSubscribers() {
     return channels() + patterns() > 0;
   }
 
@@ -121,7 +121,7 @@ public final class PubSub implements AutoCloseable {
   }
 
   /** Whether all of a client's subscriptions pass the test. */
-  public boolean listensOnlyTo(Client client, ChannelTest test) {
+  public boolean allSubscriptionsMatch(Client client, ChannelTest test) {
     Subscriber subscriber = (Subscriber) client.subscriptions();
     if (subscriber == null) {
       return true;
@@ -140,15 +140,15 @@ public final class PubSub implements AutoCloseable {
    * Unsubscribes all clients from each shard channel that the given predicate rejects, and notifies
    * those clients.
    */
-  public void endShardChannels(ChannelTest stay) {
-    List<Topic> gone = new ArrayList<>();
+  public void retainShardChannels(ChannelTest keep) {
+    List<Topic> removed = new ArrayList<>();
     table(Kind.SHARD_CHANNEL)
         .forEach(topic -> {
-          if (!stay.allows(topic.name, topic.length, false)) {
-            gone.add(topic);
+          if (!keep.allows(topic.name, topic.length, false)) {
+            removed.add(topic);
           }
         });
-    for (Topic topic : gone) {
+    for (Topic topic : removed) {
       while (topic.first() != null) {
         Subscription ended = topic.first();
         topic.remove(ended);
@@ -181,7 +181,7 @@ public final class PubSub implements AutoCloseable {
   }
 
   private void removeIfUnused(Kind kind, Topic topic) {
-    if (topic.listeners() == 0) {
+    if (topic.subscriberCount() == 0) {
       table(kind).remove(topic);
     }
   }
@@ -217,7 +217,7 @@ public final class PubSub implements AutoCloseable {
    * @return the number of deliveries
    */
   public long publish(long name, int length, long message, long messageBytes) {
-    if (!hasListeners()) {
+    if (!hasSubscribers()) {
       return 0;
     }
     Topic topic = table(Kind.CHANNEL).find(name, length, Memory.hash(name, length));
@@ -252,7 +252,7 @@ public final class PubSub implements AutoCloseable {
   }
 
   private void publishToPattern(Topic pattern) {
-    if (GlobPattern.isEverything(pattern.name, pattern.length)
+    if (GlobPattern.matchesAll(pattern.name, pattern.length)
         || GlobPattern.matches(pattern.name, pattern.length, channel, channelBytes)) {
       head.begin(4).bulk("pmessage").bulk(pattern.name, pattern.length);
       deliver(pattern);
@@ -273,7 +273,7 @@ public final class PubSub implements AutoCloseable {
    * modify subscriptions.
    */
   void visit(Kind kind, long pattern, int patternBytes, Consumer<Topic> visitor) {
-    boolean everything = GlobPattern.isEverything(pattern, patternBytes);
+    boolean everything = GlobPattern.matchesAll(pattern, patternBytes);
     table(kind)
         .forEach(topic -> {
           if (everything || GlobPattern.matches(pattern, patternBytes, topic.name, topic.length)) {
@@ -288,9 +288,9 @@ public final class PubSub implements AutoCloseable {
   }
 
   /** The number of subscribers to exactly this name. */
-  int listeners(Kind kind, long name, int length) {
+  int subscriberCount(Kind kind, long name, int length) {
     Topic topic = table(kind).find(name, length, Memory.hash(name, length));
-    return topic == null ? 0 : topic.listeners();
+    return topic == null ? 0 : topic.subscriberCount();
   }
 
   @Override

@@ -16,16 +16,16 @@ import java.util.function.Consumer;
  */
 public final class PubSubCommands implements CommandGroup {
   private final PubSub pubSub;
-  private final MessageRoute others;
+  private final MessageRoute route;
 
   /**
    * Creates the commands.
    *
-   * @param others forwards messages to subscribers on other servers
+   * @param route forwards messages to subscribers on other servers
    */
-  public PubSubCommands(PubSub pubSub, MessageRoute others) {
+  public PubSubCommands(PubSub pubSub, MessageRoute route) {
     this.pubSub = pubSub;
-    this.others = others;
+    this.route = route;
   }
 
   @Override
@@ -71,7 +71,7 @@ public final class PubSubCommands implements CommandGroup {
   }
 
   private void subscribe(Call call, Kind kind) {
-    HeapShare.requireToRemember(call.argc());
+    HeapShare.requireEntries(call.argc());
     for (int i = 1; i < call.argc(); i++) {
       pubSub.subscribe(call.client(), kind, call.address(i), call.length(i));
     }
@@ -90,14 +90,14 @@ public final class PubSubCommands implements CommandGroup {
   private void publish(Call call) {
     long receivers =
         pubSub.publish(call.address(1), call.length(1), call.address(2), call.length(2));
-    others.passOn(call, false);
+    route.forward(call, false);
     call.reply().integer(receivers);
   }
 
   private void publishToShard(Call call) {
     long receivers =
         pubSub.publishToShard(call.address(1), call.length(1), call.address(2), call.length(2));
-    others.passOn(call, true);
+    route.forward(call, true);
     call.reply().integer(receivers);
   }
 
@@ -127,7 +127,7 @@ public final class PubSubCommands implements CommandGroup {
     call.reply().array((call.argc() - 2) * 2L);
     for (int i = 2; i < call.argc(); i++) {
       call.reply().bulk(call.address(i), call.length(i));
-      call.reply().integer(pubSub.listeners(kind, call.address(i), call.length(i)));
+      call.reply().integer(pubSub.subscriberCount(kind, call.address(i), call.length(i)));
     }
   }
 }

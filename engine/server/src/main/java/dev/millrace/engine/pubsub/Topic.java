@@ -18,7 +18,7 @@ final class Topic {
 
   private @Nullable Subscription first;
   private @Nullable Subscription last;
-  private int listeners;
+  private int subscriberCount;
 
   Topic(long name, int length, long hash) {
     this.name = name;
@@ -30,8 +30,8 @@ final class Topic {
     return first;
   }
 
-  int listeners() {
-    return listeners;
+  int subscriberCount() {
+    return subscriberCount;
   }
 
   void add(Subscription subscription) {
@@ -42,7 +42,7 @@ final class Topic {
       last.next = subscription;
     }
     last = subscription;
-    listeners++;
+    subscriberCount++;
   }
 
   void remove(Subscription subscription) {
@@ -58,6 +58,6 @@ final class Topic {
     } else {
       after.previous = before;
     }
-    listeners--;
+    subscriberCount--;
   }
 }

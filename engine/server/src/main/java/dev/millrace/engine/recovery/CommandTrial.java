@@ -43,7 +43,7 @@ public final class CommandTrial implements AutoCloseable {
   private final Config config;
   private final PluginCommands plugins;
   private final IdentityHashMap<Command, When> known = new IdentityHashMap<>();
-  private @Nullable PastDataset empty;
+  private @Nullable PastDataset scratch;
   private Supplier<JsonDialect> jsonDialect = () -> JsonDialect.MILLRACE;
 
   /** Creates the checker. The scratch dataset is allocated on first use. */
@@ -68,7 +68,7 @@ public final class CommandTrial implements AutoCloseable {
       return declared;
     }
     Command command = (Command) Objects.requireNonNull(request.command());
-    Command called = command.called(request);
+    Command called = command.resolveSubcommand(request);
     return switch (known.computeIfAbsent(called, CommandTrial::when)) {
       case NEVER -> null;
       case WITH_OPTIONAL_ARGUMENTS ->
@@ -81,13 +81,13 @@ public final class CommandTrial implements AutoCloseable {
     if (command.has(Trait.OPTION_IN_ARGUMENT)) {
       return When.ALWAYS;
     }
-    boolean tried =
+    boolean needsDryRun =
         command.isWrite()
             && !command.keySpecs().isEmpty()
             && !command.has(CommandFlag.BLOCKING)
             && !command.has(Trait.ALLOCATES_BY_ARGUMENT)
             && hasKeyword(command.arguments());
-    if (!tried) {
+    if (!needsDryRun) {
       return When.NEVER;
     }
     return command.arity() > 0 ? When.ALWAYS : When.WITH_OPTIONAL_ARGUMENTS;
@@ -98,13 +98,13 @@ public final class CommandTrial implements AutoCloseable {
   }
 
   private @Nullable String run(String name, Request request) {
-    PastDataset past = empty();
-    Command found = past.commands().find(name);
+    PastDataset trial = scratch();
+    Command found = trial.commands().find(name);
     if (found == null) {
       return null;
     }
-    Command command = found.called(request);
-    Dataset dataset = past.dataset();
+    Command command = found.resolveSubcommand(request);
+    Dataset dataset = trial.dataset();
     dataset.keyspace.jsonDialect(jsonDialect.get());
     dataset.call.begin(dataset.internal, request, command, dataset.clock.getAsLong());
     try {
@@ -113,8 +113,8 @@ public final class CommandTrial implements AutoCloseable {
     } catch (CommandError e) {
       // Ignore configuration errors: an offline tool does not know how many databases the server
       // has.
-      boolean ofConfiguration = e.kind() == CommandError.Kind.CONFIGURATION;
-      return ofConfiguration ? null : Unsupported.byError(command, e);
+      boolean isConfigError = e.kind() == CommandError.Kind.CONFIGURATION;
+      return isConfigError ? null : Unsupported.byError(command, e);
     } finally {
       dataset.effects.truncate(0);
       dataset.internal.reply().truncate(0);
@@ -139,21 +139,21 @@ public final class CommandTrial implements AutoCloseable {
     dataset.handOver();
   }
 
-  private PastDataset empty() {
-    PastDataset past = empty;
-    if (past == null) {
-      past = new PastDataset(environment, config, plugins, EvictionPolicy.NOEVICTION);
-      past.dataset().keyspace.expiryMode(ExpiryMode.IGNORE);
-      empty = past;
+  private PastDataset scratch() {
+    PastDataset trial = scratch;
+    if (trial == null) {
+      trial = new PastDataset(environment, config, plugins, EvictionPolicy.NOEVICTION);
+      trial.dataset().keyspace.expiryMode(ExpiryMode.IGNORE);
+      scratch = trial;
     }
-    return past;
+    return trial;
   }
 
   @Override
   public void close() {
-    if (empty != null) {
-      empty.close();
-      empty = null;
+    if (scratch != null) {
+      scratch.close();
+      scratch = null;
     }
   }
 }

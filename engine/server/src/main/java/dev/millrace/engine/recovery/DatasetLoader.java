@@ -45,11 +45,11 @@ public final class DatasetLoader {
 
   /** Supplies the input of a replay. */
   @FunctionalInterface
-  interface Replayed {
+  interface ReplaySource {
     /**
      * Loads the base snapshot, if any, and then passes the following commands to {@code replay}.
      */
-    void giveTo(LogReplay replay) throws IOException;
+    void replayInto(LogReplay replay) throws IOException;
   }
 
   /**
@@ -113,10 +113,10 @@ public final class DatasetLoader {
             // after the base snapshot.
             dataset.internal.select(RdbAux.selectedDatabase(base.aux()));
           }
-          replay.tells(bytes -> progress.read(baseBytes + bytes));
+          replay.onProgress(bytes -> progress.read(baseBytes + bytes));
           SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
           if (skipUnsupported) {
-            log.stockBarrier().misreadAt(replay.misread());
+            log.stockBarrier().misreadAt(replay.misreadOffset());
           }
           if (replay.skipped() > 0) {
             LOG.warn("Unsupported commands skipped in the AOF: {}", replay.skipped());
@@ -137,7 +137,7 @@ public final class DatasetLoader {
    * @param lookup resolves the command names used in that AOF
    * @return the database selected at its end
    */
-  int replay(CommandLookup lookup, Replayed replayed) throws IOException {
+  int replay(CommandLookup lookup, ReplaySource source) throws IOException {
     // Do not expire keys by the clock during replay; the AOF contains their deletions.
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
     Dispatcher dispatcher =
@@ -149,7 +149,7 @@ public final class DatasetLoader {
             new Statistics(),
             List.of(),
             List.of());
-    dataset.dispatching.replayBy(dispatcher);
+    dataset.dispatching.setReplaying(dispatcher);
     try (dispatcher;
         LogReplay replay =
             new LogReplay(
@@ -159,9 +159,9 @@ public final class DatasetLoader {
                 dataset.keyspace,
                 dataset.clock,
                 progress::afterEach)) {
-      replayed.giveTo(replay);
+      source.replayInto(replay);
     } finally {
-      dataset.dispatching.replayBy(null);
+      dataset.dispatching.setReplaying(null);
     }
     dataset.keyspace.skipped().logTotals();
     dataset.keyspace.expiryMode(ExpiryMode.DELETE);
@@ -199,30 +199,30 @@ public final class DatasetLoader {
   }
 
   /** Loads a file's RDB preamble. Expired keys are kept, because later commands may use them. */
-  LoadedRdb loadBase(Path file, LoadProgress ofFile) throws IOException {
-    return load(file, KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary, ofFile);
+  LoadedRdb loadBase(Path file, LoadProgress fileProgress) throws IOException {
+    return load(file, KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary, fileProgress);
   }
 
   private LoadedRdb load(
-      Path file, long expiredBefore, Consumer<byte[]> onLibrary, LoadProgress ofFile)
+      Path file, long expiredBefore, Consumer<byte[]> onLibrary, LoadProgress fileProgress)
       throws IOException {
     KeyspaceLoader loader =
         new KeyspaceLoader(dataset.keyspace, expiredBefore)
             .countingExpiredAt(dataset.clock.refresh())
             .reservingFor(Files.size(file))
             .onFunctionLibrary(onLibrary)
-            .afterEachKey(ofFile::afterEach);
+            .afterEachKey(fileProgress::afterEach);
     boolean checksum = config.persistence.rdbchecksum.value();
     long bytes;
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         RdbReadAhead ahead =
             new RdbReadAhead(
-                environment, channel, checksum, dataset.keyspace.hashing(), ofFile::read);
+                environment, channel, checksum, dataset.keyspace.hashing(), fileProgress::read);
         RdbReader reader = new RdbReader(ahead, dataset.keyspace.databases(), checksum)) {
       reader.read(loader);
       bytes = reader.offset();
       if (ahead.isCompressed()) {
-        if (reader.following().hasRemaining() || !ahead.isAtEnd()) {
+        if (reader.trailingBytes().hasRemaining() || !ahead.isAtEnd()) {
           throw new RdbFormatException("unexpected bytes after the compressed RDB", bytes);
         }
         bytes = channel.size();

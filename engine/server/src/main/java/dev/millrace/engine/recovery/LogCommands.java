@@ -37,7 +37,7 @@ final class LogCommands {
         .on(dataset.keyspace.hashing())
         .addAll(
             DataCommands.values(config, dataset, () -> {}),
-            DataCommands.units(config, dataset, scripts),
+            DataCommands.scriptsAndTransactions(config, dataset, scripts),
             plugins.commandsOn(dataset),
             controlCommands());
   }

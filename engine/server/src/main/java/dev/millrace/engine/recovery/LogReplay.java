@@ -77,11 +77,11 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   private long bytes;
   private LongConsumer readListener = read -> {};
   private long nextReport = REPORT_EVERY_BYTES;
-  private long betweenUnits;
+  private long lastUnitBoundary;
   private Source source = Source.PAST;
   private long warnings;
   private long skipped;
-  private long misread = Manifest.NOT_MISREAD;
+  private long misreadOffset = Manifest.NOT_MISREAD;
 
   /**
    * Creates a replay.
@@ -111,12 +111,12 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /** Sets a listener that receives the total AOF bytes read, after each batch of commands. */
-  public void tells(LongConsumer listener) {
+  public void onProgress(LongConsumer listener) {
     readListener = listener;
   }
 
-  void readAs(Source whose) {
-    source = whose;
+  void readAs(Source origin) {
+    source = origin;
   }
 
   /** How many commands were skipped as unsupported. */
@@ -129,8 +129,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
    * database, or {@link Manifest#NOT_MISREAD}. Such a segment continues in a database other than 0,
    * but does not begin with SELECT.
    */
-  long misread() {
-    return misread;
+  long misreadOffset() {
+    return misreadOffset;
   }
 
   /** Commands applied so far. */
@@ -148,8 +148,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
    * failed. The offset is between two commands, outside any transaction, and at or shortly before
    * the point where the replay stopped.
    */
-  long betweenUnits() {
-    return betweenUnits;
+  long lastUnitBoundary() {
+    return lastUnitBoundary;
   }
 
   /** Discards a transaction that has no EXEC; returns false if there is none. */
@@ -170,21 +170,21 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     long start = stream.address();
     Memory.adopt(start, stream.byteSize());
     StreamDecoding decoding = new StreamDecoding(lookup, start, stream.byteSize());
-    betweenUnits = offset;
+    lastUnitBoundary = offset;
     if (client.database() != 0 && !StockBarrier.beginsWithSelect(stream)) {
-      misread = offset;
+      misreadOffset = offset;
     }
     try (WorkAhead<DecodedPart> ahead =
         new WorkAhead<>(environment, "log-decoder", parts, decoding)) {
-      WorkAhead.Waiting waiting = () -> readListener.accept(bytes);
+      WorkAhead.IdleCallback waiting = () -> readListener.accept(bytes);
       for (DecodedPart part = ahead.take(waiting); part != null; part = ahead.take(waiting)) {
         apply(part, offset + part.from);
         bytes += part.end - part.from;
         if (!client.transaction().isOpen()) {
-          betweenUnits = offset + part.end;
+          lastUnitBoundary = offset + part.end;
         }
         part.commands.clear();
-        ahead.giveBack(part);
+        ahead.recycle(part);
         readListener.accept(bytes);
         report();
       }

@@ -11,7 +11,7 @@ final class NoCommandException extends IOException {
    *
    * @param offset where the last valid command ends, or a slightly earlier offset
    */
-  NoCommandException(long offset, String mistake) {
-    super("the AOF contains no valid command after offset " + offset + ": " + mistake);
+  NoCommandException(long offset, String reason) {
+    super("the AOF contains no valid command after offset " + offset + ": " + reason);
   }
 }

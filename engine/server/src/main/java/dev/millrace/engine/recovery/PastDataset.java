@@ -79,7 +79,7 @@ public final class PastDataset implements AutoCloseable {
   @FunctionalInterface
   public interface Commands {
     /** Passes the whole stream to {@code target}, in order. */
-    void giveTo(ReplayTarget target) throws IOException;
+    void replayInto(ReplayTarget target) throws IOException;
   }
 
   /**
@@ -103,7 +103,7 @@ public final class PastDataset implements AutoCloseable {
                 }
                 dataset.internal.select(RdbAux.selectedDatabase(loader.aux()));
               }
-              stream.giveTo(replay);
+              stream.replayInto(replay);
             });
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
   }

@@ -33,12 +33,12 @@ import org.slf4j.LoggerFactory;
  * single file in {@code dir}. It is only read; {@code RedisLogImport} decides what happens to it
  * afterwards.
  *
- * @param place the directory, or the single file
- * @param check the path to pass to redis-check-aof
+ * @param location the directory, or the single file
+ * @param checkPath the path to pass to redis-check-aof
  * @param files the base, if any, and the incremental files, in order
  * @param bytes their total size
  */
-public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
+public record RedisLog(Path location, Path checkPath, List<Path> files, long bytes) {
   private static final Logger LOG = LoggerFactory.getLogger(RedisLog.class);
 
   /**
@@ -64,7 +64,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
                 + " is missing. Restore it from a backup, or move the directory away to"
                 + " start without the AOF");
       }
-      return listed(config);
+      return fromManifest(config);
     }
     return null;
   }
@@ -93,7 +93,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     boolean isOther =
         Files.exists(manifest)
             || isIn(directory, name)
-            || namesIn(directory).stream().anyMatch(RedisManifest::isOurs);
+            || namesIn(directory).stream().anyMatch(RedisManifest::isMillraceFile);
     return isListed || !isOther ? single : null;
   }
 
@@ -101,7 +101,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
    * Returns the AOF made of the files that the manifest lists. Unlike {@link #find}, it also
    * accepts files that Millrace wrote.
    */
-  public static RedisLog listed(Config config) throws IOException {
+  public static RedisLog fromManifest(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
     Path manifest = manifest(directory, config.persistence.appendfilename.value());
     List<String> files = RedisManifest.read(manifest).files();
@@ -114,13 +114,13 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     Path manifest = manifest(directory, logName);
     if (Files.exists(manifest)) {
       try {
-        return !RedisManifest.read(manifest).files().stream().allMatch(RedisManifest::isOurs);
+        return !RedisManifest.read(manifest).files().stream().allMatch(RedisManifest::isMillraceFile);
       } catch (IOException e) {
-        return names.stream().noneMatch(RedisManifest::isOurs);
+        return names.stream().noneMatch(RedisManifest::isMillraceFile);
       }
     }
     Pattern written = Pattern.compile(Pattern.quote(logName) + "\\.\\d+\\.(base|incr)\\.(rdb|aof)");
-    return names.stream().noneMatch(RedisManifest::isOurs)
+    return names.stream().noneMatch(RedisManifest::isMillraceFile)
         && names.stream().anyMatch(each -> written.matcher(each).matches());
   }
 
@@ -142,7 +142,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
     }
   }
 
-  private static RedisLog of(Path place, Path check, List<Path> files) throws IOException {
+  private static RedisLog of(Path location, Path checkPath, List<Path> files) throws IOException {
     long bytes = 0;
     for (Path file : files) {
       if (!Files.isRegularFile(file)) {
@@ -150,12 +150,12 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
             "Unable to obtain the AOF file "
                 + file.getFileName()
                 + " length. stat: No such file or directory. "
-                + check
+                + checkPath
                 + " lists it: restore it from a backup");
       }
       bytes += Files.size(file);
     }
-    return new RedisLog(place, check, List.copyOf(files), bytes);
+    return new RedisLog(location, checkPath, List.copyOf(files), bytes);
   }
 
   /**
@@ -166,7 +166,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
   public void load(Config config, Dataset dataset, CommandTable commands, LoadProgress progress)
       throws IOException {
     long started = dataset.environment.nanoTime();
-    LOG.info("loading the redis-server AOF {} ({} bytes)", place, bytes);
+    LOG.info("loading the redis-server AOF {} ({} bytes)", location, bytes);
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
     loader.replay(
         lookup(commands),
@@ -243,7 +243,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
         long rdb = beginsWithRdb(file) ? loadRdb(file) : 0;
         dataset.keyspace.jsonDialect(config.persistence.jsonSourceDialect.value());
         long replayed = replay.bytes();
-        replay.tells(all -> progress.read(before + rdb + all - replayed));
+        replay.onProgress(all -> progress.read(before + rdb + all - replayed));
         end = replay(file, size, rdb);
       } catch (UnsupportedCommandException e) {
         // The file is not corrupt, so do not recommend redis-check-aof.
@@ -265,7 +265,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
                 + ": "
                 + e.getMessage()
                 + ". Make a backup of it, then use redis-check-aof --fix "
-                + check,
+                + checkPath,
             e);
       }
       if (end < size) {
@@ -312,7 +312,7 @@ public record RedisLog(Path place, Path check, List<Path> files, long bytes) {
               + " is incomplete"
               + (last ? "" : ", and this is not the last file")
               + ". Make a backup of it, then use redis-check-aof --fix "
-              + check
+              + checkPath
               + (last ? "; or set aof-load-truncated to yes and start again" : ""));
     }
 

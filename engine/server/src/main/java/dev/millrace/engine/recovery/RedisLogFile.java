@@ -25,23 +25,23 @@ public final class RedisLogFile {
    * @throws IOException if the file contains malformed data or an unknown command; the message
    *     gives the offset
    */
-  public static long replay(LogReplay by, MemorySegment file, long from) throws IOException {
+  public static long replay(LogReplay target, MemorySegment file, long from) throws IOException {
     if (from == file.byteSize()) {
       return from;
     }
     try {
-      by.replay(from, file.asSlice(from));
+      target.replay(from, file.asSlice(from));
     } catch (NoCommandException e) {
-      boolean _ = by.dropTransaction();
-      return wholeUnitsEnd(file, by.betweenUnits(), e);
+      boolean _ = target.dropTransaction();
+      return wholeUnitsEnd(file, target.lastUnitBoundary(), e);
     }
-    return by.dropTransaction() ? wholeUnitsEnd(file, by.betweenUnits(), null) : file.byteSize();
+    return target.dropTransaction() ? wholeUnitsEnd(file, target.lastUnitBoundary(), null) : file.byteSize();
   }
 
   private static long wholeUnitsEnd(
-      MemorySegment file, long from, @Nullable NoCommandException found) throws IOException {
+      MemorySegment file, long from, @Nullable NoCommandException parseError) throws IOException {
     long at = from;
-    long whole = from;
+    long completeEnd = from;
     CommandScanner commands = new CommandScanner();
     while (at < file.byteSize()) {
       if (file.get(ValueLayout.JAVA_BYTE, at) == '#') {
@@ -51,21 +51,21 @@ public final class RedisLogFile {
         switch (commands.scan(file, at)) {
           case COMMAND -> at = commands.position();
           case CUT_SHORT -> {
-            return whole;
+            return completeEnd;
           }
           case NO_COMMAND -> throw new IOException("no valid command at offset " + at);
         }
       }
       if (!commands.isInTransaction()) {
-        whole = at;
+        completeEnd = at;
       }
     }
-    if (found != null) {
+    if (parseError != null) {
       // The replay's parser rejected a command that this more lenient scan accepts. Report the
       // parser's error.
-      throw found;
+      throw parseError;
     }
-    return whole;
+    return completeEnd;
   }
 
   private static long lineEnd(MemorySegment file, long from) {

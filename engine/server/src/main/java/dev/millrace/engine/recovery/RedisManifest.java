@@ -23,7 +23,7 @@ public record RedisManifest(List<String> files) {
   private static final String WRONG_FORMAT = "Invalid AOF manifest file format";
 
   /** Whether Millrace uses this file name for a base snapshot or an AOF segment. */
-  public static boolean isOurs(String file) {
+  public static boolean isMillraceFile(String file) {
     return BaseName.parse(file).isPresent() || SegmentName.parse(file).isPresent();
   }
 
@@ -38,45 +38,45 @@ public record RedisManifest(List<String> files) {
     if (text.isEmpty()) {
       throw corrupt(manifest, "Found an empty AOF manifest");
     }
-    Reading reading = new Reading();
+    Parser parser = new Parser();
     int number = 0;
     for (String line : text.lines().toList()) {
       number++;
-      String mistake = line.startsWith("#") ? null : reading.add(line);
-      if (mistake != null) {
-        throw corrupt(manifest, mistake + ", at line " + number + ": '" + line + "'");
+      String error = line.startsWith("#") ? null : parser.add(line);
+      if (error != null) {
+        throw corrupt(manifest, error + ", at line " + number + ": '" + line + "'");
       }
     }
     if (!text.endsWith("\n")) {
       throw corrupt(manifest, "Invalid AOF manifest file format, its last line is truncated");
     }
-    return reading.result();
+    return parser.result();
   }
 
-  private static IOException corrupt(Path manifest, String how) {
+  private static IOException corrupt(Path manifest, String reason) {
     return new IOException(
-        "Reading the manifest file " + manifest + ": " + how + ". Restore it from a backup");
+        "Reading the manifest file " + manifest + ": " + reason + ". Restore it from a backup");
   }
 
   /** The parser state. */
-  private static final class Reading {
-    private final List<String> later = new ArrayList<>();
+  private static final class Parser {
+    private final List<String> incrementals = new ArrayList<>();
     private @Nullable String base;
     private long lastSequence;
 
     /** Parses a line; returns redis-server's error message, or null if the line is valid. */
     @Nullable String add(String line) {
-      List<String> words = Words.split(line);
+      List<String> tokens = Words.split(line);
       if (line.length() > LINE_CHARS_MAX) {
         return "The AOF manifest file contains too long line";
       }
-      if (words == null || words.size() < 6 || words.size() % 2 != 0) {
+      if (tokens == null || tokens.size() < 6 || tokens.size() % 2 != 0) {
         return WRONG_FORMAT;
       }
-      byte[] name = valueOf("file", words).getBytes(StandardCharsets.ISO_8859_1);
+      byte[] name = valueOf("file", tokens).getBytes(StandardCharsets.ISO_8859_1);
       String file = new String(name, StandardCharsets.UTF_8);
-      String sequence = valueOf("seq", words);
-      String type = valueOf("type", words);
+      String sequence = valueOf("seq", tokens);
+      String type = valueOf("type", tokens);
       if (file.isEmpty() || file.contains("/") || !sequence.matches("[1-9]\\d{0,17}")) {
         return WRONG_FORMAT;
       }
@@ -93,7 +93,7 @@ public record RedisManifest(List<String> files) {
             return "Found a non-monotonic sequence number";
           }
           lastSequence = Long.parseLong(sequence);
-          later.add(file);
+          incrementals.add(file);
         }
         default -> {
           return "Unknown AOF file type";
@@ -103,17 +103,17 @@ public record RedisManifest(List<String> files) {
     }
 
     /** Looks up a field by name, because later versions may add fields. */
-    private static String valueOf(String name, List<String> words) {
-      for (int i = 0; i + 1 < words.size(); i += 2) {
-        if (words.get(i).equalsIgnoreCase(name)) {
-          return words.get(i + 1);
+    private static String valueOf(String name, List<String> tokens) {
+      for (int i = 0; i + 1 < tokens.size(); i += 2) {
+        if (tokens.get(i).equalsIgnoreCase(name)) {
+          return tokens.get(i + 1);
         }
       }
       return "";
     }
 
     RedisManifest result() {
-      List<String> all = new ArrayList<>(later);
+      List<String> all = new ArrayList<>(incrementals);
       if (base != null) {
         all.addFirst(base);
       }

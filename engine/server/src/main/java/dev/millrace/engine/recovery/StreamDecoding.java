@@ -13,20 +13,20 @@ import dev.millrace.engine.snapshot.WorkAhead;
  *
  * <p>Owned by: the decoder thread.
  */
-final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
+final class StreamDecoding implements WorkAhead.Producer<DecodedPart> {
   /**
    * Commands per batch. Small enough that short commands do not make the buffer's argument index
    * grow.
    */
   private static final int COMMANDS = 512;
 
-  private static final long PIECE_BYTES = 1 << 20;
+  private static final long CHUNK_BYTES = 1 << 20;
 
   private final RequestDecoder decoder;
   private final long start;
   private final long bytes;
   private long at;
-  private boolean over;
+  private boolean finished;
 
   /**
    * @param start address of the first command; the memory must stay valid until decoding ends
@@ -41,20 +41,20 @@ final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
 
   @Override
   public boolean fill(DecodedPart into) {
-    long piece = Math.min(PIECE_BYTES, bytes - at);
-    while (piece > 0 && !over) {
+    long chunk = Math.min(CHUNK_BYTES, bytes - at);
+    while (chunk > 0 && !finished) {
       into.commands.clear();
-      into.commands.borrow(start + at, (int) piece);
+      into.commands.borrow(start + at, (int) chunk);
       decoder.reset();
       decoder.decode(into.commands, COMMANDS);
       int decoded = decoder.consumed();
-      long whole = Math.min(RequestLimits.COMMAND_BYTES_MAX, bytes - at);
+      long maxChunk = Math.min(RequestLimits.COMMAND_BYTES_MAX, bytes - at);
       into.from = at;
-      into.torn = decoded == 0 && piece == whole;
+      into.torn = decoded == 0 && chunk == maxChunk;
       at += decoded;
       into.end = at;
       if (into.torn || into.commands.error() != null) {
-        over = true;
+        finished = true;
         return true;
       }
       if (into.commands.count() > 0) {
@@ -62,8 +62,8 @@ final class StreamDecoding implements WorkAhead.Work<DecodedPart> {
       }
       // No command was decoded. If the next command is longer than this chunk, retry with twice the
       // chunk size. If the chunk had only empty lines, continue after them.
-      piece = Math.min(decoded == 0 ? 2 * piece : PIECE_BYTES, bytes - at);
-      piece = Math.min(piece, RequestLimits.COMMAND_BYTES_MAX);
+      chunk = Math.min(decoded == 0 ? 2 * chunk : CHUNK_BYTES, bytes - at);
+      chunk = Math.min(chunk, RequestLimits.COMMAND_BYTES_MAX);
     }
     return false;
   }

@@ -13,13 +13,13 @@ public final class UnitScanner implements StreamScanner {
   @Override
   public long wholeUnitsEnd(MemorySegment bytes) {
     CommandScanner commands = new CommandScanner();
-    long whole = 0;
+    long completeEnd = 0;
     while (commands.scan(bytes, commands.position()) == CommandScanner.Found.COMMAND) {
       if (!commands.isInTransaction()) {
-        whole = commands.position();
+        completeEnd = commands.position();
       }
     }
-    return whole;
+    return completeEnd;
   }
 
   @Override

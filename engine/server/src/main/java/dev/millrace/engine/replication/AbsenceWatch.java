@@ -39,7 +39,7 @@ final class AbsenceWatch {
 
   // Whether this server was a master while the listed replicas were connected to it. False if it
   // was itself a replica.
-  private boolean ofMaster;
+  private boolean wasMaster;
   private @Nullable ReplicationId rateId;
   private long checkedMillis;
   private long checkedOffset;
@@ -69,12 +69,12 @@ final class AbsenceWatch {
    */
   void restore(long nowMillis) {
     if (!isLogKept.getAsBoolean()) {
-      disk.replaceUnread();
+      disk.discardSaved();
       return;
     }
     ReplicasFile.Content found = disk.read();
-    ofMaster = found.ofMaster();
-    found.replicas().forEach(absent::left);
+    wasMaster = found.wasMaster();
+    found.replicas().forEach(absent::add);
     for (AbsentReplica replica : absent.all()) {
       if (replica.reported() != Outlook.State.LOST) {
         absent.grant(Grace.of(replica, replication.offset(), nowMillis));
@@ -105,15 +105,15 @@ final class AbsenceWatch {
     boolean isMaster = !role.master().isSet();
     LinkStatus link = role.link();
     if (isMaster) {
-      ofMaster = true;
-    } else if (ofMaster && link != null && link.isConnected()) {
+      wasMaster = true;
+    } else if (wasMaster && link != null && link.isConnected()) {
       // This former master is now a replica, so forget its disconnected replicas. Each of them
       // either follows the new master or will reconnect to this server.
       absent.forgetAll();
-      ofMaster = false;
+      wasMaster = false;
     }
     replication.claims().update(nowMillis);
-    boolean isSteppingDown = ofMaster && !isMaster;
+    boolean isSteppingDown = wasMaster && !isMaster;
     if (!isSteppingDown && !absent.all().isEmpty() && isCheckDue(nowMillis)) {
       checkedMillis = nowMillis;
       checkedOffset = replication.offset();
@@ -122,7 +122,7 @@ final class AbsenceWatch {
           replica -> report(replica, outlook(replica, sources, nowMillis), sources.logLimit()));
     }
     if (isLogKept.getAsBoolean()) {
-      disk.update(ofMaster, absent.all(), replication.replicas().positions());
+      disk.update(wasMaster, absent.all(), replication.replicas().positions());
     }
   }
 
@@ -154,7 +154,7 @@ final class AbsenceWatch {
           "Absent replica {} can no longer resume and will need a full sync: it has missed {} ({}).{}",
           replica.address().text(),
           InfoWriter.human(outlook.missedBytes()),
-          MillraceCommand.word(outlook.rule()),
+          MillraceCommand.label(outlook.rule()),
           advice(outlook, limit));
     } else if (replica.reported() == Outlook.State.RESUMABLE) {
       LOG.warn(
@@ -162,10 +162,10 @@ final class AbsenceWatch {
               + " To keep more of the AOF for it, {}.",
           replica.address().text(),
           InfoWriter.human(outlook.missedBytes()),
-          InfoWriter.human(outlook.leftBytes()),
-          outlook.leftSeconds() == Outlook.UNLIMITED
+          InfoWriter.human(outlook.remainingBytes()),
+          outlook.remainingSeconds() == Outlook.UNLIMITED
               ? ""
-              : ", and stay away for about " + outlook.leftSeconds() + " more seconds",
+              : ", and stay away for about " + outlook.remainingSeconds() + " more seconds",
           remedy(outlook));
     }
     return replica.withReported(state);
@@ -175,14 +175,14 @@ final class AbsenceWatch {
     if (lost.rule() == ResyncDecision.Rule.BEFORE_LOG && limit == RetentionLimit.BAD_SEGMENT) {
       return " A segment that it needs is missing or corrupt.";
     }
-    return isOutOfReach(lost) ? " To keep more in future, " + remedy(lost) + "." : "";
+    return isBeyondRetention(lost) ? " To keep more in future, " + remedy(lost) + "." : "";
   }
 
   /**
    * Whether the replica needs a full sync because of a retention limit, as opposed to a diverged
    * history.
    */
-  private static boolean isOutOfReach(Outlook outlook) {
+  private static boolean isBeyondRetention(Outlook outlook) {
     return outlook.rule() == ResyncDecision.Rule.BEFORE_LOG || !outlook.setting().isEmpty();
   }
 
@@ -209,12 +209,12 @@ final class AbsenceWatch {
               ",",
               "ip=" + replica.address().host(),
               "port=" + replica.address().port(),
-              "state=" + MillraceCommand.word(outlook.state()),
+              "state=" + MillraceCommand.label(outlook.state()),
               "offset=" + replica.offset(),
               "absent_seconds=" + Math.max(0, nowMillis - replica.sinceMillis()) / SECOND_MILLIS,
               "missed_bytes=" + outlook.missedBytes(),
-              "left_bytes=" + outlook.leftBytes(),
-              "left_seconds=" + outlook.leftSeconds(),
+              "left_bytes=" + outlook.remainingBytes(),
+              "left_seconds=" + outlook.remainingSeconds(),
               "setting=" + outlook.setting()));
     }
   }
@@ -225,7 +225,7 @@ final class AbsenceWatch {
    * @param then called later with the error, or with null once the list is on disk
    */
   void save(Consumer<@Nullable String> then) {
-    disk.update(ofMaster, absent.all(), replication.replicas().positions());
+    disk.update(wasMaster, absent.all(), replication.replicas().positions());
     disk.save(then);
   }
 
@@ -237,7 +237,7 @@ final class AbsenceWatch {
   /** Saves the replicas' final offsets. Does I/O. */
   void close() {
     if (isLogKept.getAsBoolean()) {
-      disk.close(ofMaster, absent.all(), replication.replicas().positions());
+      disk.close(wasMaster, absent.all(), replication.replicas().positions());
     }
   }
 }

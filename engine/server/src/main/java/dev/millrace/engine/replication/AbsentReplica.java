@@ -41,7 +41,7 @@ record AbsentReplica(
   }
 
   /** Whether a PSYNC with this replication ID and offset could come from this replica. */
-  boolean mayAskFor(ReplicationId askedId, long askedOffset) {
+  boolean matchesPsync(ReplicationId askedId, long askedOffset) {
     return id.equals(askedId) && offset <= askedOffset && askedOffset <= sentOffset;
   }
 

@@ -40,7 +40,7 @@ final class AbsentReplicas {
    * Adds a replica. If the list is full, evicts the oldest entry, preferring replicas that already
    * need a full sync.
    */
-  void left(AbsentReplica replica) {
+  void add(AbsentReplica replica) {
     forget(replica.address());
     if (entries.size() == ENTRIES_MAX) {
       entries.remove(Collections.min(entries, LEAST_USEFUL_FIRST));
@@ -80,10 +80,10 @@ final class AbsentReplicas {
    * Ends the grace period of a reconnected client that announces no port, such as a backup tool.
    * The client is identified by its PSYNC position.
    */
-  void unlistedReturns(ReplicationId askedId, long askedOffset) {
+  void unlistedReconnected(ReplicationId askedId, long askedOffset) {
     graces.stream()
         .filter(
-            grace -> !grace.replica().isServer() && grace.replica().mayAskFor(askedId, askedOffset))
+            grace -> !grace.replica().isServer() && grace.replica().matchesPsync(askedId, askedOffset))
         .findFirst()
         .ifPresent(graces::remove);
   }
@@ -104,7 +104,7 @@ final class AbsentReplicas {
    */
   boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
     return entries.stream()
-        .filter(each -> each.mayAskFor(askedId, askedOffset))
+        .filter(each -> each.matchesPsync(askedId, askedOffset))
         .min(Comparator.comparing(each -> each.address().port() != newAddress.port()))
         .map(entries::remove)
         .orElse(false);

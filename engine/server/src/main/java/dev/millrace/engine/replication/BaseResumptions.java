@@ -30,7 +30,7 @@ final class BaseResumptions {
    * @param rest the remainder of the snapshot, which the caller must close; null if the replica
    *     needs a whole snapshot
    */
-  record Answer(ResyncDecision decision, @Nullable BaseFile rest) {}
+  record Result(ResyncDecision decision, @Nullable BaseFile rest) {}
 
   private final DiskLog log;
   private final Supplier<ReplicationHistory> history;
@@ -52,10 +52,10 @@ final class BaseResumptions {
    * Decides whether a full sync can continue from the partial snapshot that the replica already
    * has.
    */
-  Answer decide(Replica replica, ResyncDecision full, ResyncSources sources) {
-    BasePart part = replica.heldPart();
+  Result decide(Replica replica, ResyncDecision full, ResyncSources sources) {
+    BasePart part = replica.partialBase();
     if (part == null || !replica.resumesBases() || !replica.wantsWholeDataset()) {
-      return new Answer(full, null);
+      return new Result(full, null);
     }
     BaseFile held = pinned(part.base().offset());
     ResyncDecision decision =
@@ -63,12 +63,12 @@ final class BaseResumptions {
             full, part, held == null ? null : held.identityUnder(part.base().id()), sources);
     if (held != null && decision.rule() == ResyncDecision.Rule.BASE_RESUMED) {
       counters.resumedBase();
-      return new Answer(decision, held.after(part));
+      return new Result(decision, held.after(part));
     }
     if (held != null) {
       held.close();
     }
-    return new Answer(decision, null);
+    return new Result(decision, null);
   }
 
   private @Nullable BaseFile pinned(long offset) {
@@ -99,7 +99,7 @@ final class BaseResumptions {
       return base;
     }
     BasePart start = Objects.requireNonNullElse(base.start(), new BasePart(identity, 0));
-    sender.line(start.announcement());
+    sender.sendLine(start.announcement());
     unloaded.announced(replica, base.offset());
     return base.after(start);
   }

@@ -39,20 +39,20 @@ final class CommandPlaces {
    * Checks that a PSYNC offset is on a command boundary. An offset that is in neither the backlog
    * nor the AOF cannot be checked. It is reported as valid, and the resync policy rejects it later.
    *
-   * @param isBetween receives the result on the executor: later if the AOF has to be read,
+   * @param onResult receives the result on the executor: later if the AOF has to be read,
    *     otherwise before this method returns
    */
-  void check(long offset, DiskLog log, Consumer<Boolean> isBetween) {
+  void check(long offset, DiskLog log, Consumer<Boolean> onResult) {
     SegmentedLog open = log.isRunning() ? log.require() : null;
     if (backlog.held().serves(offset)) {
-      isBetween.accept(isInMemory(offset));
+      onResult.accept(isBoundaryInBacklog(offset));
     } else if (open != null && open.held().serves(offset)) {
-      threads.look(() -> {
-        boolean found = isInLog(open, offset);
-        ring.submit(() -> isBetween.accept(found));
+      threads.runShortTask(() -> {
+        boolean found = isBoundaryInLog(open, offset);
+        ring.submit(() -> onResult.accept(found));
       });
     } else {
-      isBetween.accept(true);
+      onResult.accept(true);
     }
   }
 
@@ -61,7 +61,7 @@ final class CommandPlaces {
    * and CRLF precedes it. A command inside a transaction is accepted too. Ruling that out would
    * require reading the whole preceding stream.
    */
-  private boolean isInMemory(long offset) {
+  private boolean isBoundaryInBacklog(long offset) {
     long from = Math.max(backlog.held().start(), offset - LINE_END_BYTES);
     try (BacklogReader reader = backlog.openReader(from)) {
       for (long at = from; reader != null && at <= offset; at++) {
@@ -79,11 +79,11 @@ final class CommandPlaces {
     return true;
   }
 
-  private static boolean isInLog(SegmentedLog log, long offset) {
+  private static boolean isBoundaryInLog(SegmentedLog log, long offset) {
     try {
       // Detect missing segments before the resync decision relies on them.
       log.checks().checkFrom(offset);
-      return offset < log.held().start() || UnitPlaces.isBetween(log, new UnitScanner(), offset);
+      return offset < log.held().start() || UnitPlaces.isBoundary(log, new UnitScanner(), offset);
     } catch (IOException | RuntimeException e) {
       // The offset cannot be checked, so assume that it is valid. The transfer to the replica will
       // hit the same read error, and will report it.

@@ -52,5 +52,5 @@ public interface Consensus {
   }
 
   /** Called when a shutdown is cancelled. */
-  default void stay() {}
+  default void cancelLeave() {}
 }

@@ -87,7 +87,7 @@ final class DigestCommand {
     }
 
     @Override
-    public boolean isGone() {
+    public boolean isAbandoned() {
       return waiting.isOver();
     }
 

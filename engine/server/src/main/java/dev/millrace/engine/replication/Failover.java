@@ -34,15 +34,15 @@ public final class Failover {
     WAITING("waiting-for-sync"),
     IN_PROGRESS("failover-in-progress");
 
-    private final String word;
+    private final String label;
 
-    State(String word) {
-      this.word = word;
+    State(String label) {
+      this.label = label;
     }
 
     /** The name shown in INFO. */
-    public String word() {
-      return word;
+    public String label() {
+      return label;
     }
   }
 
@@ -74,7 +74,7 @@ public final class Failover {
     return state;
   }
 
-  public boolean isUnderWay() {
+  public boolean isInProgress() {
     return state != State.NONE;
   }
 
@@ -86,7 +86,7 @@ public final class Failover {
    * @param force whether to fail over anyway at the timeout, instead of aborting
    */
   void request(@Nullable ReplicaOf wanted, long timeoutMillis, boolean force) {
-    if (isUnderWay()) {
+    if (isInProgress()) {
       throw new CommandError("ERR FAILOVER already in progress.");
     }
     if (role.link() != null) {
@@ -113,13 +113,13 @@ public final class Failover {
     }
     LOG.info("FAILOVER requested to {}", wanted == null ? "any replica" : name(wanted));
     target = wanted;
-    deadlineMillis = timeoutMillis == 0 ? 0 : saturated(clockMillis.getAsLong(), timeoutMillis);
+    deadlineMillis = timeoutMillis == 0 ? 0 : saturatedAdd(clockMillis.getAsLong(), timeoutMillis);
     forced = force;
     state = State.WAITING;
     clients.pauses().holdWrites(Pauses.Holder.FAILOVER, true);
   }
 
-  private static long saturated(long now, long more) {
+  private static long saturatedAdd(long now, long more) {
     return more > Long.MAX_VALUE - now ? Long.MAX_VALUE : now + more;
   }
 
@@ -128,7 +128,7 @@ public final class Failover {
    * is promoted again under a new replication ID.
    */
   void abort() {
-    if (!isUnderWay()) {
+    if (!isInProgress()) {
       throw new CommandError("ERR No failover in progress.");
     }
     abort("aborted by command");
@@ -152,7 +152,7 @@ public final class Failover {
   }
 
   /** Handles the target's reply to PSYNC … FAILOVER. */
-  private void answered(boolean accepted) {
+  private void onPsyncReply(boolean accepted) {
     if (state != State.IN_PROGRESS) {
       return;
     }
@@ -182,7 +182,7 @@ public final class Failover {
       }
       return;
     }
-    if (isHopeless()) {
+    if (lacksWritableTarget()) {
       abort("the target cannot accept writes; see replica_write_obstacle in its INFO");
       return;
     }
@@ -196,7 +196,7 @@ public final class Failover {
    * Whether waiting is pointless: possible failover targets are connected, but none of them could
    * accept writes as a master.
    */
-  private boolean isHopeless() {
+  private boolean lacksWritableTarget() {
     List<Replica> candidates =
         replication.replicas().attached().stream()
             .filter(one -> one.isServer() && (target == null || target.equals(one.announced())))
@@ -223,7 +223,7 @@ public final class Failover {
     LOG.info("FAILOVER to {} at offset {}", name(to), replication.offset());
     state = State.IN_PROGRESS;
     target = to;
-    role.handOver(to, this::answered);
+    role.handOver(to, this::onPsyncReply);
   }
 
   private static String name(ReplicaOf replica) {

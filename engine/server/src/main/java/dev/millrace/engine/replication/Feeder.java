@@ -32,7 +32,7 @@ public final class Feeder implements EventHandler<StreamEvent> {
 
   private final CopyOnWriteArrayList<ReplicaSender> senders = new CopyOnWriteArrayList<>();
   private final LongSupplier writtenOffset;
-  private final Runnable hurryJournal;
+  private final Runnable wakeJournal;
   private volatile Order order = Order.AFTER_JOURNAL;
   private @Nullable Pace pace;
 
@@ -42,17 +42,17 @@ public final class Feeder implements EventHandler<StreamEvent> {
    * @param writtenOffset the journal's offset; {@link Long#MAX_VALUE} if replicas need not wait for
    *     it
    */
-  Feeder(LongSupplier writtenOffset, Runnable hurryJournal) {
+  Feeder(LongSupplier writtenOffset, Runnable wakeJournal) {
     this.writtenOffset = writtenOffset;
-    this.hurryJournal = hurryJournal;
+    this.wakeJournal = wakeJournal;
   }
 
   /**
    * Sets the {@link Pace} through which the feeder thread is woken early. Call before the stream
    * ring starts.
    */
-  void pacedBy(Pace given) {
-    pace = given;
+  void pacedBy(Pace value) {
+    pace = value;
   }
 
   void order(Order next) {
@@ -68,11 +68,11 @@ public final class Feeder implements EventHandler<StreamEvent> {
    * Wakes the thread that feeds the replicas, because a client is waiting for replication. Any
    * thread.
    */
-  void hurry() {
+  void wakeUp() {
     if (limit() != Long.MAX_VALUE) {
-      hurryJournal.run();
+      wakeJournal.run();
     } else if (pace != null) {
-      pace.hurry();
+      pace.wakeUp();
     }
   }
 

@@ -14,14 +14,14 @@ import java.util.function.LongSupplier;
  */
 final class FeederPacing implements Periodic {
   /** How long the feeder or journal thread may sleep while no replica depends on that thread. */
-  private static final long IDLE_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long IDLE_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
    * Under heavy writes, data for replicas is collected for this long, so that it goes out in fewer,
    * larger socket writes. Redis delays it at least as long under the same load, by one event loop
    * iteration.
    */
-  private static final long BUSY_NAP_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
+  private static final long BUSY_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** The threshold for heavy writes: about 25 commands per millisecond. */
   private static final long BUSY_BYTES_PER_MILLI = 1024;
@@ -82,13 +82,13 @@ final class FeederPacing implements Periodic {
     boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);
 
-    long napNanos = isBusy && !isSynchronous ? BUSY_NAP_NANOS : 0;
+    long lingerNanos = isBusy && !isSynchronous ? BUSY_LINGER_NANOS : 0;
     if (replication.replicas().isEmpty()) {
-      napNanos = IDLE_NAP_NANOS;
+      lingerNanos = IDLE_LINGER_NANOS;
     }
     boolean journalFeeds = feeder.limit() != Long.MAX_VALUE;
-    pace.napNanos(journalFeeds ? IDLE_NAP_NANOS : napNanos);
-    store.replicasWait(journalFeeds ? napNanos : IDLE_NAP_NANOS);
+    pace.napNanos(journalFeeds ? IDLE_LINGER_NANOS : lingerNanos);
+    store.limitLinger(journalFeeds ? lingerNanos : IDLE_LINGER_NANOS);
     if (!journalFeeds) {
       // Replicas need not wait for AOF writes now, for example because the disk has stalled or is
       // full. Send them any data that was held back.

@@ -32,7 +32,7 @@ final class FrameRing implements AutoCloseable {
   private final Runnable release = this::release;
 
   /** A reference count: one per unsent frame, plus one until {@link #close}. */
-  private final AtomicInteger users = new AtomicInteger(1);
+  private final AtomicInteger refCount = new AtomicInteger(1);
 
   FrameRing(Connection connection, LinkCompression counts) throws IOException {
     this.connection = connection;
@@ -44,7 +44,7 @@ final class FrameRing implements AutoCloseable {
    * compressed size. The connection must be writable.
    */
   int write(ByteBuffer plain) {
-    if (users.get() == 1 || ring.remaining() < FrameEncoder.ENCODED_BYTES_MAX) {
+    if (refCount.get() == 1 || ring.remaining() < FrameEncoder.ENCODED_BYTES_MAX) {
       ring.clear();
     }
     int start = ring.position();
@@ -52,13 +52,13 @@ final class FrameRing implements AutoCloseable {
     encoder.frame(plain, ring);
     int frameBytes = ring.position() - start;
     counts.count(plainBytes, frameBytes);
-    users.incrementAndGet();
+    refCount.incrementAndGet();
     connection.write(ring.slice(start, frameBytes), release);
     return frameBytes;
   }
 
   private void release() {
-    if (users.decrementAndGet() == 0) {
+    if (refCount.decrementAndGet() == 0) {
       memory.close();
     }
   }

@@ -31,13 +31,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FullSyncs implements Slice {
   /** Callbacks for a replica that is waiting for the base snapshot of its full sync. */
-  interface Waiting {
+  interface Waiter {
     /**
      * Reports the offset of the base that the replica will get.
      *
      * @param database the database selected at that offset, or {@link Bases#UNKNOWN_DATABASE}
      */
-    void cut(long offset, int database);
+    void snapshotAt(long offset, int database);
 
     /** Whether the replica must be told which database is selected at the snapshot's offset. */
     default boolean mustKnowDatabase() {
@@ -48,7 +48,7 @@ public final class FullSyncs implements Slice {
      * Whether the client wants only the RDB, without the replication stream. Such a client cannot
      * catch up afterwards, so its RDB must include every write made before its request.
      */
-    default boolean getsNoStream() {
+    default boolean isRdbOnly() {
       return false;
     }
 
@@ -66,10 +66,10 @@ public final class FullSyncs implements Slice {
    * snapshot began. The replica gets those writes right after the snapshot. If more was written,
    * the replica waits for the next snapshot.
    */
-  private static final long SHARED_DESPITE_BYTES = 1 << 20;
+  private static final long SHARE_GAP_BYTES_MAX = 1 << 20;
 
   /** A waiting replica and the replication offset at the time of its request. */
-  private record Asked(Waiting waiting, long offset) {}
+  private record Pending(Waiter waiter, long offset) {}
 
   /** Where the dataset for a full sync comes from, in order of preference. */
   private enum Source {
@@ -86,7 +86,7 @@ public final class FullSyncs implements Slice {
   private final LogKeeper keeper;
   private final BaseRequests requests;
   private final BooleanSupplier mayTakeBase;
-  private final List<Asked> queue = new ArrayList<>();
+  private final List<Pending> queue = new ArrayList<>();
 
   /**
    * Where to get the next snapshot. After a failure, this advances to the next {@link Source}.
@@ -131,7 +131,7 @@ public final class FullSyncs implements Slice {
   }
 
   /** Starts an AOF if there is none, in case a replica falls behind the backlog. */
-  void keepLog() {
+  void ensureLog() {
     if (!log.isRunning()) {
       requests.startForReplicas();
     }
@@ -143,43 +143,43 @@ public final class FullSyncs implements Slice {
   }
 
   /** Builds an empty RDB whose header has the given replication offset. */
-  byte[] noKeys(long offset) {
-    return bases.ofNoKeys(offset);
+  byte[] emptyRdb(long offset) {
+    return bases.emptyRdb(offset);
   }
 
   /**
    * Builds an RDB with only the function libraries. Its header has the given replication offset.
    */
-  byte[] functions(long offset) {
-    return bases.ofFunctions(offset);
+  byte[] functionsRdb(long offset) {
+    return bases.functionsOnlyRdb(offset);
   }
 
   /**
-   * Requests a base. {@code waiting} is notified immediately or after a snapshot finishes.
+   * Requests a base. {@code waiter} is notified immediately or after a snapshot finishes.
    *
    * @param rest the remainder of a base that the replica is resuming; null if it needs a whole base
    */
-  void request(Waiting waiting, @Nullable BaseFile rest) {
+  void request(Waiter waiter, @Nullable BaseFile rest) {
     if (rest == null) {
-      queue.add(new Asked(waiting, stream.changesEnd()));
+      queue.add(new Pending(waiter, stream.changesEnd()));
     } else {
-      waiting.cut(rest.offset(), bases.databaseAt(rest.offset()));
-      waiting.ready(rest);
+      waiter.snapshotAt(rest.offset(), bases.databaseAt(rest.offset()));
+      waiter.ready(rest);
     }
   }
 
   @Override
   public boolean run(long nowMillis) {
-    if (queue.isEmpty() || (snapshots.isRunning() && !bases.isTaking())) {
+    if (queue.isEmpty() || (snapshots.isRunning() && !bases.isJoinable())) {
       return false;
     }
     if (!log.isRunning()) {
-      keepLog();
+      ensureLog();
       return false;
     }
-    if (bases.isTaking()) {
+    if (bases.isJoinable()) {
       joinRunningBase();
-    } else if (serveNewest(queue.getFirst().waiting, false)) {
+    } else if (serveNewest(queue.getFirst().waiter, false)) {
       queue.removeFirst();
     } else if (mayTakeBase.getAsBoolean()) {
       serveAnother(log.require(), nowMillis);
@@ -188,13 +188,13 @@ public final class FullSyncs implements Slice {
   }
 
   private void serveAnother(SegmentedLog open, long nowMillis) {
-    Waiting first = queue.getFirst().waiting;
+    Waiter first = queue.getFirst().waiter;
     boolean isWritable = !keeper.isFailing();
     boolean lacksDisk = !isWritable || !bases.isLikelyToFit(open);
     Source next = source == Source.NEW_BASE && lacksDisk ? Source.MEMORY : source;
     if (next == Source.OLD_BASE) {
       source = Source.NEW_BASE;
-      if (!first.getsNoStream() && serveNewest(first, true)) {
+      if (!first.isRdbOnly() && serveNewest(first, true)) {
         queue.removeFirst();
         return;
       }
@@ -204,10 +204,10 @@ public final class FullSyncs implements Slice {
     }
     if (next == Source.NEW_BASE) {
       if (requests.startForFullSync(nowMillis)) {
-        bases.join(new BaseListener(queue.removeFirst().waiting));
+        bases.join(new BaseListener(queue.removeFirst().waiter));
       }
     } else if (!inMemory.isBusy()) {
-      List<Waiting> all = queue.stream().map(Asked::waiting).toList();
+      List<Waiter> all = queue.stream().map(Pending::waiter).toList();
       queue.clear();
       inMemory.serve(
           open,
@@ -218,17 +218,17 @@ public final class FullSyncs implements Slice {
   }
 
   private void joinRunningBase() {
-    long cut = bases.cutOffset();
-    for (Asked asked : List.copyOf(queue)) {
-      long missing = asked.offset - cut;
-      if (missing <= (asked.waiting.getsNoStream() ? 0 : SHARED_DESPITE_BYTES)) {
-        queue.remove(asked);
-        bases.join(new BaseListener(asked.waiting));
+    long snapshotOffset = bases.cutOffset();
+    for (Pending pending : List.copyOf(queue)) {
+      long missing = pending.offset - snapshotOffset;
+      if (missing <= (pending.waiter.isRdbOnly() ? 0 : SHARE_GAP_BYTES_MAX)) {
+        queue.remove(pending);
+        bases.join(new BaseListener(pending.waiter));
       }
     }
   }
 
-  private boolean serveNewest(Waiting waiting, boolean evenIfOld) {
+  private boolean serveNewest(Waiter waiter, boolean evenIfOld) {
     List<BaseInfo> all = bases();
     if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
@@ -243,32 +243,32 @@ public final class FullSyncs implements Slice {
       return false;
     }
     int database = bases.databaseAt(newest.offset());
-    if (database == Bases.UNKNOWN_DATABASE && waiting.mustKnowDatabase()) {
+    if (database == Bases.UNKNOWN_DATABASE && waiter.mustKnowDatabase()) {
       return false;
     }
     Pin pin = log.require().pinForReader(newest.offset());
     if (pin == null) {
       return false;
     }
-    waiting.cut(newest.offset(), database);
-    waiting.ready(BaseFile.of(log.require(), newest, pin));
+    waiter.snapshotAt(newest.offset(), database);
+    waiter.ready(BaseFile.of(log.require(), newest, pin));
     return true;
   }
 
   private final class BaseListener implements Bases.Listener {
-    private final Waiting waiting;
+    private final Waiter waiter;
     private @Nullable Pin pin;
 
-    BaseListener(Waiting waiting) {
-      this.waiting = waiting;
+    BaseListener(Waiter waiter) {
+      this.waiter = waiter;
     }
 
     @Override
-    public void cut(long offset) {
+    public void snapshotAt(long offset) {
       // The replica will need all writes after the snapshot, so protect them from deletion now (law
       // L4). The pin is later passed to the transfer that sends the snapshot.
       pin = log.require().pinForReader(offset);
-      waiting.cut(offset, bases.databaseAt(offset));
+      waiter.snapshotAt(offset, bases.databaseAt(offset));
     }
 
     @Override
@@ -280,11 +280,11 @@ public final class FullSyncs implements Slice {
     public void adopted(BaseInfo base) {
       Pin kept = pin;
       if (kept == null) {
-        waiting.failed("the AOF no longer reaches back to the base at offset " + base.offset());
+        waiter.failed("the AOF no longer reaches back to the base at offset " + base.offset());
         return;
       }
       source = Source.NEW_BASE;
-      waiting.ready(BaseFile.of(log.require(), base, kept));
+      waiter.ready(BaseFile.of(log.require(), base, kept));
     }
 
     @Override
@@ -295,7 +295,7 @@ public final class FullSyncs implements Slice {
       if (bases.lastFailed()) {
         source = Source.MEMORY;
       }
-      waiting.failed(reason);
+      waiter.failed(reason);
     }
   }
 }

@@ -31,11 +31,11 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
     String refusal = null;
     for (Replica replica : candidates) {
       if (replica.isServer() && replica.state() == Replica.State.ONLINE) {
-        String obstacle = obstacle(replica, acceptsLag);
-        if (obstacle == null) {
+        String unfitReason = unfitReason(replica, acceptsLag);
+        if (unfitReason == null) {
           return;
         }
-        refusal = "FAILOVER target replica is not ready: " + replica.name() + " " + obstacle;
+        refusal = "FAILOVER target replica is not ready: " + replica.name() + " " + unfitReason;
       }
     }
     if (refusal != null) {
@@ -44,7 +44,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
     }
   }
 
-  private @Nullable String obstacle(Replica replica, boolean acceptsLag) {
+  private @Nullable String unfitReason(Replica replica, boolean acceptsLag) {
     if (!replica.isWritable()) {
       return "cannot accept writes; see replica_write_obstacle in its INFO. REPLICAOF NO ONE on"
           + " it promotes it anyway.";

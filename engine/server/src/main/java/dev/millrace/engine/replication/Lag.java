@@ -13,7 +13,7 @@ import dev.millrace.aof.retention.Headroom;
 record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headroom) {
   // A replica that lags by less than this counts as caught up. Some lag is normal, because replicas
   // acknowledge only once a second.
-  static final long KEEPS_UP_MILLIS = 3000;
+  static final long CAUGHT_UP_MILLIS = 3000;
   private static final long FALLS_BEHIND_MILLIS = 10_000;
 
   /** Lag growth up to this rate is ignored, because an idle master's PINGs can cause it. */
@@ -32,12 +32,12 @@ record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headro
    * Seconds until the replica is disconnected if its lag keeps growing at this rate, or {@link
    * Outlook#UNLIMITED}.
    */
-  long leftSeconds() {
+  long remainingSeconds() {
     return isGrowing() ? (long) (headroom.bytes() / growthBytesPerSecond) : Outlook.UNLIMITED;
   }
 
   private boolean isGrowing() {
-    return millis >= KEEPS_UP_MILLIS && growthBytesPerSecond > IDLE_BYTES_PER_SECOND;
+    return millis >= CAUGHT_UP_MILLIS && growthBytesPerSecond > IDLE_BYTES_PER_SECOND;
   }
 
   /**
@@ -45,7 +45,7 @@ record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headro
    * has caught up.
    */
   State stateAfter(State reported) {
-    if (millis < KEEPS_UP_MILLIS) {
+    if (millis < CAUGHT_UP_MILLIS) {
       return State.KEEPING_UP;
     }
     if (isGrowing() && headroom.bytesShare() < Outlook.AT_RISK_SHARE) {

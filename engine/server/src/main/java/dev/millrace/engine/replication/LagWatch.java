@@ -84,7 +84,7 @@ final class LagWatch {
       }
       // Do not warn about a replica that has just reconnected: it has had no time to acknowledge
       // anything.
-      if (Math.abs(nowMillis - trend.attachedMillis) >= Lag.KEEPS_UP_MILLIS) {
+      if (Math.abs(nowMillis - trend.attachedMillis) >= Lag.CAUGHT_UP_MILLIS) {
         report(replica, trend, of(replica, nowMillis));
       }
     }
@@ -96,7 +96,7 @@ final class LagWatch {
    */
   private void restartTimes(long nowMillis) {
     timesId = replication.history().id();
-    times.forgetFrom(0);
+    times.discardFrom(0);
     measuredFrom = replication.offset();
     long nowNanos = environment.nanoTime();
     SegmentedLog log = replication.log().log();
@@ -169,7 +169,7 @@ final class LagWatch {
         lag.millis() / SECOND_MILLIS,
         InfoWriter.human((long) lag.growthBytesPerSecond()),
         InfoWriter.human(lag.headroom().bytes()),
-        lag.leftSeconds(),
+        lag.remainingSeconds(),
         lag.headroom().setting().isEmpty()
             ? "free space on the volume"
             : "let the server keep an AOF on disk");

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** The state of the link to a master. Any thread. */
 public interface LinkStatus {
   /** The state as ROLE names it. */
-  String stateWord();
+  String stateName();
 
   /** Whether the replication stream is flowing. */
   boolean isConnected();
@@ -28,7 +28,7 @@ public interface LinkStatus {
    * When replication stream data last arrived from the master, by {@code System.nanoTime()}; 0 if
    * none has arrived.
    */
-  long heardNanos();
+  long lastReceivedNanos();
 
   /**
    * The auxiliary RDB fields of the latest full sync; null if there was none since the last call.

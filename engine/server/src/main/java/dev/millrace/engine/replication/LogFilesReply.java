@@ -17,7 +17,7 @@ final class LogFilesReply {
     SegmentedLog log = replication.log().log();
     reply.map(FIELDS);
     field(reply, "offset", replication.offset());
-    field(reply, "memory-from", replication.held().start());
+    field(reply, "memory-from", replication.backlogRange().start());
     field(reply, "written", log == null ? 0 : log.writtenOffset());
     field(reply, "durable", log == null ? 0 : log.durableOffset());
     reply.bulk("bases");

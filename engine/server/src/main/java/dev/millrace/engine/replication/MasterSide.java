@@ -49,7 +49,7 @@ public final class MasterSide implements AutoCloseable {
     ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
     LongSupplier written = storage.keeper()::sendableOffset;
-    Feeder feeder = new Feeder(written, store::hurryJournal);
+    Feeder feeder = new Feeder(written, store::wakeJournal);
     Pace pace = store.addConsumer("feeder", feeder);
     feeder.pacedBy(pace);
     store.log().afterWrite(feeder::feed);
@@ -66,7 +66,7 @@ public final class MasterSide implements AutoCloseable {
                 store.stream(),
                 store.position(),
                 transfers,
-                SystemMemory.HERE::availableBytes),
+                SystemMemory.CURRENT::availableBytes),
             storage.snapshots(),
             store.log(),
             store.stream(),
@@ -94,7 +94,7 @@ public final class MasterSide implements AutoCloseable {
             replication,
             new ReplicasOnDisk(
                 new ReplicasFile(config.persistence.logDirectory()), saver, core.clock()),
-            () -> config.mode().keepsData() && storage.keptLog().isWanted(),
+            () -> config.mode().hasDataset() && storage.keptLog().isAppendonlyOn(),
             settings.replBacklogSize::value);
   }
 
@@ -104,8 +104,8 @@ public final class MasterSide implements AutoCloseable {
    *
    * @param resyncs the earlier resync decisions
    */
-  public void remember(List<ResyncEntry> resyncs) {
-    replication.audit().remember(resyncs);
+  public void restore(List<ResyncEntry> resyncs) {
+    replication.audit().restore(resyncs);
     absences.restore(core.clock().refresh());
   }
 
@@ -155,7 +155,7 @@ public final class MasterSide implements AutoCloseable {
   /** The replicas that a shutdown waits for. */
   public ReplicasAtEnd replicasAtEnd(Failover failover) {
     return new ReplicasAtEnd(
-        replication.replicas(), replication::offset, replication::consensus, failover::isUnderWay);
+        replication.replicas(), replication::offset, replication::consensus, failover::isInProgress);
   }
 
   /**
@@ -184,7 +184,7 @@ public final class MasterSide implements AutoCloseable {
   private StreamPosition position(Role role, long askedOffset) {
     // Answer as a master if there is no link to a master. The exception is during loading, when a
     // replica has not created its link yet.
-    return role.link() == null && !core.loading().isUnderWay()
+    return role.link() == null && !core.loading().isInProgress()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);
   }
@@ -192,12 +192,12 @@ public final class MasterSide implements AutoCloseable {
   /**
    * The Replication section of INFO.
    *
-   * @param ofReplica writes the fields that only a replica has
+   * @param replicaFields writes the fields that only a replica has
    */
-  public InfoSection infoSection(Role role, Failover failover, InfoSection.Fields ofReplica) {
+  public InfoSection infoSection(Role role, Failover failover, InfoSection.Fields replicaFields) {
     ReplicationFacts facts =
         new ReplicationFacts(
-            replication, absences, lags, minReplicas, failover, role, ofReplica, core.clock());
+            replication, absences, lags, minReplicas, failover, role, replicaFields, core.clock());
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 

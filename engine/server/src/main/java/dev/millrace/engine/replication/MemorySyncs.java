@@ -39,7 +39,7 @@ final class MemorySyncs {
   private final LongSupplier availableBytes;
 
   /** The number of full syncs that still use the snapshot; decremented by any thread. */
-  private final AtomicInteger users = new AtomicInteger();
+  private final AtomicInteger refCount = new AtomicInteger();
 
   /**
    * Starts without a snapshot.
@@ -61,7 +61,7 @@ final class MemorySyncs {
 
   /** Whether the last snapshot is still being written or sent. */
   boolean isBusy() {
-    return users.get() > 0;
+    return refCount.get() > 0;
   }
 
   /**
@@ -71,7 +71,7 @@ final class MemorySyncs {
    */
   void serve(
       SegmentedLog log,
-      List<FullSyncs.Waiting> replicas,
+      List<FullSyncs.Waiter> replicas,
       Consumer<SnapshotOutcome.Result> whenEnded) {
     LOG.warn(
         "The AOF's volume cannot take a new base: writing the snapshot for a full sync to memory");
@@ -83,9 +83,9 @@ final class MemorySyncs {
     stream.publish();
     long offset = position.offset();
     MemoryBase base = new MemoryBase(availableBytes);
-    users.set(replicas.size());
+    refCount.set(replicas.size());
     List<Share> shares = new ArrayList<>();
-    for (FullSyncs.Waiting replica : replicas) {
+    for (FullSyncs.Waiter replica : replicas) {
       shares.add(new Share(replica, base, Objects.requireNonNull(log.pinForReader(offset))));
     }
     int database =
@@ -96,7 +96,7 @@ final class MemorySyncs {
               whenEnded.accept(outcome.result());
               shares.forEach(share -> share.ended(offset, outcome));
             });
-    replicas.forEach(replica -> replica.cut(offset, database));
+    replicas.forEach(replica -> replica.snapshotAt(offset, database));
   }
 
   /**
@@ -104,12 +104,12 @@ final class MemorySyncs {
    * snapshot.
    */
   private final class Share implements BaseFile.Content {
-    private final FullSyncs.Waiting replica;
+    private final FullSyncs.Waiter replica;
     private final MemoryBase base;
     private final Pin pin;
     private final AtomicBoolean isReleased = new AtomicBoolean();
 
-    Share(FullSyncs.Waiting replica, MemoryBase base, Pin pin) {
+    Share(FullSyncs.Waiter replica, MemoryBase base, Pin pin) {
       this.replica = replica;
       this.base = base;
       this.pin = pin;
@@ -132,8 +132,8 @@ final class MemorySyncs {
 
     @Override
     public void release() {
-      if (!isReleased.getAndSet(true) && users.decrementAndGet() == 0) {
-        threads.look(this::free);
+      if (!isReleased.getAndSet(true) && refCount.decrementAndGet() == 0) {
+        threads.runShortTask(this::free);
       }
     }
 

@@ -15,8 +15,8 @@ import dev.millrace.engine.pubsub.MessageRoute;
  */
 record MessagesInStream(Replication replication) implements MessageRoute {
   @Override
-  public void passOn(Call call, boolean toShard) {
-    if (replication.replicas().haveComeBefore()) {
+  public void forward(Call call, boolean toShard) {
+    if (replication.replicas().anyEverAttached()) {
       call.propagateAnyway();
     }
   }

@@ -281,17 +281,17 @@ public final class MillraceCommand implements CommandGroup {
     reply.bulk("replica");
     reply.bulk(decision.replica());
     reply.bulk("asked-id");
-    reply.bulk(decision.askedId());
+    reply.bulk(decision.requestedId());
     reply.bulk("asked-offset");
-    reply.integer(decision.askedStart());
+    reply.integer(decision.requestedStart());
     reply.bulk("memory");
     range(reply, decision.memory());
     reply.bulk("log");
     range(reply, decision.log());
     reply.bulk("outcome");
-    reply.bulk(word(decision.outcome()));
+    reply.bulk(label(decision.outcome()));
     reply.bulk("rule");
-    reply.bulk(word(decision.rule()));
+    reply.bulk(label(decision.rule()));
     reply.bulk("setting");
     reply.bulk(decision.setting());
     reply.bulk("bytes");
@@ -313,7 +313,7 @@ public final class MillraceCommand implements CommandGroup {
   }
 
   /** An enum constant in lower case with hyphens, such as {@code from-log}. */
-  static String word(Enum<?> value) {
+  static String label(Enum<?> value) {
     return value.name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
@@ -322,9 +322,9 @@ public final class MillraceCommand implements CommandGroup {
     ResyncDecision decision = entry.decision();
     ResyncEnd end = entry.end();
     return "outcome="
-        + word(decision.outcome())
+        + label(decision.outcome())
         + ",rule="
-        + word(decision.rule())
+        + label(decision.rule())
         + ",setting="
         + decision.setting()
         + ",state="
@@ -341,6 +341,6 @@ public final class MillraceCommand implements CommandGroup {
     if (end != null) {
       return end.complete() ? "done" : "broken-off";
     }
-    return entry.isUnderWay() ? "under-way" : "unknown";
+    return entry.isInProgress() ? "under-way" : "unknown";
   }
 }

@@ -17,12 +17,12 @@ import org.slf4j.LoggerFactory;
  */
 public final class MinReplicas {
   private static final Logger LOG = LoggerFactory.getLogger(MinReplicas.class);
-  private static final long WARN_AGAIN_MILLIS = 60_000;
+  private static final long WARN_INTERVAL_MILLIS = 60_000;
 
   private final List<Replica> attached;
   private final ToLongFunction<Replica> lagMillis;
   private final ReplicationSettings settings;
-  private final Cooldown warning = new Cooldown(WARN_AGAIN_MILLIS);
+  private final Cooldown warning = new Cooldown(WARN_INTERVAL_MILLIS);
 
   /**
    * Creates the check over {@code replicas}.
@@ -37,7 +37,7 @@ public final class MinReplicas {
 
   /** Returns the NOREPLICAS error if there are too few good replicas; otherwise null. */
   public @Nullable String refusal(long nowMillis) {
-    if (!isOn() || good(nowMillis) >= settings.minReplicasToWrite.value()) {
+    if (!isOn() || goodCount(nowMillis) >= settings.minReplicasToWrite.value()) {
       return null;
     }
     warnOfLag(nowMillis);
@@ -49,7 +49,7 @@ public final class MinReplicas {
   }
 
   /** The number of replicas that count toward {@code min-replicas-to-write}. */
-  int good(long nowMillis) {
+  int goodCount(long nowMillis) {
     int count = 0;
     for (int i = 0; i < attached.size(); i++) {
       Replica replica = attached.get(i);

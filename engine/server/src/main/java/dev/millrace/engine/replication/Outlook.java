@@ -14,20 +14,20 @@ import org.jspecify.annotations.Nullable;
  *
  * @param rule the rule that would decide the replica's PSYNC
  * @param missedBytes the stream bytes that the replica has not acknowledged
- * @param leftBytes a lower bound on how many more bytes the replica can miss
- * @param leftSeconds the time left at the current write rate, or {@link #UNLIMITED}
- * @param leftShare the unused fraction of the size or time limit, from 0 to 1
+ * @param remainingBytes a lower bound on how many more bytes the replica can miss
+ * @param remainingSeconds the time left at the current write rate, or {@link #UNLIMITED}
+ * @param remainingShare the unused fraction of the size or time limit, from 0 to 1
  * @param setting the directive that would allow a longer absence; empty if none would
  */
 record Outlook(
     ResyncDecision.Rule rule,
     long missedBytes,
-    long leftBytes,
-    long leftSeconds,
-    double leftShare,
+    long remainingBytes,
+    long remainingSeconds,
+    double remainingShare,
     String setting) {
 
-  /** The value of {@code leftSeconds} when there are no writes and no time limit applies. */
+  /** The value of {@code remainingSeconds} when there are no writes and no time limit applies. */
   static final long UNLIMITED = -1;
 
   static final double AT_RISK_SHARE = 0.5;
@@ -85,7 +85,7 @@ record Outlook(
     boolean isOnDisk = onDisk != null && log != null && offset >= log.start();
     Headroom disk = onDisk != null && isOnDisk ? onDisk.limitedBy(gap) : memory;
     String timeSetting = ResyncPolicy.RETENTION_TIME_SETTING;
-    if (isOnDisk && grace != null && isLonger(grace.limitedBy(gap), disk, bytesPerSecond)) {
+    if (isOnDisk && grace != null && prefersGrace(grace.limitedBy(gap), disk, bytesPerSecond)) {
       disk = grace.limitedBy(gap);
       timeSetting = Grace.SETTING;
     }
@@ -106,7 +106,7 @@ record Outlook(
    * True if the replica has used more than half of an ordinary limit, and the grace period gives it
    * more time.
    */
-  private static boolean isLonger(Headroom grace, Headroom ordinary, double bytesPerSecond) {
+  private static boolean prefersGrace(Headroom grace, Headroom ordinary, double bytesPerSecond) {
     return Math.min(ordinary.bytesShare(), ordinary.millisShare()) < AT_RISK_SHARE
         && seconds(grace, bytesPerSecond) > seconds(ordinary, bytesPerSecond);
   }
@@ -122,7 +122,7 @@ record Outlook(
     if (rule != ResyncDecision.Rule.IN_BACKLOG && rule != ResyncDecision.Rule.IN_LOG) {
       return State.LOST;
     }
-    return leftShare < AT_RISK_SHARE ? State.AT_RISK : State.RESUMABLE;
+    return remainingShare < AT_RISK_SHARE ? State.AT_RISK : State.RESUMABLE;
   }
 
   /**
@@ -132,7 +132,7 @@ record Outlook(
    */
   State stateAfter(State reported) {
     State now = state();
-    boolean isBarelySafe = now == State.RESUMABLE && leftShare < SAFE_AGAIN_SHARE;
+    boolean isBarelySafe = now == State.RESUMABLE && remainingShare < SAFE_AGAIN_SHARE;
     return isBarelySafe && reported != State.RESUMABLE ? State.AT_RISK : now;
   }
 }

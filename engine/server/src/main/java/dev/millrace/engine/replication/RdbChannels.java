@@ -96,13 +96,13 @@ final class RdbChannels {
   }
 
   /** Asks a replica to request the base over a second connection. */
-  void invite(Replica main, ReplicaSender sender) {
+  void offerChannel(Replica main, ReplicaSender sender) {
     main.state(Replica.State.WAIT_CHANNEL);
-    sender.line("+RDBCHANNELSYNC " + main.client().id() + "\r\n");
+    sender.sendLine("+RDBCHANNELSYNC " + main.client().id() + "\r\n");
   }
 
   /** Pairs an RDB connection with the main connection that has this client ID. */
-  void introduce(Replica channel, long mainClientId) {
+  void pairByMainId(Replica channel, long mainClientId) {
     Client client = clients.byId(mainClientId);
     if (client == null
         || !(client.replica() instanceof Replica main)
@@ -110,11 +110,11 @@ final class RdbChannels {
         || main.channel() != null) {
       throw new CommandError("ERR Unrecognized RDB client id: " + mainClientId);
     }
-    channel.secondOf(main);
+    channel.pairWith(main);
   }
 
   /** Pairs a Valkey replica's main connection with the RDB connection that has this client ID. */
-  void introduceSecond(Replica main, long channelClientId) {
+  void pairByChannelId(Replica main, long channelClientId) {
     Client client = clients.byId(channelClientId);
     if (client == null
         || !(client.replica() instanceof Replica channel)
@@ -123,7 +123,7 @@ final class RdbChannels {
         || channel.main() != null) {
       throw new CommandError("ERR Unrecognized RDB client id " + channelClientId);
     }
-    channel.secondOf(main);
+    channel.pairWith(main);
     linkToMain(channel);
     main.resync(channel.resync());
     channel.resync(null);
@@ -137,7 +137,7 @@ final class RdbChannels {
     Replica main = channel.main();
     ReplicaSender sender = channel.sender();
     if (main != null && sender != null) {
-      sender.isSecondTo(main.client().connection());
+      sender.pairWith(main.client().connection());
     }
   }
 
@@ -170,13 +170,13 @@ final class RdbChannels {
     long offset = backlog.held().end();
     byte[] rdb =
         channel.wantedPart() == Replica.Part.FUNCTIONS
-            ? fullSyncs.functions(offset)
-            : fullSyncs.noKeys(offset);
-    sender.line(announcement.line(offset, 0) + "$" + rdb.length + "\r\n");
+            ? fullSyncs.functionsRdb(offset)
+            : fullSyncs.emptyRdb(offset);
+    sender.sendLine(announcement.line(offset, 0) + "$" + rdb.length + "\r\n");
     sender.bytes(rdb, () -> progressOf(channel).baseEnded(sender, true));
   }
 
-  private final class BaseRequest implements FullSyncs.Waiting {
+  private final class BaseRequest implements FullSyncs.Waiter {
     private final Replica channel;
     private final ReplicaSender sender;
     private final Announcement announcement;
@@ -193,13 +193,13 @@ final class RdbChannels {
     }
 
     @Override
-    public boolean getsNoStream() {
+    public boolean isRdbOnly() {
       return channel.main() == null && channel.request() != Replica.Request.DATASET_FOR_ANOTHER;
     }
 
     @Override
-    public void cut(long offset, int database) {
-      sender.line(announcement.line(offset, database));
+    public void snapshotAt(long offset, int database) {
+      sender.sendLine(announcement.line(offset, database));
       Replica main = channel.main();
       ReplicaSender stream = main == null ? null : main.sender();
       if (main == null || stream == null || stream.isClosed()) {
@@ -222,10 +222,10 @@ final class RdbChannels {
       Replica main = channel.main();
       ResyncAudit.Entry resync = main == null ? channel.resync() : main.resync();
       if (resync != null) {
-        resync.sends(base);
+        resync.recordBase(base);
       }
       BaseFile announced = resumptions.announce(main == null ? channel : main, sender, base);
-      sender.sendOnly(announced, main != null && main.readsValkeyFormat() ? main : channel);
+      sender.sendBaseOnly(announced, main != null && main.readsValkeyFormat() ? main : channel);
     }
 
     @Override
@@ -245,7 +245,7 @@ final class RdbChannels {
     @Override
     public void baseEnded(ReplicaSender sender, boolean sent) {
       ring.submit(() -> {
-        if (!isSentDatasetAlone(channel)) {
+        if (!isRdbOnlyTransfer(channel)) {
           return;
         }
         if (sent) {
@@ -286,7 +286,7 @@ final class RdbChannels {
    * --rdb}. Such a client disconnects once it has the RDB, possibly before the sender reports
    * success. The disconnect must therefore not be recorded as a failure.
    */
-  static boolean isSentDatasetAlone(Replica channel) {
+  static boolean isRdbOnlyTransfer(Replica channel) {
     return channel.request() == Replica.Request.DATASET_ONLY
         && channel.state() == Replica.State.SEND_BASE;
   }
@@ -296,10 +296,10 @@ final class RdbChannels {
    * connection too. Otherwise leaves it open, because only the replica knows whether it received
    * the whole RDB.
    */
-  void disconnected(Replica gone) {
-    Replica main = gone.main();
+  void disconnected(Replica channel) {
+    Replica main = channel.main();
     if (main != null
-        && (gone.state() == Replica.State.HANDSHAKE || gone.state() == Replica.State.WAIT_BASE)) {
+        && (channel.state() == Replica.State.HANDSHAKE || channel.state() == Replica.State.WAIT_BASE)) {
       Replication.close(main);
     }
   }
@@ -312,7 +312,7 @@ final class RdbChannels {
     for (Replica channel : replicas.channels()) {
       ReplicaSender sender = channel.sender();
       if (channel.state() == Replica.State.WAIT_BASE && sender != null) {
-        sender.line("\n");
+        sender.sendLine("\n");
       }
     }
     for (Replica main : replicas.attached()) {

@@ -36,15 +36,15 @@ public final class Replica {
     /** Receiving the stream, from the AOF or the backlog. */
     ONLINE("online");
 
-    private final String word;
+    private final String label;
 
-    State(String word) {
-      this.word = word;
+    State(String label) {
+      this.label = label;
     }
 
     /** The name shown in INFO and ROLE. */
-    public String word() {
-      return word;
+    public String label() {
+      return label;
     }
   }
 
@@ -96,7 +96,7 @@ public final class Replica {
   private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
   private Request request = Request.DATASET_AND_STREAM;
   private Part wantedPart = Part.ALL;
-  private @Nullable BasePart heldPart;
+  private @Nullable BasePart partialBase;
   private @Nullable Replica main;
   private @Nullable Replica channel;
   private boolean acknowledges = true;
@@ -204,8 +204,8 @@ public final class Replica {
   }
 
   /** Records a capability; unknown ones are ignored. */
-  void announce(String word) {
-    Capability capability = Capability.named(word);
+  void addCapability(String label) {
+    Capability capability = Capability.named(label);
     if (capability != null) {
       capabilities.add(capability);
     }
@@ -252,12 +252,12 @@ public final class Replica {
   }
 
   /** The partial snapshot that the replica kept from an interrupted full sync, or null. */
-  @Nullable BasePart heldPart() {
-    return heldPart;
+  @Nullable BasePart partialBase() {
+    return partialBase;
   }
 
-  void heldPart(BasePart part) {
-    this.heldPart = part;
+  void partialBase(BasePart part) {
+    this.partialBase = part;
   }
 
   /** The part of the dataset requested by an RDB-only connection. */
@@ -275,7 +275,7 @@ public final class Replica {
   }
 
   /** Makes this the RDB connection of {@code replica}. */
-  void secondOf(Replica replica) {
+  void pairWith(Replica replica) {
     main = replica;
     replica.channel = this;
   }
@@ -390,18 +390,18 @@ public final class Replica {
    * be an ACK, because a loading replica sends only newlines. Until the RDB has been sent, no input
    * is expected, so the timeout is reset anyway.
    */
-  void listen(long nowMillis) {
+  void refreshTimeout(long nowMillis) {
     Connection connection = client.connection();
     long input = connection == null ? 0 : connection.bytesRead();
     boolean beingSent = state != State.ONLINE && state != State.WAIT_CHANNEL;
     if (beingSent || input != inputSeen) {
-      heardOf(nowMillis);
+      resetTimeout(nowMillis);
     }
     inputSeen = input;
   }
 
   /** Resets the timeout without an ACK. */
-  void heardOf(long nowMillis) {
+  void resetTimeout(long nowMillis) {
     ackMillis = nowMillis;
   }
 

@@ -82,7 +82,7 @@ final class ReplicaClaims {
         Headroom bytes = open.retention().headroom(grace.claim(), end);
         return bytes == null
             ? null
-            : bytes.during(graceMillis.getAsLong(), nowMillis - grace.sinceMillis());
+            : bytes.withTimeLimit(graceMillis.getAsLong(), nowMillis - grace.sinceMillis());
       }
     }
     return null;

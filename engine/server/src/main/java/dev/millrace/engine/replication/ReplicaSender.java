@@ -69,11 +69,11 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private final ReplicaFeeds feeds;
   private final ReplicationCounters counters;
   private final Listener listener;
-  private final LongUnaryOperator shownUpTo;
+  private final LongUnaryOperator sendLimit;
 
   // The number of pending pump() requests. The thread that raises the count from 0 keeps sending
   // until it is 0 again, so only one thread sends, without a lock.
-  private final AtomicInteger rounds = new AtomicInteger();
+  private final AtomicInteger pumpRequests = new AtomicInteger();
 
   private volatile boolean fromMemory;
   private volatile boolean closed;
@@ -81,7 +81,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private volatile boolean hasAcknowledged;
   private volatile boolean onlyBase;
   private volatile boolean valkeyFormat;
-  private volatile @Nullable Connection first;
+  private volatile @Nullable Connection mainConnection;
 
   // Accessed only by the thread that is running the send loop, pump().
   private @Nullable BacklogReader reader;
@@ -91,7 +91,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /**
    * Creates a sender for one connection.
    *
-   * @param shownUpTo caps an offset at the highest one that this replica may receive now, such as
+   * @param sendLimit caps an offset at the highest one that this replica may receive now, such as
    *     the commit offset. Any thread may call this function.
    */
   ReplicaSender(
@@ -99,9 +99,9 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
       @Nullable LinkCompression compression,
       ReplicaFeeds feeds,
       Listener listener,
-      LongUnaryOperator shownUpTo) {
+      LongUnaryOperator sendLimit) {
     this.compression = compression;
-    this.shownUpTo = shownUpTo;
+    this.sendLimit = sendLimit;
     this.connection = connection;
     this.feeds = feeds;
     this.counters = feeds.counters();
@@ -144,19 +144,19 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * Sends a reply line such as {@code +CONTINUE …}. It precedes any RDB or stream that is started
    * later. Executor thread.
    */
-  void line(String text) {
+  void sendLine(String text) {
     bytes(text.getBytes(StandardCharsets.US_ASCII));
   }
 
-  /** Sends a short byte array, like {@link #line}. */
-  void bytes(byte[] few) {
-    bytes(few, () -> {});
+  /** Sends a short byte array, like {@link #sendLine}. */
+  void bytes(byte[] data) {
+    bytes(data, () -> {});
   }
 
   /** Sends a short byte array, then runs {@code sent} on any thread. */
-  void bytes(byte[] few, Runnable sent) {
-    ByteBuffer bytes = ByteBuffer.allocateDirect(few.length);
-    bytes.put(few).flip();
+  void bytes(byte[] data, Runnable sent) {
+    ByteBuffer bytes = ByteBuffer.allocateDirect(data.length);
+    bytes.put(data).flip();
     connection.write(bytes, sent);
   }
 
@@ -194,7 +194,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     sentOffset = base.offset();
     if (!valkeyFormat && !compressesBase()) {
       // Send the RDB length now. For Valkey, the transfer sends it later, after converting the RDB.
-      line("$" + base.bytesToSend() + "\r\n");
+      sendLine("$" + base.bytesToSend() + "\r\n");
     }
     handToTransfer(base, base.offset());
   }
@@ -203,7 +203,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * Sends a base snapshot, but not the replication stream, which uses another connection. Executor
    * thread.
    */
-  void sendOnly(BaseFile base, Replica to) {
+  void sendBaseOnly(BaseFile base, Replica to) {
     onlyBase = true;
     startFromBase(base, to);
   }
@@ -212,14 +212,14 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * Links this RDB connection to the replica's main connection, on which a loading replica sends
    * its keepalives. Executor thread.
    */
-  void isSecondTo(@Nullable Connection other) {
-    first = other;
+  void pairWith(@Nullable Connection other) {
+    mainConnection = other;
   }
 
   /** The bytes received from the replica, on its main and RDB connections together. Any thread. */
   @Override
-  public long bytesHeard() {
-    Connection other = first;
+  public long bytesReceived() {
+    Connection other = mainConnection;
     return connection.bytesRead() + (other == null ? 0 : other.bytesRead());
   }
 
@@ -234,8 +234,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * committed writes. Any thread.
    */
   @Override
-  public long shownUpTo() {
-    return shownUpTo.applyAsLong(Long.MAX_VALUE);
+  public long sendLimit() {
+    return sendLimit.applyAsLong(Long.MAX_VALUE);
   }
 
   /** Whether this connection carries only the RDB, without the stream. */
@@ -260,7 +260,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * itself. File transfers need no such check, because their {@link Pin} reports the loss. Executor
    * thread.
    */
-  void failIfOvertaken() {
+  void failIfTrimmed() {
     SegmentedLog log = feeds.log().log();
     long offset = sentOffset;
     // This sender still references its current backlog block, so that block cannot be lost. Check
@@ -275,7 +275,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   private void pump() {
-    if (rounds.getAndIncrement() != 0) {
+    if (pumpRequests.getAndIncrement() != 0) {
       return;
     }
     if (compression != null) {
@@ -303,18 +303,18 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private int pumpRound(int done) {
     BacklogReader from = reader;
     if (closed && from != null) {
-      leaveMemory(from);
+      closeBacklogReader(from);
     } else if (from != null) {
       sendFromBacklog(from);
     }
-    return rounds.addAndGet(-done);
+    return pumpRequests.addAndGet(-done);
   }
 
   private void sendFromBacklog(BacklogReader from) {
-    long end = shownUpTo.applyAsLong(feeds.feeder().limit());
+    long end = sendLimit.applyAsLong(feeds.feeder().limit());
     while (connection.isBelow(feeds.windowBytes())) {
-      long most = Math.min(SLICE_BYTES_MAX, end - from.offset());
-      BlockSlice slice = most <= 0 ? null : from.next((int) most);
+      long maxBytes = Math.min(SLICE_BYTES_MAX, end - from.offset());
+      BlockSlice slice = maxBytes <= 0 ? null : from.next((int) maxBytes);
       if (slice == null) {
         break;
       }
@@ -323,13 +323,13 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
         counters.wrote(slice.lengthBytes());
         connection.write(slice.buffer(), slice::release);
       } else if (!writeFrame(slice, compression)) {
-        leaveMemory(from);
+        closeBacklogReader(from);
         return;
       }
     }
     sentOffset = from.offset();
     if (from.fellBehind()) {
-      leaveMemory(from);
+      closeBacklogReader(from);
       counters.demoted();
       LOG.info(
           "replica {} fell behind the backlog and is now served from the AOF",
@@ -360,7 +360,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     }
   }
 
-  private void leaveMemory(BacklogReader from) {
+  private void closeBacklogReader(BacklogReader from) {
     fromMemory = false;
     reader = null;
     from.close();
@@ -407,7 +407,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
                           new Transfer.Start(base, offset, pin),
                           feeds.backlog(),
                           open,
-                          feeds.threads().terms(),
+                          feeds.threads().settings(),
                           counters));
             });
   }
@@ -431,7 +431,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
 
   /** Whether the given AOF is still the server's current AOF. Any thread. */
   @Override
-  public boolean isWrittenTo(SegmentedLog read) {
+  public boolean isCurrentLog(SegmentedLog read) {
     return feeds.log().log() == read;
   }
 

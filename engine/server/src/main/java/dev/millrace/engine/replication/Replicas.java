@@ -21,7 +21,7 @@ public final class Replicas {
   private final AbsentReplicas absent = new AbsentReplicas();
   private final List<Replica> attached = new ArrayList<>();
   private final List<Replica> channels = new ArrayList<>();
-  private boolean haveComeBefore;
+  private boolean anyEverAttached;
 
   /** The client's replica state, created on its first REPLCONF or PSYNC. */
   Replica of(Client client) {
@@ -36,7 +36,7 @@ public final class Replicas {
   /** Registers a replica that has requested the stream. */
   void attach(Replica replica) {
     attached.add(replica);
-    haveComeBefore = true;
+    anyEverAttached = true;
   }
 
   /**
@@ -45,9 +45,9 @@ public final class Replicas {
    *
    * @param askedId the requested replication ID; null if the replica has no earlier position
    */
-  void returns(Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
+  void reconnected(Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
     if (!replica.isServer() && askedId != null) {
-      absent.unlistedReturns(askedId, askedOffset);
+      absent.unlistedReconnected(askedId, askedOffset);
     }
     ReplicaOf address = replica.announced();
     if (!replica.isServer()
@@ -65,7 +65,7 @@ public final class Replicas {
       if (position != null
           && position.isServer()
           && !former.isSuperseded()
-          && position.mayAskFor(askedId, askedOffset)
+          && position.matchesPsync(askedId, askedOffset)
           && nowMillis - former.ackMillis() >= SILENT_MILLIS) {
         former.superseded();
         return;
@@ -93,8 +93,8 @@ public final class Replicas {
   }
 
   /** Whether any replica has attached since startup. */
-  public boolean haveComeBefore() {
-    return haveComeBefore;
+  public boolean anyEverAttached() {
+    return anyEverAttached;
   }
 
   /**
@@ -120,7 +120,7 @@ public final class Replicas {
     if (position != null && (!position.isServer() || replica.isSuperseded())) {
       absent.grant(Grace.of(position, end, nowMillis));
     } else if (position != null && at(position.address()) == null) {
-      absent.left(position);
+      absent.add(position);
       absent.grant(Grace.of(position, end, nowMillis));
     }
     channels.remove(replica);
@@ -146,12 +146,12 @@ public final class Replicas {
   }
 
   /** Whether any replica is waiting for a base to be written. */
-  public boolean awaitBase() {
-    return awaitBase(attached) || awaitBase(channels);
+  public boolean anyAwaitsBase() {
+    return anyAwaitsBase(attached) || anyAwaitsBase(channels);
   }
 
-  private static boolean awaitBase(List<Replica> those) {
-    return those.stream().anyMatch(replica -> replica.state() == Replica.State.WAIT_BASE);
+  private static boolean anyAwaitsBase(List<Replica> replicas) {
+    return replicas.stream().anyMatch(replica -> replica.state() == Replica.State.WAIT_BASE);
   }
 
   public boolean isEmpty() {

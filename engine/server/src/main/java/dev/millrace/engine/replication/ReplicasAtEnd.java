@@ -43,8 +43,8 @@ public final class ReplicasAtEnd {
   }
 
   /** The shutdown was cancelled. */
-  public void stay() {
-    consensus.get().stay();
+  public void cancelLeave() {
+    consensus.get().cancelLeave();
   }
 
   /** Whether every replica has acknowledged the whole stream and no handover is in progress. */
@@ -59,7 +59,7 @@ public final class ReplicasAtEnd {
   }
 
   /** Logs the lagging replicas and the number that are in sync. */
-  public void tell() {
+  public void logStatus() {
     long offset = streamEnd.getAsLong();
     int all = 0;
     int inSync = 0;
@@ -73,7 +73,7 @@ public final class ReplicasAtEnd {
             replica.address(),
             replica.listeningPort(),
             offset - replica.ackOffset(),
-            replica.state().word());
+            replica.state().label());
       }
     }
     if (isFailingOver.getAsBoolean()) {

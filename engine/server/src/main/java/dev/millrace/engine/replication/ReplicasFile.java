@@ -25,18 +25,18 @@ import java.util.List;
  */
 final class ReplicasFile {
   private static final String HEADER = "millrace-replicas 1 ";
-  private static final String OF_MASTER = HEADER + "master";
-  private static final String OF_REPLICA = HEADER + "replica";
+  private static final String MASTER_HEADER = HEADER + "master";
+  private static final String REPLICA_HEADER = HEADER + "replica";
   private static final int FIELDS = 7;
   private static final int BYTES_MAX = 4 << 20;
 
   /**
    * The file's content.
    *
-   * @param ofMaster whether this server was a master while the listed replicas were connected;
+   * @param wasMaster whether this server was a master while the listed replicas were connected;
    *     false if it was itself a replica
    */
-  record Content(boolean ofMaster, List<AbsentReplica> replicas) {}
+  record Content(boolean wasMaster, List<AbsentReplica> replicas) {}
 
   private final Path file;
   private boolean closed;
@@ -63,7 +63,7 @@ final class ReplicasFile {
       lines = new String(in.readNBytes(BYTES_MAX), StandardCharsets.ISO_8859_1).lines().toList();
     }
     String header = lines.isEmpty() ? "" : lines.getFirst();
-    if (!header.equals(OF_MASTER) && !header.equals(OF_REPLICA)) {
+    if (!header.equals(MASTER_HEADER) && !header.equals(REPLICA_HEADER)) {
       throw new IOException("its first line is not a known header");
     }
     List<AbsentReplica> replicas = new ArrayList<>();
@@ -74,7 +74,7 @@ final class ReplicasFile {
         throw new IOException("line " + (i + 1) + " is corrupt", e);
       }
     }
-    return new Content(header.equals(OF_MASTER), replicas);
+    return new Content(header.equals(MASTER_HEADER), replicas);
   }
 
   private static AbsentReplica parse(String line) {
@@ -100,7 +100,7 @@ final class ReplicasFile {
       Files.deleteIfExists(file);
       return;
     }
-    StringBuilder text = new StringBuilder(content.ofMaster() ? OF_MASTER : OF_REPLICA);
+    StringBuilder text = new StringBuilder(content.wasMaster() ? MASTER_HEADER : REPLICA_HEADER);
     for (AbsentReplica each : content.replicas()) {
       text.append('\n').append(each.address().host()).append(' ').append(each.address().port());
       text.append(' ').append(each.id()).append(' ').append(each.offset());

@@ -29,7 +29,7 @@ final class ReplicasOnDisk {
   private final LongSupplier clockMillis;
   private final StateFileWriter writer;
 
-  private boolean ofMaster;
+  private boolean wasMaster;
   private List<AbsentReplica> absent = List.of();
   // The connected replicas, with zeroed timestamps so that a new timestamp alone does not trigger a
   // write.
@@ -48,7 +48,7 @@ final class ReplicasOnDisk {
   ReplicasFile.Content read() {
     try {
       ReplicasFile.Content found = file.read();
-      ofMaster = found.ofMaster();
+      wasMaster = found.wasMaster();
       absent = found.replicas();
       return found;
     } catch (IOException e) {
@@ -65,14 +65,14 @@ final class ReplicasOnDisk {
    * Discards the previous run's state by scheduling a rewrite of the file. Call at startup instead
    * of {@link #read}.
    */
-  void replaceUnread() {
+  void discardSaved() {
     long _ = writer.changed();
   }
 
   /** Records the current replicas, and starts rewriting the file if that is due. */
   void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
     boolean isProgressDue = Math.abs(clockMillis.getAsLong() - changedMillis) >= PROGRESS_MILLIS;
-    take(isMaster, absentNow, connectedNow, isProgressDue);
+    recordState(isMaster, absentNow, connectedNow, isProgressDue);
     writer.writeIfDue();
   }
 
@@ -86,7 +86,7 @@ final class ReplicasOnDisk {
 
   /** Writes any unsaved state on the calling thread. */
   void close(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
-    take(isMaster, absentNow, connectedNow, true);
+    recordState(isMaster, absentNow, connectedNow, true);
     if (!writer.isSaved(writer.changes())) {
       try {
         file.writeLast(content());
@@ -96,24 +96,24 @@ final class ReplicasOnDisk {
     }
   }
 
-  private void take(
+  private void recordState(
       boolean isMaster,
       List<AbsentReplica> absentNow,
       List<AbsentReplica> connectedNow,
       boolean withProgress) {
-    List<AbsentReplica> timeless = new ArrayList<>();
+    List<AbsentReplica> withoutTimes = new ArrayList<>();
     for (AbsentReplica each : connectedNow) {
-      timeless.add(each.afterCrash(0));
+      withoutTimes.add(each.afterCrash(0));
     }
     boolean isChanged =
         !absentNow.equals(absent)
-            || timeless.size() != connected.size()
-            || (isMaster != ofMaster && !(absent.isEmpty() && connected.isEmpty()))
-            || (withProgress && !timeless.equals(connected));
+            || withoutTimes.size() != connected.size()
+            || (isMaster != wasMaster && !(absent.isEmpty() && connected.isEmpty()))
+            || (withProgress && !withoutTimes.equals(connected));
     if (isChanged) {
-      ofMaster = isMaster;
+      wasMaster = isMaster;
       absent = List.copyOf(absentNow);
-      connected = timeless;
+      connected = withoutTimes;
       changedMillis = clockMillis.getAsLong();
       long _ = writer.changed();
     }
@@ -122,7 +122,7 @@ final class ReplicasOnDisk {
   private ReplicasFile.Content content() {
     List<AbsentReplica> all = new ArrayList<>(absent);
     connected.forEach(each -> all.add(each.afterCrash(changedMillis)));
-    return new ReplicasFile.Content(ofMaster, all);
+    return new ReplicasFile.Content(wasMaster, all);
   }
 
   private void write(Consumer<@Nullable String> then) {

@@ -54,7 +54,7 @@ public final class Replication implements Periodic {
   private volatile Consensus consensus = Consensus.NONE;
 
   private long lastPingMillis;
-  private final Cooldown second = new Cooldown(SECOND_MILLIS);
+  private final Cooldown tickInterval = new Cooldown(SECOND_MILLIS);
 
   /** Creates the replication state, taking the replication IDs from {@code position}. */
   Replication(
@@ -81,7 +81,7 @@ public final class Replication implements Periodic {
     BaseResumptions resumptions =
         new BaseResumptions(feeds.log(), position::history, unloadedBases, feeds.counters());
     this.waits = new WriteWaits(replicas, keptLog, clients);
-    this.audit = new ResyncAudit(environment::nanoTime, this::noteInLedger);
+    this.audit = new ResyncAudit(environment::nanoTime, this::recordInLedger);
     this.rdbChannels =
         new RdbChannels(
             replicas,
@@ -130,7 +130,7 @@ public final class Replication implements Periodic {
   }
 
   /** Asks the journal to fsync the stream up to the current offset. */
-  public void force() {
+  public void requestFsync() {
     stream.control(StreamEvent.Kind.SYNC_REQUEST, null);
   }
 
@@ -139,9 +139,9 @@ public final class Replication implements Periodic {
    * is full: a retrying replica would otherwise fill the journal's event ring and stall all
    * commands.
    */
-  void noteInLedger(Object note) {
-    if (!feeds.log().state().isWaiting() && stream.takesControl()) {
-      stream.control(StreamEvent.Kind.CONTROL, note);
+  void recordInLedger(Object entry) {
+    if (!feeds.log().state().isWaiting() && stream.hasControlRoom()) {
+      stream.control(StreamEvent.Kind.CONTROL, entry);
     }
   }
 
@@ -150,9 +150,9 @@ public final class Replication implements Periodic {
    *
    * @return the stream offset after the GETACK
    */
-  public long askForAcknowledgements() {
+  public long requestAcks() {
     stream.getAck();
-    feeds.feeder().hurry();
+    feeds.feeder().wakeUp();
     return stream.offset();
   }
 
@@ -161,7 +161,7 @@ public final class Replication implements Periodic {
   }
 
   /** See {@link CommitOffset#limit}. Any thread. */
-  public long committedOf(long end) {
+  public long capAtCommit(long end) {
     return commit().limit(end);
   }
 
@@ -208,7 +208,7 @@ public final class Replication implements Periodic {
   }
 
   /** The offset range held in the backlog. */
-  public OffsetRange held() {
+  public OffsetRange backlogRange() {
     return feeds.backlog().held();
   }
 
@@ -246,13 +246,13 @@ public final class Replication implements Periodic {
   }
 
   /** REPLCONF main-ch-client-id: an RDB connection identifies its main connection. */
-  void secondConnection(Replica channel, long mainClientId) {
-    rdbChannels.introduce(channel, mainClientId);
+  void pairByMainId(Replica channel, long mainClientId) {
+    rdbChannels.pairByMainId(channel, mainClientId);
   }
 
   /** REPLCONF set-rdb-client-id: a main connection identifies its RDB connection. */
-  void secondConnectionIs(Replica main, long channelClientId) {
-    rdbChannels.introduceSecond(main, channelClientId);
+  void pairByChannelId(Replica main, long channelClientId) {
+    rdbChannels.pairByChannelId(main, channelClientId);
   }
 
   /** Registers a replica as attached, and returns its sender, which is not started yet. */
@@ -265,7 +265,7 @@ public final class Replication implements Periodic {
             consensus.waitsFor(replica));
     replica.sender(sender);
     replica.client().replyMode(Client.ReplyMode.STREAM);
-    replica.heardOf(nowMillis);
+    replica.resetTimeout(nowMillis);
     replica.follows(history().id());
     replicas.attach(replica);
     return sender;
@@ -370,7 +370,7 @@ public final class Replication implements Periodic {
         feeds.feeder().remove(sender);
       }
       ResyncAudit.Entry resync = replica.resync();
-      if (resync != null && !RdbChannels.isSentDatasetAlone(replica)) {
+      if (resync != null && !RdbChannels.isRdbOnlyTransfer(replica)) {
         audit.lost(resync, sender == null ? 0 : sender.sentOffset());
       }
       replicas.detach(replica, stream.offset(), nowMillis);
@@ -385,17 +385,17 @@ public final class Replication implements Periodic {
    */
   public void endOfRound() {
     waits.logMayHaveAdvanced();
-    if (waits.haveBegun() && !replicas.isEmpty()) {
-      long _ = askForAcknowledgements();
+    if (waits.takeAckRequest() && !replicas.isEmpty()) {
+      long _ = requestAcks();
     }
   }
 
   @Override
   public void tick(long nowMillis) {
-    if (!second.wasStarted()) {
+    if (!tickInterval.wasStarted()) {
       lastPingMillis = nowMillis;
     }
-    if (!second.restartIfOver(nowMillis)) {
+    if (!tickInterval.restartIfOver(nowMillis)) {
       return;
     }
     rdbChannels.tick(nowMillis, settings.timeoutSeconds() * SECOND_MILLIS);
@@ -412,14 +412,14 @@ public final class Replication implements Periodic {
       stream.ping();
     }
     for (Replica replica : List.copyOf(replicas.attached())) {
-      replica.listen(nowMillis);
+      replica.refreshTimeout(nowMillis);
       ReplicaSender sender = replica.sender();
       if (sender != null) {
-        sender.failIfOvertaken();
+        sender.failIfTrimmed();
       }
       if (replica.state() == Replica.State.WAIT_BASE && sender != null) {
         // A newline is a keepalive while the base is being written.
-        sender.line("\n");
+        sender.sendLine("\n");
       } else if (replica.state() == Replica.State.ONLINE && isSilent(replica, nowMillis)) {
         LOG.warn("Disconnecting timedout replica: {}", replica.remoteAddress());
         close(replica);

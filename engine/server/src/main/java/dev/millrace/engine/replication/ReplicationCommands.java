@@ -33,29 +33,29 @@ import java.util.function.LongFunction;
  */
 public final class ReplicationCommands implements CommandGroup {
   private static final CommandError INVALID_PORT = new CommandError("ERR Invalid master port");
-  private static final byte[] NO = word("no");
-  private static final byte[] ONE = word("one");
-  private static final byte[] LISTENING_PORT = word("listening-port");
-  private static final byte[] IP_ADDRESS = word("ip-address");
-  private static final byte[] NODE_NAME = word("node-name");
-  private static final byte[] CONSENSUS = word("consensus");
-  private static final byte[] CAPA = word("capa");
-  private static final byte[] FAILOVER = word("failover");
-  private static final byte[] ACK = word("ack");
-  private static final byte[] FACK = word("fack");
-  private static final byte[] WRITABLE = word("writable");
-  private static final byte[] POSITION = word("position");
-  private static final byte[] GETACK = word("getack");
-  private static final byte[] SET_RDB_CLIENT_ID = word("set-rdb-client-id");
-  private static final byte[] VERSION = word("version");
-  private static final byte[] RDB_CHANNEL = word("rdb-channel");
-  private static final byte[] MAIN_CLIENT_ID = word("main-ch-client-id");
-  private static final byte[] SYNC_LESS = word("sync-less");
-  private static final byte[] RESUME_BASE = word(BasePart.OPTION);
-  private static final byte[] RDB_ONLY = word("rdb-only");
-  private static final byte[] RDB_FILTER_ONLY = word("rdb-filter-only");
+  private static final byte[] NO = ascii("no");
+  private static final byte[] ONE = ascii("one");
+  private static final byte[] LISTENING_PORT = ascii("listening-port");
+  private static final byte[] IP_ADDRESS = ascii("ip-address");
+  private static final byte[] NODE_NAME = ascii("node-name");
+  private static final byte[] CONSENSUS = ascii("consensus");
+  private static final byte[] CAPA = ascii("capa");
+  private static final byte[] FAILOVER = ascii("failover");
+  private static final byte[] ACK = ascii("ack");
+  private static final byte[] FACK = ascii("fack");
+  private static final byte[] WRITABLE = ascii("writable");
+  private static final byte[] POSITION = ascii("position");
+  private static final byte[] GETACK = ascii("getack");
+  private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
+  private static final byte[] VERSION = ascii("version");
+  private static final byte[] RDB_CHANNEL = ascii("rdb-channel");
+  private static final byte[] MAIN_CLIENT_ID = ascii("main-ch-client-id");
+  private static final byte[] SYNC_LESS = ascii("sync-less");
+  private static final byte[] RESUME_BASE = ascii(BasePart.OPTION);
+  private static final byte[] RDB_ONLY = ascii("rdb-only");
+  private static final byte[] RDB_FILTER_ONLY = ascii("rdb-filter-only");
 
-  private static final CommandError NO_TIMEOUT =
+  private static final CommandError BAD_TIMEOUT =
       new CommandError("ERR timeout is not an integer or out of range");
 
   private final Replication replication;
@@ -82,7 +82,7 @@ public final class ReplicationCommands implements CommandGroup {
     this.position = position;
   }
 
-  private static byte[] word(String text) {
+  private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -165,7 +165,7 @@ public final class ReplicationCommands implements CommandGroup {
                 Argument.of("numlocal", "integer"),
                 Argument.of("numreplicas", "integer"),
                 Argument.of("timeout", "integer"))
-            .handledBy(this::waitForDisks));
+            .handledBy(this::waitAof));
   }
 
   private static Command.Builder server(String name, int arity) {
@@ -192,21 +192,21 @@ public final class ReplicationCommands implements CommandGroup {
     if (!call.text(1).equalsIgnoreCase(replication.history().id().toString())) {
       throw new CommandError("ERR PSYNC FAILOVER replid must match my replid.");
     }
-    if (shutdown.isUnderWay()) {
+    if (shutdown.isInProgress()) {
       throw new CommandError(
           "ERR PSYNC FAILOVER can't be sent to a replica that is shutting down.");
     }
-    String obstacle = role.writeObstacle();
-    if (obstacle != null) {
+    String reason = role.writeObstacle();
+    if (reason != null) {
       throw new CommandError(
-          "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + obstacle);
+          "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + reason);
     }
     role.promote();
   }
 
   /** Rejects a sync during a failover or while the link to this server's own master is down. */
   private void refuseWithoutStream() {
-    if (failover.isUnderWay()) {
+    if (failover.isInProgress()) {
       throw new CommandError("NOMASTERLINK Can't SYNC while failing over");
     }
     LinkStatus link = role.link();
@@ -252,23 +252,23 @@ public final class ReplicationCommands implements CommandGroup {
         call.reply().simple(replication.consensus().receive(replica, call.text(i + 1)));
         return;
       } else if (call.is(i, CAPA)) {
-        replica.announce(call.request().text(i + 1, 32));
+        replica.addCapability(call.request().text(i + 1, 32));
       } else if (call.is(i, SYNC_LESS)) {
         replica.request(Replica.Request.STREAM_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, RESUME_BASE)) {
-        replica.heldPart(heldPart(call.request().text(i + 1, 128)));
+        replica.partialBase(parsePartialBase(call.request().text(i + 1, 128)));
       } else if (call.is(i, RDB_CHANNEL)) {
         replica.request(Replica.Request.DATASET_FOR_ANOTHER, call.longArgument(i + 1) != 0);
       } else if (call.is(i, MAIN_CLIENT_ID)) {
-        replication.secondConnection(replica, call.longArgument(i + 1));
+        replication.pairByMainId(replica, call.longArgument(i + 1));
       } else if (call.is(i, SET_RDB_CLIENT_ID)) {
-        replication.secondConnectionIs(replica, call.longArgument(i + 1));
+        replication.pairByChannelId(replica, call.longArgument(i + 1));
       } else if (call.is(i, RDB_ONLY)) {
         replica.request(Replica.Request.DATASET_ONLY, call.longArgument(i + 1) != 0);
       } else if (call.is(i, ACK)) {
         // Send no reply to an ACK: a streaming replica does not read replies.
-        boolean saysDurable = i + 3 < call.argc() && call.is(i + 2, FACK);
-        long durable = saysDurable ? call.longArgument(i + 3) : -1;
+        boolean hasFack = i + 3 < call.argc() && call.is(i + 2, FACK);
+        long durable = hasFack ? call.longArgument(i + 3) : -1;
         replica.writable(
             !call.is(call.argc() - 2, WRITABLE) || call.longArgument(call.argc() - 1) != 0);
         replication.acknowledged(replica, call.longArgument(i + 1), durable, call.serverMillis());
@@ -284,7 +284,7 @@ public final class ReplicationCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  private static BasePart heldPart(String text) {
+  private static BasePart parsePartialBase(String text) {
     BasePart part = BasePart.tryParse(text);
     if (part == null) {
       throw new CommandError("ERR REPLCONF resume-base takes id-offset-length-crc32c:position");
@@ -306,7 +306,7 @@ public final class ReplicationCommands implements CommandGroup {
   }
 
   private void replicaOf(Call call) {
-    if (failover.isUnderWay()) {
+    if (failover.isInProgress()) {
       throw new CommandError("ERR REPLICAOF not allowed while failing over.");
     }
     Role role = this.role;
@@ -336,7 +336,7 @@ public final class ReplicationCommands implements CommandGroup {
       reply.bulk("slave");
       reply.bulk(role.master().host());
       reply.integer(role.master().port());
-      reply.bulk(link.stateWord());
+      reply.bulk(link.stateName());
       reply.integer(link.isConnected() ? replication.offset() : -1);
       return;
     }
@@ -359,18 +359,18 @@ public final class ReplicationCommands implements CommandGroup {
 
   private void waitForReplicas(Call call) {
     long wanted = call.longArgument(1);
-    long timeout = call.longArgument(2, NO_TIMEOUT);
+    long timeout = call.longArgument(2, BAD_TIMEOUT);
     if (role.link() != null) {
       throw new CommandError(
           "ERR WAIT cannot be used with replica instances. Please also note that since Redis 4.0 if"
               + " a replica is configured to be writable (which is not the default) writes to"
               + " replicas are just local and are not propagated.");
     }
-    requireTime(call, timeout);
+    validateTimeout(call, timeout);
     replication.waits().untilApplied(call, wanted, timeout);
   }
 
-  private void waitForDisks(Call call) {
+  private void waitAof(Call call) {
     long local = call.longArgument(1);
     if (local < 0 || local > 1) {
       throw new CommandError("ERR value is out of range, value must between 0 and 1");
@@ -379,8 +379,8 @@ public final class ReplicationCommands implements CommandGroup {
     if (wanted < 0) {
       throw new CommandError("ERR value is out of range, must be positive");
     }
-    long timeout = call.longArgument(3, NO_TIMEOUT);
-    requireTime(call, timeout);
+    long timeout = call.longArgument(3, BAD_TIMEOUT);
+    validateTimeout(call, timeout);
     if (role.link() != null) {
       throw new CommandError(
           "ERR WAITAOF cannot be used with replica instances. Please also note that writes to"
@@ -389,7 +389,7 @@ public final class ReplicationCommands implements CommandGroup {
     replication.waits().untilDurable(call, local == 1, wanted, timeout);
   }
 
-  private static void requireTime(Call call, long timeout) {
+  private static void validateTimeout(Call call, long timeout) {
     if (timeout < 0) {
       throw new CommandError("ERR timeout is negative");
     }

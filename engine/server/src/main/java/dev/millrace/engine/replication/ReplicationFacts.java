@@ -72,7 +72,7 @@ final class ReplicationFacts implements ReplicationStatus {
               + ",port="
               + replica.listeningPort()
               + ",state="
-              + replica.state().word()
+              + replica.state().label()
               + ",offset="
               + replica.ackOffset()
               + ",lag="
@@ -86,7 +86,7 @@ final class ReplicationFacts implements ReplicationStatus {
               + ",left_bytes="
               + lag.headroom().bytes()
               + ",left_seconds="
-              + lag.leftSeconds()
+              + lag.remainingSeconds()
               + compressionFields(replica));
     }
     return lines;
@@ -100,12 +100,12 @@ final class ReplicationFacts implements ReplicationStatus {
 
   @Override
   public int goodReplicas() {
-    return minReplicas.isOn() ? minReplicas.good(clockMillis.getAsLong()) : -1;
+    return minReplicas.isOn() ? minReplicas.goodCount(clockMillis.getAsLong()) : -1;
   }
 
   @Override
   public String failoverState() {
-    return failover.state().word();
+    return failover.state().label();
   }
 
   @Override
@@ -132,16 +132,16 @@ final class ReplicationFacts implements ReplicationStatus {
 
   @Override
   public long backlogFirstByte() {
-    return replication.held().start() + 1;
+    return replication.backlogRange().start() + 1;
   }
 
   @Override
   public long backlogBytes() {
-    return replication.held().lengthBytes();
+    return replication.backlogRange().lengthBytes();
   }
 
   @Override
-  public void writeLog(InfoWriter out) {
+  public void writeAofFields(InfoWriter out) {
     ReplicationCounters sent = replication.counters();
     out.field(ReplicationStatus.IDS_FIELD, 1 + replication.history().earlier().size());
     SegmentedLog open = replication.segments();

@@ -16,10 +16,10 @@ import org.jspecify.annotations.Nullable;
  * records the bytes sent and the duration. A resync ends when the replica acknowledges the offset
  * that the master had at the time of the request.
  *
- * <p>Owned by: executor thread; {@link #remember} runs on the thread that starts the server.
+ * <p>Owned by: executor thread; {@link #restore} runs on the thread that starts the server.
  */
 public final class ResyncAudit {
-  private static final int KEPT = 128;
+  private static final int ENTRIES_MAX = 128;
 
   /** One resync decision and its outcome. */
   public static final class Entry {
@@ -36,7 +36,7 @@ public final class ResyncAudit {
       this.decision = decision;
       this.startedNanos = startedNanos;
       this.target = target;
-      this.start = decision.askedStart();
+      this.start = decision.requestedStart();
     }
 
     /** The time of the decision, in Unix milliseconds. */
@@ -57,12 +57,12 @@ public final class ResyncAudit {
     }
 
     /** Whether the resync is still in progress. */
-    public boolean isUnderWay() {
+    public boolean isInProgress() {
       return end == null && startedNanos != 0;
     }
 
     /** Records the base that this full sync sends. */
-    void sends(BaseFile base) {
+    void recordBase(BaseFile base) {
       baseBytes = base.bytesToSend();
       start = base.offset();
     }
@@ -87,8 +87,8 @@ public final class ResyncAudit {
    * Restores the resyncs that were recorded before the server restarted. Call before any new resync
    * is recorded.
    */
-  void remember(List<ResyncEntry> before) {
-    for (ResyncEntry known : before.subList(Math.max(0, before.size() - KEPT), before.size())) {
+  void restore(List<ResyncEntry> before) {
+    for (ResyncEntry known : before.subList(Math.max(0, before.size() - ENTRIES_MAX), before.size())) {
       Entry entry = new Entry(known.millis(), known.decision(), 0, 0);
       entry.end = known.end();
       entries.add(entry);
@@ -101,7 +101,7 @@ public final class ResyncAudit {
    * @param target the current end of the stream, which the replica must reach
    */
   Entry decided(ResyncDecision decision, long target, long nowMillis) {
-    if (entries.size() == KEPT) {
+    if (entries.size() == ENTRIES_MAX) {
       entries.remove();
     }
     // Set the lowest bit, so that the start time is never 0. A start time of 0 marks an entry that

@@ -29,13 +29,13 @@ final class Resyncs {
   private static final Logger LOG = LoggerFactory.getLogger(Resyncs.class);
 
   /**
-   * A PSYNC request. {@code asked} is the requested replication ID or "?", and {@code start} is the
+   * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start} is the
    * first offset that the replica wants.
    */
   private record Psync(
-      Replica replica, Connection connection, String asked, long start, long nowMillis) {
+      Replica replica, Connection connection, String requestedId, long start, long nowMillis) {
     @Nullable ReplicationId id() {
-      return ReplicationId.tryParse(asked);
+      return ReplicationId.tryParse(requestedId);
     }
   }
 
@@ -47,7 +47,7 @@ final class Resyncs {
   private final RdbChannels rdbChannels;
   private final Clients clients;
   private final ReplicationTerms settings;
-  private final CommandPlaces places;
+  private final CommandPlaces boundaries;
 
   private long fullSyncCount;
   private long partialOkCount;
@@ -71,7 +71,7 @@ final class Resyncs {
     this.rdbChannels = rdbChannels;
     this.clients = clients;
     this.settings = settings;
-    this.places = new CommandPlaces(feeds.backlog(), feeds.threads(), ring);
+    this.boundaries = new CommandPlaces(feeds.backlog(), feeds.threads(), ring);
   }
 
   long fullSyncCount() {
@@ -93,21 +93,21 @@ final class Resyncs {
   }
 
   /**
-   * Handles PSYNC. {@code asked} is a replication ID or "?", and {@code firstByte} counts from 1.
+   * Handles PSYNC. {@code requestedId} is a replication ID or "?", and {@code firstByte} counts from 1.
    */
-  void psync(Client client, String asked, long firstByte, long nowMillis) {
+  void psync(Client client, String requestedId, long firstByte, long nowMillis) {
     Connection connection = begin(client);
     stream.publish();
     Replica replica = master.replicas().of(client);
     if (replica.main() != null || !replica.request().hasStream()) {
-      dataset(
+      serveRdb(
           replica,
           connection,
           (offset, database) -> "+FULLRESYNC " + master.history().id() + " " + offset + "\r\n",
           nowMillis);
       return;
     }
-    Psync psync = new Psync(replica, connection, asked, firstByte - 1, nowMillis);
+    Psync psync = new Psync(replica, connection, requestedId, firstByte - 1, nowMillis);
     ReplicationId id = psync.id();
     if (id == null
         || !replica.has(Capability.PSYNC2)
@@ -115,7 +115,7 @@ final class Resyncs {
       answer(psync, true);
       return;
     }
-    places.check(
+    boundaries.check(
         psync.start(),
         feeds.log(),
         betweenCommands -> {
@@ -134,17 +134,17 @@ final class Resyncs {
     // a dual-channel sync, where the PSYNC carries the new snapshot's position instead of the
     // replica's old one.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
-    master.replicas().returns(replica, followed, psync.start(), psync.nowMillis());
+    master.replicas().reconnected(replica, followed, psync.start(), psync.nowMillis());
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
-      startOver(psync, decision);
+      startFullSync(psync, decision);
     } else {
       resume(psync, decision);
     }
   }
 
-  private void startOver(Psync psync, ResyncDecision decision) {
+  private void startFullSync(Psync psync, ResyncDecision decision) {
     Replica replica = psync.replica();
-    if (!psync.asked().equals("?")) {
+    if (!psync.requestedId().equals("?")) {
       partialErrorCount++;
     }
     if (usesValkeyDualChannel(replica)) {
@@ -153,8 +153,8 @@ final class Resyncs {
       replica.client().reply().simple("DUALCHANNELSYNC");
       return;
     }
-    BaseResumptions.Answer answer = resumptions.decide(replica, decision, sources());
-    note(replica, answer.decision(), psync.nowMillis());
+    BaseResumptions.Result answer = resumptions.decide(replica, decision, sources());
+    recordDecision(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
       // Resume the interrupted RDB transfer on this connection, without opening a second one. The
@@ -165,7 +165,7 @@ final class Resyncs {
       streamOnly(replica, sender, psync.nowMillis());
     } else if (replica.has(Capability.RDB_CHANNEL_REPL) && settings.rdbChannel()) {
       fullSyncCount++;
-      rdbChannels.invite(replica, sender);
+      rdbChannels.offerChannel(replica, sender);
     } else {
       fullSync(replica, sender, true, null);
     }
@@ -175,13 +175,13 @@ final class Resyncs {
     Replica replica = psync.replica();
     long start = psync.start();
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
-    fullSyncs.keepLog();
-    sender.line(
+    fullSyncs.ensureLog();
+    sender.sendLine(
         replica.has(Capability.PSYNC2)
             ? "+CONTINUE " + master.history().id() + "\r\n"
             : "+CONTINUE\r\n");
     if (replica.channel() == null) {
-      note(replica, decision, psync.nowMillis());
+      recordDecision(replica, decision, psync.nowMillis());
       partialOkCount++;
       replica.state(Replica.State.ONLINE);
       master.acknowledged(replica, start, -1, psync.nowMillis());
@@ -207,16 +207,16 @@ final class Resyncs {
   private void streamOnly(Replica replica, ReplicaSender sender, long nowMillis) {
     LOG.info(
         "skipping the dataset transfer to replica {}, as it requested", replica.remoteAddress());
-    fullSyncs.keepLog();
+    fullSyncs.ensureLog();
     if (!stream.isFollowing()) {
       // Force a SELECT, because the replica does not know the current database.
       stream.forgetSelected();
     }
     long offset = stream.offset();
-    byte[] noKeys = fullSyncs.noKeys(offset);
-    sender.line(
-        "+FULLRESYNC " + master.history().id() + " " + offset + "\r\n$" + noKeys.length + "\r\n");
-    sender.bytes(noKeys);
+    byte[] emptyRdb = fullSyncs.emptyRdb(offset);
+    sender.sendLine(
+        "+FULLRESYNC " + master.history().id() + " " + offset + "\r\n$" + emptyRdb.length + "\r\n");
+    sender.bytes(emptyRdb);
     replica.state(Replica.State.ONLINE);
     master.acknowledged(replica, offset, -1, nowMillis);
     feeds.feeder().add(sender);
@@ -229,7 +229,7 @@ final class Resyncs {
     Replica replica = master.replicas().of(client);
     stream.publish();
     if (replica.main() == null && replica.request() == Replica.Request.DATASET_FOR_ANOTHER) {
-      dataset(
+      serveRdb(
           replica,
           connection,
           (offset, database) ->
@@ -239,27 +239,27 @@ final class Resyncs {
       return;
     }
     if (replica.main() != null || !replica.request().hasStream()) {
-      dataset(replica, connection, RdbChannels.Announcement.NONE, nowMillis);
+      serveRdb(replica, connection, RdbChannels.Announcement.NONE, nowMillis);
       return;
     }
     replica.neverAcknowledges();
-    master.replicas().returns(replica, null, -1, nowMillis);
-    note(replica, decide(connection, null, -1), nowMillis);
+    master.replicas().reconnected(replica, null, -1, nowMillis);
+    recordDecision(replica, decide(connection, null, -1), nowMillis);
     fullSync(replica, master.attach(replica, connection, nowMillis), false, null);
   }
 
-  private void dataset(
+  private void serveRdb(
       Replica channel,
       Connection connection,
       RdbChannels.Announcement announcement,
       long nowMillis) {
     BaseFile rest = null;
     if (channel.main() == null) {
-      BaseResumptions.Answer answer =
+      BaseResumptions.Result answer =
           resumptions.decide(channel, decide(connection, null, -1), sources());
       rest = answer.rest();
       countUnlessResumed(rest);
-      note(channel, answer.decision(), nowMillis);
+      recordDecision(channel, answer.decision(), nowMillis);
     }
     ReplicaSender sender =
         feeds.senderTo(
@@ -268,7 +268,7 @@ final class Resyncs {
             rdbChannels.progressOf(channel),
             /* isSynchronous= */ false);
     channel.sender(sender);
-    channel.heardOf(nowMillis);
+    channel.resetTimeout(nowMillis);
     channel.client().replyMode(Client.ReplyMode.STREAM);
     rdbChannels.serve(channel, sender, announcement, rest);
   }
@@ -323,17 +323,17 @@ final class Resyncs {
     countUnlessResumed(rest);
     replica.state(Replica.State.WAIT_BASE);
     fullSyncs.request(
-        new FullSyncs.Waiting() {
+        new FullSyncs.Waiter() {
           @Override
-          public boolean getsNoStream() {
+          public boolean isRdbOnly() {
             // Assume that a legacy SYNC comes from a backup tool, which fetches only the RDB.
             return !announced;
           }
 
           @Override
-          public void cut(long offset, int database) {
+          public void snapshotAt(long offset, int database) {
             if (announced) {
-              sender.line("+FULLRESYNC " + master.history().id() + " " + offset + "\r\n");
+              sender.sendLine("+FULLRESYNC " + master.history().id() + " " + offset + "\r\n");
             }
           }
 
@@ -346,7 +346,7 @@ final class Resyncs {
             replica.state(Replica.State.SEND_BASE);
             ResyncAudit.Entry resync = replica.resync();
             if (resync != null) {
-              resync.sends(base);
+              resync.recordBase(base);
             }
             feeds.feeder().add(sender);
             sender.startFromBase(resumptions.announce(replica, sender, base), replica);
@@ -361,9 +361,9 @@ final class Resyncs {
         rest);
   }
 
-  private void note(Replica replica, ResyncDecision decision, long nowMillis) {
+  private void recordDecision(Replica replica, ResyncDecision decision, long nowMillis) {
     LOG.info("{}", decision.explanation());
     replica.resync(master.audit().decided(decision, stream.offset(), nowMillis));
-    master.noteInLedger(decision);
+    master.recordInLedger(decision);
   }
 }

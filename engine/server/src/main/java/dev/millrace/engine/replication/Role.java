@@ -26,7 +26,7 @@ public interface Role {
 
   /**
    * Becomes a replica of {@code master}, with a partial resync if the histories allow. With {@link
-   * ReplicaOf#AWAITED}, becomes a replica that has no master yet.
+   * ReplicaOf#PENDING_ELECTION}, becomes a replica that has no master yet.
    */
   void follow(ReplicaOf master);
 

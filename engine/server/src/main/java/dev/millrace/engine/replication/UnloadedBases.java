@@ -43,8 +43,8 @@ final class UnloadedBases {
   }
 
   /** Starts a grace period for each snapshot that was retained for a replica before the restart. */
-  void restore(List<BaseClaim> left, long nowMillis) {
-    left.forEach(claim -> grant(claim.holder(), claim.offset(), nowMillis));
+  void restore(List<BaseClaim> saved, long nowMillis) {
+    saved.forEach(claim -> grant(claim.holder(), claim.offset(), nowMillis));
   }
 
   /**
@@ -60,7 +60,7 @@ final class UnloadedBases {
    * retained for that replica, it is released.
    */
   void announced(Replica replica, long offset) {
-    BasePart held = replica.heldPart();
+    BasePart held = replica.partialBase();
     endGrace(replica, held == null ? offset : held.base().offset());
     offsetsBeingSent.put(replica, offset);
   }

@@ -21,13 +21,13 @@ public final class WriteRate {
 
   /** Records the current value, at most once a second. */
   public void sample(long offset, long nowMillis) {
-    if (count > 0 && nowMillis < millis[back(0)]) {
+    if (count > 0 && nowMillis < millis[indexAgo(0)]) {
       restart();
     }
-    if (count == 0 || nowMillis - millis[back(0)] >= SECOND_MILLIS) {
+    if (count == 0 || nowMillis - millis[indexAgo(0)] >= SECOND_MILLIS) {
       count++;
-      offsets[back(0)] = offset;
-      millis[back(0)] = nowMillis;
+      offsets[indexAgo(0)] = offset;
+      millis[indexAgo(0)] = nowMillis;
     }
   }
 
@@ -45,12 +45,12 @@ public final class WriteRate {
   }
 
   private double average(int seconds, long offset, long nowMillis) {
-    int first = back(Math.min(seconds, count - 1));
+    int first = indexAgo(Math.min(seconds, count - 1));
     long elapsedMillis = Math.max(SECOND_MILLIS, nowMillis - millis[first]);
     return (double) Math.max(0, offset - offsets[first]) * SECOND_MILLIS / elapsedMillis;
   }
 
-  private int back(long samples) {
+  private int indexAgo(long samples) {
     return (int) ((count - 1 - samples) % SAMPLES);
   }
 }

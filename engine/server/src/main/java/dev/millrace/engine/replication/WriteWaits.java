@@ -25,7 +25,7 @@ final class WriteWaits {
   private final Clients clients;
   private final List<Wait> waits = new ArrayList<>();
   private int localWaits;
-  private boolean begun;
+  private boolean needsAck;
 
   WriteWaits(Replicas replicas, KeptLog log, Clients clients) {
     this.replicas = replicas;
@@ -43,22 +43,22 @@ final class WriteWaits {
       this.offset = client.writtenOffset();
     }
 
-    abstract boolean isOver();
+    abstract boolean isSatisfied();
 
     /** Replies with the current acknowledgement counts. */
     abstract void answer(ReplyWriter reply);
 
-    boolean isForOwnLog() {
+    boolean needsLocalFsync() {
       return false;
     }
 
     @Override
-    public void timedOut(Client who) {
-      answer(who.reply());
+    public void timedOut(Client blocked) {
+      answer(blocked.reply());
     }
 
     @Override
-    public void abandoned(Client who) {
+    public void abandoned(Client blocked) {
       forget(this);
     }
   }
@@ -72,7 +72,7 @@ final class WriteWaits {
     }
 
     @Override
-    boolean isOver() {
+    boolean isSatisfied() {
       return replicas.acknowledged(offset) >= wanted;
     }
 
@@ -97,19 +97,19 @@ final class WriteWaits {
     }
 
     @Override
-    boolean isForOwnLog() {
+    boolean needsLocalFsync() {
       return needsLocal;
     }
 
     @Override
-    boolean isOver() {
-      return (!needsLocal || !log.isWanted() || isLocallyDurable())
+    boolean isSatisfied() {
+      return (!needsLocal || !log.isAppendonlyOn() || isLocallyDurable())
           && replicas.durable(offset) >= wanted;
     }
 
     @Override
     void answer(ReplyWriter reply) {
-      if (needsLocal && !log.isWanted()) {
+      if (needsLocal && !log.isAppendonlyOn()) {
         reply.error(NO_LOG.reply());
         return;
       }
@@ -131,7 +131,7 @@ final class WriteWaits {
    * @param wanted the number of replicas that must fsync
    */
   void untilDurable(Call call, boolean needsLocal, long wanted, long timeoutMillis) {
-    if (needsLocal && !log.isWanted()) {
+    if (needsLocal && !log.isAppendonlyOn()) {
       throw NO_LOG;
     }
     begin(call, new DurableWait(call.client(), needsLocal, wanted), timeoutMillis);
@@ -142,19 +142,19 @@ final class WriteWaits {
    * not allowed.
    */
   private void begin(Call call, Wait wait, long timeoutMillis) {
-    if (wait.isOver() || wait.client.mayNotBlock()) {
+    if (wait.isSatisfied() || wait.client.mayNotBlock()) {
       wait.answer(call.reply());
       return;
     }
     waits.add(wait);
-    localWaits += wait.isForOwnLog() ? 1 : 0;
-    begun = true;
+    localWaits += wait.needsLocalFsync() ? 1 : 0;
+    needsAck = true;
     clients.block(wait.client, wait, timeoutMillis == 0 ? 0 : call.serverMillis() + timeoutMillis);
   }
 
   private void forget(Wait wait) {
     if (waits.remove(wait)) {
-      localWaits -= wait.isForOwnLog() ? 1 : 0;
+      localWaits -= wait.needsLocalFsync() ? 1 : 0;
     }
   }
 
@@ -162,9 +162,9 @@ final class WriteWaits {
    * Whether a client has blocked in WAIT or WAITAOF since the last call. If so, the caller must ask
    * the replicas for an ACK.
    */
-  boolean haveBegun() {
-    boolean asked = begun;
-    begun = false;
+  boolean takeAckRequest() {
+    boolean asked = needsAck;
+    needsAck = false;
     return asked;
   }
 
@@ -180,7 +180,7 @@ final class WriteWaits {
   /** Unblocks all clients whose condition is now met. */
   void answer() {
     for (Wait wait : List.copyOf(waits)) {
-      if (wait.isOver()) {
+      if (wait.isSatisfied()) {
         forget(wait);
         long mark = wait.client.reply().bytesPending();
         wait.answer(wait.client.reply());

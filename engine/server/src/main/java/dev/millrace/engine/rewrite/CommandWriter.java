@@ -30,7 +30,7 @@ public final class CommandWriter implements AutoCloseable {
   private static final int NUMBER_BYTES = 64;
 
   private final CommandLookup lookup;
-  private final UnaryOperator<RequestBuffer> taker;
+  private final UnaryOperator<RequestBuffer> submitter;
   private final Region text = new Region(NUMBER_BYTES);
   private RequestBuffer batch;
   private int arguments;
@@ -42,13 +42,13 @@ public final class CommandWriter implements AutoCloseable {
    * Creates a writer.
    *
    * @param first the initial buffer
-   * @param taker submits a batch for execution and returns an empty buffer for the next one
+   * @param submitter submits a batch for execution and returns an empty buffer for the next one
    */
   public CommandWriter(
-      CommandLookup lookup, RequestBuffer first, UnaryOperator<RequestBuffer> taker) {
+      CommandLookup lookup, RequestBuffer first, UnaryOperator<RequestBuffer> submitter) {
     this.lookup = lookup;
     this.batch = first;
-    this.taker = taker;
+    this.submitter = submitter;
   }
 
   /** Encodes a keyword for {@link #word}. */
@@ -96,13 +96,13 @@ public final class CommandWriter implements AutoCloseable {
   }
 
   /** Whether the current command has reached its target size. */
-  public boolean isEnough() {
+  public boolean isCommandFull() {
     return commandBytes >= BYTES || commandArguments >= ARGUMENTS / 2;
   }
 
   /** Completes the current command. */
   public void end() {
-    batch.endMade(lookup);
+    batch.endGenerated(lookup);
     ended();
   }
 
@@ -134,7 +134,7 @@ public final class CommandWriter implements AutoCloseable {
   /** Submits the collected commands. */
   public void flush() {
     if (batch.count() > 0) {
-      batch = taker.apply(batch);
+      batch = submitter.apply(batch);
     }
     reset();
   }

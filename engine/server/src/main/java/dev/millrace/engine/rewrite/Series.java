@@ -22,7 +22,7 @@ final class Series {
 
   /** Returns the writer for the next element, starting a new command if needed. */
   CommandWriter next() {
-    if (open && out.isEnough()) {
+    if (open && out.isCommandFull()) {
       end();
     }
     if (!open) {

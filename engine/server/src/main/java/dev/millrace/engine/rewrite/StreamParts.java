@@ -131,7 +131,7 @@ final class StreamParts {
   }
 
   private void writeProducers(long entry, long stream) {
-    if (!StreamProducers.exist(stream)) {
+    if (!StreamProducers.hasState(stream)) {
       return;
     }
     StreamProducers producers = streams.producers();

@@ -48,7 +48,7 @@ public final class Transit implements AutoCloseable {
    * empty collection.
    */
   public long load(RdbEntry key, int rdbType, ValueSource from) throws IOException {
-    ValueLoader type = stored.reading(rdbType);
+    ValueLoader type = stored.loaderFor(rdbType);
     if (type == null) {
       throw new ValueFormatException("unsupported value type");
     }

@@ -51,7 +51,7 @@ public final class ValueParts {
   }
 
   /** Whether this value's type can be built incrementally by commands. */
-  public boolean divides(long entry) {
+  public boolean isSplittable(long entry) {
     return !Entry.isModuleValue(entry);
   }
 

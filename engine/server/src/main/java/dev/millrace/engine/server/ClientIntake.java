@@ -78,7 +78,7 @@ final class ClientIntake implements RequestSink {
 
   @Override
   public boolean disconnected(Connection connection) {
-    ring.submitConnection(() -> dismiss(connection));
+    ring.submitConnection(() -> remove(connection));
     return true;
   }
 
@@ -103,13 +103,13 @@ final class ClientIntake implements RequestSink {
     }
   }
 
-  private void dismiss(Connection connection) {
+  private void remove(Connection connection) {
     if (!(connection.attachment() instanceof Client client)) {
       return;
     }
     if (client.runsScript()) {
       // Retry later: the running script still uses this client's request buffer.
-      ring.submit(() -> dismiss(connection));
+      ring.submit(() -> remove(connection));
       return;
     }
     clients.remove(client);

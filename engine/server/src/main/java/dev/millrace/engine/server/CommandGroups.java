@@ -71,7 +71,7 @@ final class CommandGroups {
         .around(server.plugins()::around)
         .addAll(
             DataCommands.values(config, dataset, server.storage()::flushingAll),
-            DataCommands.units(config, dataset, core.scripts()),
+            DataCommands.scriptsAndTransactions(config, dataset, core.scripts()),
             server.following().commands(),
             connections(),
             administration(statistics, lifecycle, debug),
@@ -113,7 +113,7 @@ final class CommandGroups {
             files,
             () -> Users.lines(config, access),
             List.of(statistics::reset),
-            core.loading()::isUnderWay);
+            core.loading()::isInProgress);
     return table ->
         table.addAll(
             configuration,
@@ -164,9 +164,9 @@ final class CommandGroups {
   /** Pub/sub and MONITOR. */
   private CommandGroup messages() {
     Messaging messaging = server.clients().messaging();
-    MessageRoute others = membership == null ? server.master().messages() : membership.messages();
+    MessageRoute route = membership == null ? server.master().messages() : membership.messages();
     return table ->
-        table.addAll(new PubSubCommands(messaging.pubSub(), others), messaging.monitors());
+        table.addAll(new PubSubCommands(messaging.pubSub(), route), messaging.monitors());
   }
 
   private CommandGroup users() {

@@ -27,7 +27,7 @@ final class DatasetOfPart implements OwnDataset {
   private final Request request = new Request();
 
   DatasetOfPart(Config config) {
-    past = new PastDataset(config, ServerParts.found(), EvictionPolicy.NOEVICTION);
+    past = new PastDataset(config, ServerParts.load(), EvictionPolicy.NOEVICTION);
   }
 
   @Override
@@ -46,15 +46,15 @@ final class DatasetOfPart implements OwnDataset {
   }
 
   @Override
-  public ReplyBuffer answer(int protocol, List<byte[]> words) {
+  public ReplyBuffer execute(int protocol, List<byte[]> arguments) {
     Dataset dataset = past.dataset();
     dataset.clock.refresh();
     buffer.clear();
-    buffer.add(commands(), words.toArray(byte[][]::new));
+    buffer.add(commands(), arguments.toArray(byte[][]::new));
     buffer.select(0, request);
-    Command command = ((Command) Objects.requireNonNull(request.command())).called(request);
+    Command command = ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
     CommandHandler handler = Objects.requireNonNull(command.handler());
-    dataset.call.begin(dataset.asking, request, command, dataset.clock.getAsLong());
+    dataset.call.begin(dataset.queryClient, request, command, dataset.clock.getAsLong());
     return write(
         protocol,
         reply -> {
@@ -69,7 +69,7 @@ final class DatasetOfPart implements OwnDataset {
 
   @Override
   public ReplyBuffer write(int protocol, Consumer<ReplyWriter> reply) {
-    ReplyWriter to = past.dataset().asking.reply();
+    ReplyWriter to = past.dataset().queryClient.reply();
     to.protocol(protocol);
     reply.accept(to);
     return Objects.requireNonNull(to.take(), "the command produced no reply");

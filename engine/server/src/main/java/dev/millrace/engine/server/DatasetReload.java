@@ -32,7 +32,7 @@ final class DatasetReload {
   }
 
   /** Deletes all keys and function libraries; the reload restores both. */
-  void forget() {
+  void clear() {
     dataset.keyspace.flush(false);
     libraries.flush();
   }
@@ -47,16 +47,16 @@ final class DatasetReload {
   }
 
   /** Replaces the dataset with the contents of a redis-server AOF. */
-  void take(RedisLog log) throws IOException {
-    forget();
+  void replaceWith(RedisLog log) throws IOException {
+    clear();
     log.load(config, dataset, commands, LoadProgress.NONE);
   }
 
   /**
    * Discards the dataset, and rebuilds it by replaying this server's AOF up to the given offset.
    */
-  void take(SegmentedLog log, long to) throws IOException {
-    forget();
+  void replaceWith(SegmentedLog log, long to) throws IOException {
+    clear();
     loader.rebuild(log, to);
   }
 }

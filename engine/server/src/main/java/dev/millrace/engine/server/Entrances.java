@@ -73,7 +73,7 @@ final class Entrances {
   /** Begins to listen. */
   void open() throws IOException {
     network().restrictNewConnections(!access.isOpen());
-    protect();
+    applyProtectedMode();
     if (config.network.port.value() == 0
         && config.tls.port.value() == 0
         && !config.network.unixsocket.isSet()) {
@@ -128,13 +128,13 @@ final class Entrances {
   }
 
   @FunctionalInterface
-  private interface Listening {
+  private interface Binder {
     void begin() throws IOException;
   }
 
-  private static void listen(long port, String kind, Listening listening) throws IOException {
+  private static void listen(long port, String kind, Binder binder) throws IOException {
     try {
-      listening.begin();
+      binder.begin();
     } catch (IOException e) {
       throw new IOException(
           "Failed listening on port " + port + " (" + kind + "), aborting. " + e.getMessage(), e);
@@ -164,11 +164,11 @@ final class Entrances {
     network().lendCores(config.network.executorAffinity.value());
     config.network.executorAffinity.onChange(
         () -> network().lendCores(config.network.executorAffinity.value()));
-    config.network.protectedMode.onChange(this::protect);
+    config.network.protectedMode.onChange(this::applyProtectedMode);
     config.network.maxclients.onChange(this::requireDescriptors);
-    access.onOpennessChange(() -> {
+    access.onAuthRequirementChange(() -> {
       network().restrictNewConnections(!access.isOpen());
-      protect();
+      applyProtectedMode();
     });
   }
 
@@ -187,7 +187,7 @@ final class Entrances {
   }
 
   /** Applies protected mode: without a password, only local clients are accepted. */
-  private void protect() {
+  private void applyProtectedMode() {
     network().admitOnlyLocal(config.network.protectedMode.value() && access.isOpen());
   }
 }

@@ -11,18 +11,18 @@ final class ExecutorThread {
   /**
    * Returns the unstarted thread.
    *
-   * @param whenDead called if it terminates with an error
+   * @param onFailure called if it terminates with an error
    */
-  static Thread of(Environment environment, Runnable work, Runnable whenDead) {
+  static Thread of(Environment environment, Runnable work, Runnable onFailure) {
     Thread thread = environment.newThread("executor", ScriptEngine.STACK_BYTES, work);
     // Inherit the daemon status, so that an embedded server keeps the JVM alive only if its
     // starting thread does.
     thread.setDaemon(Thread.currentThread().isDaemon());
-    thread.setUncaughtExceptionHandler((which, cause) -> {
+    thread.setUncaughtExceptionHandler((failed, cause) -> {
       try {
-        Executor.died(which, cause);
+        Executor.logThreadDeath(failed, cause);
       } finally {
-        whenDead.run();
+        onFailure.run();
       }
     });
     return thread;

@@ -9,7 +9,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A watchdog that halts the server once a {@code FORCE} shutdown has made no progress for {@value
- * #PATIENCE_SECONDS} s. It runs on its own thread and takes no lock, because any other thread may
+ * #TIMEOUT_SECONDS} s. It runs on its own thread and takes no lock, because any other thread may
  * be hung.
  *
  * <p>Threads: any.
@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 final class ForcedEnd {
 
   private static final Logger LOG = LoggerFactory.getLogger(ForcedEnd.class);
-  private static final int PATIENCE_SECONDS = 5;
+  private static final int TIMEOUT_SECONDS = 5;
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final Environment environment;
@@ -57,15 +57,15 @@ final class ForcedEnd {
       if (now != seen) {
         seen = now;
         seenNanos = environment.nanoTime();
-      } else if (environment.nanoTime() - seenNanos >= TimeUnit.SECONDS.toNanos(PATIENCE_SECONDS)) {
-        giveUp();
+      } else if (environment.nanoTime() - seenNanos >= TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS)) {
+        logAndHalt();
         return;
       }
       environment.parkNanos(POLL_NANOS);
     }
   }
 
-  private void giveUp() {
+  private void logAndHalt() {
     // Log from another thread, because the server log may be on the hung disk.
     environment
         .newThread(

@@ -16,7 +16,7 @@ final class Housekeeping implements Periodic {
 
   private final List<Periodic> atEachTick;
   private final List<Periodic> onceASecond;
-  private boolean stopped;
+  private boolean paused;
   private final Cooldown second = new Cooldown(SECOND_MILLIS);
 
   /** Jobs run in list order. */
@@ -26,18 +26,18 @@ final class Housekeeping implements Periodic {
   }
 
   /** Pauses or resumes all jobs. */
-  void stopped(boolean on) {
-    stopped = on;
+  void paused(boolean on) {
+    paused = on;
   }
 
   /** Wraps a background task so that it is paused together with the periodic jobs. */
-  Slice unlessStopped(Slice work) {
-    return nowMillis -> !stopped && work.run(nowMillis);
+  Slice unlessPaused(Slice work) {
+    return nowMillis -> !paused && work.run(nowMillis);
   }
 
   @Override
   public void tick(long nowMillis) {
-    if (stopped) {
+    if (paused) {
       return;
     }
     for (Periodic each : atEachTick) {

@@ -54,7 +54,7 @@ final class LogReload {
     SegmentedLog open = store.log().log();
     if (open == null || !storage.keeper().isForRestart()) {
       // Defer until this command has ended, because replayed commands would overwrite its state.
-      requests.submit(() -> loadAtRest(ended));
+      requests.submit(() -> loadInactive(ended));
       return;
     }
     dispatching.serving().flushEffects();
@@ -63,7 +63,7 @@ final class LogReload {
     store.stream().control(StreamEvent.Kind.SYNC_REQUEST, whenDurable);
   }
 
-  private void loadAtRest(Consumer<@Nullable String> ended) {
+  private void loadInactive(Consumer<@Nullable String> ended) {
     Path directory = config.persistence.logDirectory();
     if (!Files.exists(directory)) {
       ended.accept("there is no AOF: appendonly is no");
@@ -74,12 +74,12 @@ final class LogReload {
       return;
     }
     try {
-      boolean takenForThis = storage.directories().own(directory, Duration.ZERO);
+      boolean lockAcquired = storage.directories().lock(directory, Duration.ZERO);
       try {
-        readAtRest(ended);
+        readInactive(ended);
       } finally {
-        if (takenForThis) {
-          storage.directories().leave(directory);
+        if (lockAcquired) {
+          storage.directories().unlock(directory);
         }
       }
     } catch (IOException e) {
@@ -87,10 +87,10 @@ final class LogReload {
     }
   }
 
-  private void readAtRest(Consumer<@Nullable String> ended) throws IOException {
+  private void readInactive(Consumer<@Nullable String> ended) throws IOException {
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
-      dataset.take(redisLog);
+      dataset.replaceWith(redisLog);
       ended.accept(null);
       return;
     }
@@ -101,7 +101,7 @@ final class LogReload {
 
   private void replay(SegmentedLog from, long to, Consumer<@Nullable String> ended) {
     try {
-      dataset.take(from, to);
+      dataset.replaceWith(from, to);
       ended.accept(null);
     } catch (IOException e) {
       ended.accept(NOT_LOADED + FileTrouble.of(e));

@@ -21,7 +21,7 @@ import org.slf4j.LoggerFactory;
 /** {@code millrace server}: reads the configuration, serves clients, and shuts down gracefully. */
 public final class MillraceServer {
 
-  private static final Logger LOG = ownLog();
+  private static final Logger LOG = initLogger();
   private static final String USAGE =
       """
       Usage: ./millrace server [/path/to/redis.conf] [options] [-]
@@ -41,7 +41,7 @@ public final class MillraceServer {
   private MillraceServer() {}
 
   // Sets the OWN_PROCESS property before creating the first logger, which configures logging.
-  private static Logger ownLog() {
+  private static Logger initLogger() {
     System.setProperty(OwnProcess.OWN_PROCESS, "true");
     return LoggerFactory.getLogger(MillraceServer.class);
   }
@@ -57,7 +57,7 @@ public final class MillraceServer {
 
   private static int run(List<String> arguments) throws InterruptedException {
     ServerArguments parsed = ServerArguments.ofThisProcess(arguments);
-    ServerParts parts = ServerParts.found(parsed.mode());
+    ServerParts parts = ServerParts.load(parsed.mode());
     Config config = new Config(parsed.mode(), parts::declare);
     try {
       switch (parsed.action()) {
@@ -95,8 +95,8 @@ public final class MillraceServer {
               () -> new Thread(() -> System.exit(0), "exit").start());
       CurrentLink link = server.link();
       process.showRole(link::isSet);
-      Runtime.getRuntime().addShutdownHook(new Thread(new Stopping(server, process), "shutdown"));
-      server.stopSignals().heed();
+      Runtime.getRuntime().addShutdownHook(new Thread(new ShutdownHook(server, process), "shutdown"));
+      server.stopSignals().install();
       WarmUp warmUp = WarmUp.begin(config, server);
       server.start();
       warmUp.loaded();
@@ -116,7 +116,7 @@ public final class MillraceServer {
   }
 
   /** The shutdown hook, which stops the server whatever caused the exit. */
-  private record Stopping(Server server, OwnProcess process) implements Runnable {
+  private record ShutdownHook(Server server, OwnProcess process) implements Runnable {
     @Override
     public void run() {
       try {

@@ -90,7 +90,7 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   }
 
   @Override
-  public @Nullable String runOfMaster(RequestBuffer buffer, JsonDialect dialect) {
+  public @Nullable String runMigrated(RequestBuffer buffer, JsonDialect dialect) {
     AtomicReference<@Nullable String> failed = new AtomicReference<>();
     dataset
         .dispatching
@@ -132,23 +132,23 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   }
 
   @Override
-  public byte[] answer(List<byte[]> command) {
-    ReplyWriter reply = dataset.asking.reply();
+  public byte[] query(List<byte[]> command) {
+    ReplyWriter reply = dataset.queryClient.reply();
     reply.protocol(3);
     // Another command may be in progress, because this method can be called while a command is
     // loading a dataset. Save that command's state, and restore it below.
-    Call.Moment amidst = dataset.call.current() == null ? null : dataset.call.moment();
+    Call.SavedState savedCall = dataset.call.current() == null ? null : dataset.call.saveState();
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));
       buffer.select(0, request);
-      Command called = ((Command) Objects.requireNonNull(request.command())).called(request);
-      dataset.call.begin(dataset.asking, request, called, dataset.clock.getAsLong());
+      Command called = ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
+      dataset.call.begin(dataset.queryClient, request, called, dataset.clock.getAsLong());
       Objects.requireNonNull(called.handler()).run(dataset.call);
     } catch (CommandError e) {
       reply.error(e.reply());
     } finally {
-      if (amidst != null) {
-        dataset.call.resume(amidst);
+      if (savedCall != null) {
+        dataset.call.restoreState(savedCall);
       }
     }
     ReplyBuffer first = Objects.requireNonNull(reply.take(), "the command produced no reply");
@@ -163,15 +163,15 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
    */
   private void dispatch(Client own, RequestBuffer buffer, int command) {
     Client caller = dataset.call.current();
-    Call.Moment amidst = caller == null ? null : dataset.call.moment();
+    Call.SavedState savedCall = caller == null ? null : dataset.call.saveState();
     buffer.select(command, request);
     dataset
         .dispatching
         .current()
         .dispatch(own, request, dataset.clock.getAsLong(), dataset.environment.nanoTime());
-    if (amidst != null) {
+    if (savedCall != null) {
       dataset.call.current(caller);
-      dataset.call.resume(amidst);
+      dataset.call.restoreState(savedCall);
     }
   }
 
@@ -182,7 +182,7 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   }
 
   @Override
-  public void answerLocally(BiPredicate<Request, Command> requests) {
+  public void serveLocally(BiPredicate<Request, Command> requests) {
     SlotCheck slots = dataset.dispatching.serving().slots();
     if (slots != null) {
       slots.answerLocally(requests);

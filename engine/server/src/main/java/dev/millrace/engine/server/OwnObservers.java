@@ -42,11 +42,11 @@ record OwnObservers(
   }
 
   @Override
-  public void waits(Client client, Request request, Command command) {
-    slowlog.waits(client, request, command);
-    latency.waits(client, request, command);
-    monitors.waits(client, request, command);
-    tracking.waits(client, request, command);
+  public void blocked(Client client, Request request, Command command) {
+    slowlog.blocked(client, request, command);
+    latency.blocked(client, request, command);
+    monitors.blocked(client, request, command);
+    tracking.blocked(client, request, command);
   }
 
   @Override

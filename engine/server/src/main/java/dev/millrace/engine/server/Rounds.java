@@ -67,7 +67,7 @@ final class Rounds {
             server.core().environment(),
             core.dataset().keyspace.expiryTurns(),
             core.clients(),
-            () -> storage.store().stream().hasRoom() && !storage.snapshots().isCrowded(),
+            () -> storage.store().stream().hasRoom() && !storage.snapshots().isAboveSoftLimit(),
             core.statistics()::commands,
             server.observers().latency(),
             () -> core.dataset().dispatching.serving().flushEffects());
@@ -83,7 +83,7 @@ final class Rounds {
                         storage.diskWatch(),
                         server.master().feederPacing(),
                         server.master().replicaWatch(following.role()),
-                        following.ownWatch(),
+                        following.statusJob(),
                         expiry,
                         defrag,
                         server.observers().hotKeys(),
@@ -91,7 +91,7 @@ final class Rounds {
             List.of(
                 core.scripts().footprint(),
                 core.scripts().warmUp(core.startedMillis()),
-                now -> memoryPeak.look(),
+                now -> memoryPeak.sample(),
                 limits.idleClients(),
                 server.entrances().tls().certificateWatch(),
                 outbox::closeSlow,
@@ -112,7 +112,7 @@ final class Rounds {
             housekeeping,
             statistics.rates(),
             limits.heapCheck());
-    executor.between(new Ticks(periodics, this::hasTimers), slices(), this::roundEnded);
+    executor.setJobs(new Ticks(periodics, this::hasTimers), slices(), this::roundEnded);
     server.core().dataset().dispatching.serving().atUnitEnd(this::unitEnded);
   }
 
@@ -141,21 +141,21 @@ final class Rounds {
   private List<Slice> slices() {
     Keyspace keyspace = server.core().dataset().keyspace;
     List<Slice> slices = new ArrayList<>();
-    slices.add(following.applying());
+    slices.add(following.applyTask());
     slices.addAll(server.storage().runningWork());
     // Waiting full syncs have priority over queued saves.
     slices.add(server.master().fullSyncs());
     slices.add(server.storage().waitingWork());
     slices.add(tracking);
-    slices.add(housekeeping.unlessStopped(expiry));
+    slices.add(housekeeping.unlessPaused(expiry));
     slices.add(limits.keyEviction());
     slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
     // Pause lazy freeing while the snapshot thread's queue is long. Freeing a flushed database
     // would make the queue even longer, because each key that is not saved yet must be queued
     // first.
     Snapshots snapshots = server.storage().snapshots();
-    slices.add(now -> !snapshots.isCrowded() && keyspace.lazyFreeSlice(SLICE_NANOS));
-    slices.add(housekeeping.unlessStopped(defrag));
+    slices.add(now -> !snapshots.isAboveSoftLimit() && keyspace.lazyFreeSlice(SLICE_NANOS));
+    slices.add(housekeeping.unlessPaused(defrag));
     return slices;
   }
 
@@ -164,12 +164,12 @@ final class Rounds {
     tracking.unitEnded(client);
     outbox.unitEnded(client);
     pausedExpiry.unitEnded();
-    digests.look();
+    digests.startIfDue();
   }
 
   private void roundEnded() {
     tracking.roundEnded();
-    digests.look();
+    digests.startIfDue();
     replication.endOfRound();
     following.endOfRound();
     writeTimes.observe();

@@ -76,7 +76,7 @@ public final class Server {
     Dataset dataset = core.dataset();
     plugins.join(new SharedParts(dataset.types, dataset.scratch));
     plugins.prepare(config);
-    OomScore oomScore = new OomScore(OomScore.OF_THIS_PROCESS, config.server, link::isSet);
+    OomScore oomScore = new OomScore(OomScore.PROC_FILE, config.server, link::isSet);
     subsystems = Subsystems.build(machine, core, plugins, link, this::roleChanged, onFatal);
     roleWatchers.add(oomScore::roleChanged);
     forcedEnd = new ForcedEnd(core.environment(), this::shutdownProgress, onFatal);
@@ -98,7 +98,7 @@ public final class Server {
             new ClientIntake(
                 core, subsystems.clients(), subsystems.limits()::clientsMax, subsystems::forget));
 
-    plugins.settle(subsystems.contextForPlugins());
+    plugins.initialize(subsystems.contextForPlugins());
     executor = newExecutor(subsystems);
     rounds.attachTo(executor, statistics);
     core.scripts().engine().others(this::serveDuringScript);
@@ -110,7 +110,7 @@ public final class Server {
             core, storage, subsystems.following(), pausedExpiry, executor::serveBetweenKeys);
     // Restore the replicas' positions before the journal thread starts. That thread deletes old
     // segments even during loading, so it must already know which ones the replicas need.
-    subsystems.master().remember(startup.resyncs());
+    subsystems.master().restore(startup.resyncs());
     plugins.recovered();
     subsystems.watchDirectives();
     oomScore.watch();
@@ -129,9 +129,9 @@ public final class Server {
         core.loading(),
         core.shutdown(),
         supervision,
-        new ServerLifecycle.Ending(
+        new ServerLifecycle.ExitActions(
             () -> {
-              core.scripts().engine().end();
+              core.scripts().engine().signalShutdown();
               onShutdown.run();
             },
             forcedEnd));
@@ -213,7 +213,7 @@ public final class Server {
         core.config().server,
         lifecycle,
         this::submitSignal,
-        subsystems.storage().directories()::ending,
+        subsystems.storage().directories()::setShuttingDown,
         this::failOverBeforeShutdown);
   }
 
@@ -254,10 +254,10 @@ public final class Server {
    * Requests a shutdown as SIGTERM does: waits for replicas and saves if configured. The server
    * then calls its {@code onShutdown}, and {@link #stop} must follow.
    *
-   * @param goesOn called if the shutdown fails and the server keeps serving
+   * @param onAborted called if the shutdown fails and the server keeps serving
    */
-  public void prepareStop(Runnable goesOn) {
-    stopSignals().end(core.config().server.shutdownOnSigterm.value(), goesOn);
+  public void prepareStop(Runnable onAborted) {
+    stopSignals().end(core.config().server.shutdownOnSigterm.value(), onAborted);
   }
 
   /**
@@ -266,11 +266,11 @@ public final class Server {
    */
   public Exit stop() throws IOException, InterruptedException {
     Storage storage = subsystems.storage();
-    storage.directories().ending(true);
+    storage.directories().setShuttingDown(true);
     // First abort dataset loading and any running script. Either would block the executor, which
     // the next steps need.
     loading.abandon();
-    core.scripts().engine().end();
+    core.scripts().engine().signalShutdown();
     subsystems.entrances().network().stop();
     subsystems.entrances().tls().close();
     subsystems.plugins().stop();

@@ -51,7 +51,7 @@ final class ServerDebug implements DebugActions {
       load(flush, merge, ended);
       return;
     }
-    Persistence.Answer answer =
+    Persistence.Outcome answer =
         storage
             .persistence()
             .save(
@@ -63,7 +63,7 @@ final class ServerDebug implements DebugActions {
                     ended.accept("Error trying to save the DB, check server logs.");
                   }
                 });
-    if (answer == Persistence.Answer.ALREADY) {
+    if (answer == Persistence.Outcome.ALREADY) {
       ended.accept("Background save already in progress");
     }
   }
@@ -71,7 +71,7 @@ final class ServerDebug implements DebugActions {
   private void load(boolean flush, boolean merge, Consumer<@Nullable String> ended) {
     try {
       if (flush) {
-        dataset.forget();
+        dataset.clear();
       }
       dataset.addRdb(merge);
       ended.accept(null);
@@ -81,7 +81,7 @@ final class ServerDebug implements DebugActions {
   }
 
   @Override
-  public void loadLog(Consumer<@Nullable String> ended) {
+  public void loadAof(Consumer<@Nullable String> ended) {
     if (loading.isBlocking()) {
       ended.accept(LOADING);
     } else if (storage.isStartingLog()) {
@@ -105,8 +105,8 @@ final class ServerDebug implements DebugActions {
   }
 
   @Override
-  public void clockwork(boolean on) {
-    housekeeping.stopped(!on);
+  public void cron(boolean on) {
+    housekeeping.paused(!on);
   }
 
   @Override
@@ -116,6 +116,6 @@ final class ServerDebug implements DebugActions {
 
   @Override
   public void activeExpiry(boolean on) {
-    expiry.wanted(on);
+    expiry.enabled(on);
   }
 }

@@ -165,12 +165,12 @@ final class ServerFacts implements ServerStatus {
   }
 
   @Override
-  public long cuts() {
-    return snapshots.cuts();
+  public long snapshotsStarted() {
+    return snapshots.startCount();
   }
 
   @Override
-  public long lastCutNanos() {
-    return snapshots.lastCutNanos();
+  public long lastSnapshotPauseNanos() {
+    return snapshots.lastStartPauseNanos();
   }
 }

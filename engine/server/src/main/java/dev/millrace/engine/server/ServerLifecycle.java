@@ -39,7 +39,7 @@ final class ServerLifecycle implements Lifecycle {
    *
    * @param exit starts the graceful stop on another thread and returns
    */
-  record Ending(Runnable exit, ForcedEnd forced) {}
+  record ExitActions(Runnable exit, ForcedEnd forced) {}
 
   private final Config config;
   private final LongSupplier clockMillis;
@@ -49,13 +49,13 @@ final class ServerLifecycle implements Lifecycle {
   private final Loading loading;
   private final ShutdownProgress progress;
   private final Supervision supervision;
-  private final Ending ending;
+  private final ExitActions exitActions;
   private final boolean hadRdbFile;
 
   /** The failure callbacks of all shutdown requests, called if the shutdown is cancelled. */
-  private final List<Consumer<String>> waiting = new ArrayList<>();
+  private final List<Consumer<String>> failureCallbacks = new ArrayList<>();
 
-  private Shutdown wanted = Shutdown.DEFAULT;
+  private Shutdown options = Shutdown.DEFAULT;
   private long deadlineMillis;
   private boolean waitsForScript;
 
@@ -73,7 +73,7 @@ final class ServerLifecycle implements Lifecycle {
       Loading loading,
       ShutdownProgress progress,
       Supervision supervision,
-      Ending ending) {
+      ExitActions exitActions) {
     this.config = config;
     this.clockMillis = clockMillis;
     this.clients = clients;
@@ -82,34 +82,34 @@ final class ServerLifecycle implements Lifecycle {
     this.loading = loading;
     this.progress = progress;
     this.supervision = supervision;
-    this.ending = ending;
+    this.exitActions = exitActions;
     hadRdbFile = Files.exists(config.persistence.rdbFile());
   }
 
   @Override
-  public void shutdown(Shutdown how, Consumer<String> failed) {
-    waiting.add(failed);
-    wanted = wanted.and(how);
-    if (wanted.force()) {
-      forcing();
+  public void shutdown(Shutdown requested, Consumer<String> failed) {
+    failureCallbacks.add(failed);
+    options = options.and(requested);
+    if (options.force()) {
+      startForcedExitTimer();
     }
-    if (!progress.isUnderWay()) {
+    if (!progress.isInProgress()) {
       begin();
-    } else if (progress.stage() == Stage.SAVING && Boolean.FALSE.equals(wanted.save())) {
+    } else if (progress.stage() == Stage.SAVING && Boolean.FALSE.equals(options.save())) {
       decide();
     }
     advance();
   }
 
   @Override
-  public void forcing() {
-    ending.forced.arm();
+  public void startForcedExitTimer() {
+    exitActions.forced.arm();
   }
 
   private void begin() {
     awaitReplicas();
     clients.pauses().holdWrites(Pauses.Holder.SHUTDOWN, true);
-    storage.forgetLastCheck();
+    storage.resetFinalCheck();
     if (timeoutMillis() != 0) {
       replicas.leave();
       if (!replicas.haveAllCaughtUp()) {
@@ -124,7 +124,7 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   private long timeoutMillis() {
-    return wanted.now() ? 0 : config.server.shutdownTimeout.value() * SECOND_MILLIS;
+    return options.now() ? 0 : config.server.shutdownTimeout.value() * SECOND_MILLIS;
   }
 
   /**
@@ -171,8 +171,8 @@ final class ServerLifecycle implements Lifecycle {
         // Report progress while waiting for replicas. SHUTDOWN FORCE has a watchdog that would
         // otherwise halt the server. This wait cannot hang, because it has its own timeout.
         progress.step();
-        if (wanted.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
-          replicas.tell();
+        if (options.now() || replicas.haveAllCaughtUp() || remainingMillis() == 0) {
+          replicas.logStatus();
           decide();
         }
       }
@@ -183,7 +183,7 @@ final class ServerLifecycle implements Lifecycle {
 
   @Override
   public boolean isShuttingDown() {
-    return progress.isUnderWay();
+    return progress.isInProgress();
   }
 
   /** How much longer a shutdown may wait for replicas; -1 if no shutdown is in progress. */
@@ -196,8 +196,8 @@ final class ServerLifecycle implements Lifecycle {
 
   /** Chooses the next stage from the state of the AOF and the save options. */
   private void decide() {
-    boolean logged = config.persistence.appendonly.value();
-    boolean checksLog = logged && !wanted.force();
+    boolean appendonly = config.persistence.appendonly.value();
+    boolean checksLog = appendonly && !options.force();
     boolean isLoading = loading.isBlocking();
     if (checksLog && !isLoading && !storage.isComplete()) {
       LOG.warn("Writing initial AOF, can't exit.");
@@ -206,11 +206,11 @@ final class ServerLifecycle implements Lifecycle {
     }
     boolean hasFailed = checksLog && storage.hasLogFailed();
     long unwritable = checksLog && !hasFailed ? storage.unwritableBytes() : 0;
-    if (hasFailed && wanted.save() == null) {
+    if (hasFailed && options.save() == null) {
       LOG.warn(
           "The AOF has failed, can't exit: the next start may not find the dataset. Try again once the AOF is renewed, save the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
       fail();
-    } else if (unwritable > 0 && !Boolean.FALSE.equals(wanted.save())) {
+    } else if (unwritable > 0 && !Boolean.FALSE.equals(options.save())) {
       LOG.warn(
           "The last {} bytes of writes cannot be written to the AOF, can't exit. Free disk space and"
               + " try again, or discard them with SHUTDOWN NOSAVE.",
@@ -220,13 +220,13 @@ final class ServerLifecycle implements Lifecycle {
       progress.enter(Stage.AWAITS_CHECK);
     } else if (checksLog
         && !isLoading
-        && storage.isBaseAwaited(!Boolean.FALSE.equals(wanted.save()))) {
+        && storage.isBaseAwaited(!Boolean.FALSE.equals(options.save()))) {
       progress.enter(Stage.AWAITS_BASE);
-    } else if (checksLog && wanted.save() == null && storage.needsRepair()) {
+    } else if (checksLog && options.save() == null && storage.needsRepair()) {
       LOG.warn(
           "A file of the AOF is missing or corrupt and the AOF could not be repaired, can't exit: the next start would not find the dataset. Free disk space and try again, save the dataset to the RDB file with SHUTDOWN SAVE, or exit without it with SHUTDOWN NOSAVE.");
       fail();
-    } else if (isLoading || !wantsRdbFile(logged)) {
+    } else if (isLoading || !wantsRdbFile(appendonly)) {
       // A partly loaded dataset must not overwrite the complete RDB file.
       exit();
     } else if (progress.stage() != Stage.AWAITS_SAVE) {
@@ -235,11 +235,11 @@ final class ServerLifecycle implements Lifecycle {
     }
   }
 
-  private boolean wantsRdbFile(boolean logged) {
-    Boolean save = wanted.save();
+  private boolean wantsRdbFile(boolean appendonly) {
+    Boolean save = options.save();
     boolean hasSavePoints = !config.persistence.save.value().isEmpty();
-    return config.mode().keepsData()
-        && (save == null ? hasSavePoints && (!logged || redisWouldLoadRdb()) : save);
+    return config.mode().hasDataset()
+        && (save == null ? hasSavePoints && (!appendonly || redisWouldLoadRdb()) : save);
   }
 
   /**
@@ -248,8 +248,8 @@ final class ServerLifecycle implements Lifecycle {
    * stale data.
    */
   private boolean redisWouldLoadRdb() {
-    return !config.persistence.appendonly.isNamed()
-        && (hadRdbFile || config.persistence.save.isNamed());
+    return !config.persistence.appendonly.isExplicit()
+        && (hadRdbFile || config.persistence.save.isExplicit());
   }
 
   private void saveEnded(SnapshotOutcome.Result result) {
@@ -262,7 +262,7 @@ final class ServerLifecycle implements Lifecycle {
       progress.enter(Stage.AWAITS_SAVE);
     } else if (result == SnapshotOutcome.Result.DONE) {
       exit();
-    } else if (wanted.force()) {
+    } else if (options.force()) {
       LOG.warn("Error trying to save the DB. Exit anyway.");
       exit();
     } else {
@@ -273,7 +273,7 @@ final class ServerLifecycle implements Lifecycle {
 
   private void exit() {
     progress.enter(Stage.EXITING);
-    ending.exit.run();
+    exitActions.exit.run();
   }
 
   /**
@@ -294,7 +294,7 @@ final class ServerLifecycle implements Lifecycle {
       // written yet. Report a failure only with FORCE, because any other shutdown waits for the
       // snapshot.
       case NO_BASE_OF_PROMOTION ->
-          wanted.force()
+          options.force()
               ? Exit.failed(
                   "The AOF base that follows the promotion was not written (FORCE): the next start finds the dataset from before the promotion")
               : Exit.CLEAN;
@@ -307,17 +307,17 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   private void cancelShutdown() {
-    ending.forced.disarm();
-    supervision.staysOn();
+    exitActions.forced.disarm();
+    supervision.shutdownAborted();
     progress.enter(Stage.SERVING);
-    wanted = Shutdown.DEFAULT;
+    options = Shutdown.DEFAULT;
     waitsForScript = false;
-    replicas.stay();
-    storage.forgetLastCheck();
+    replicas.cancelLeave();
+    storage.resetFinalCheck();
     clients.pauses().holdWrites(Pauses.Holder.SHUTDOWN, false);
-    List<Consumer<String>> told = List.copyOf(waiting);
-    waiting.clear();
-    told.forEach(each -> each.accept("Errors trying to SHUTDOWN. Check logs."));
+    List<Consumer<String>> callbacks = List.copyOf(failureCallbacks);
+    failureCallbacks.clear();
+    callbacks.forEach(each -> each.accept("Errors trying to SHUTDOWN. Check logs."));
   }
 
   @Override

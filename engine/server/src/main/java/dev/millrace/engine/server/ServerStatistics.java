@@ -58,7 +58,7 @@ final class ServerStatistics {
         new ClientsInfo(config, facts, core.clients(), clients.tracking(), core.dataset().call)
             .section());
     sections.add(server.limits().infoSection(facts::nodeConnectionBytes));
-    sections.add(server.storage().infoSection(replication.replicas()::awaitBase));
+    sections.add(server.storage().infoSection(replication.replicas()::anyAwaitsBase));
     sections.add(stats.section());
     sections.add(server.following().infoSection());
     sections.addAll(

@@ -57,11 +57,11 @@ record Subsystems(
     OwnObservers observers = new OwnObservers(core, clients);
     Storage storage = new Storage(core, machine.bounds(), fatal);
     MasterSide master = new MasterSide(core, storage);
-    storage.dismissReadersBy(master.replication()::closeReplicas);
+    storage.setDisconnectReaders(master.replication()::closeReplicas);
     Limits limits =
         new Limits(core, machine.memory(), storage, master.minReplicas(), link, clients.tracking());
-    dataset.dispatching.serveBy(
-        plugins.guided(
+    dataset.dispatching.setServing(
+        plugins.withSlotCheck(
             new Dispatcher(
                 core.environment(),
                 dataset.call,
@@ -96,7 +96,7 @@ record Subsystems(
         clients.messaging().pubSub(),
         core.requests()::submit,
         tls.layer(config.tls.replication),
-        new PartContext.NodeLayers(tls.layer(config.tls.cluster), tls.entrance(config.tls.cluster)),
+        new PartContext.NodeLayers(tls.layer(config.tls.cluster), tls.acceptLayer(config.tls.cluster)),
         tls::material,
         () -> new ConfigRewriter(config, Users.lines(config, clients.access()), false),
         core.dataset().keyspace,
@@ -112,7 +112,7 @@ record Subsystems(
   /** Removes a disconnected client's state from all subsystems. */
   void forget(Client client) {
     clients.forget(client);
-    limits.forget(client);
+    limits.clientClosed(client);
     master.replication().disconnected(client);
   }
 

@@ -55,13 +55,13 @@ final class TlsDirectives {
   /** Registers the listeners for directive changes. */
   void watch(NetworkServer network) {
     Directive.Applier renewal = this::renew;
-    for (Directive directive : settings().terms()) {
+    for (Directive directive : settings().contextDirectives()) {
       directive.onChange(renewal);
     }
-    settings().port.onChange(() -> move(network));
+    settings().port.onChange(() -> changePort(network));
   }
 
-  private void move(NetworkServer network) throws ConfigException {
+  private void changePort(NetworkServer network) throws ConfigException {
     renew();
     if (settings().port.intValue() != network.tlsPort()) {
       relisten(network, "Unable to listen on this port. Check server logs.");
@@ -95,12 +95,12 @@ final class TlsDirectives {
    */
   private Tls readFiles() throws ConfigException {
     Tls renewed = Tls.read(settings(), config.persistence.directory());
-    Optional<String> objection =
+    Optional<String> error =
         Optional.ofNullable(tls)
-            .flatMap(inUse -> renewed.dates().objectionToReplacing(inUse.dates(), Instant.now()));
-    if (objection.isPresent()) {
+            .flatMap(inUse -> renewed.dates().replacementError(inUse.dates(), Instant.now()));
+    if (error.isPresent()) {
       renewed.close();
-      throw new ConfigException(objection.get());
+      throw new ConfigException(error.get());
     }
     return renewed;
   }
@@ -242,7 +242,7 @@ final class TlsDirectives {
    * Returns a wrapper for incoming server-to-server sockets. While {@code encrypted} is on, it adds
    * TLS and requires a trusted peer certificate.
    */
-  SocketLayer entrance(BooleanDirective encrypted) {
+  SocketLayer acceptLayer(BooleanDirective encrypted) {
     return accepted -> encrypted.value() ? current().accept(accepted) : accepted;
   }
 

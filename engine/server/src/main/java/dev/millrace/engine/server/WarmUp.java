@@ -47,7 +47,7 @@ final class WarmUp {
    * How long a connected replica waits before warming up, so that it can use the CPU to catch up
    * first.
    */
-  private static final Duration SETTLING = Duration.ofSeconds(10);
+  private static final Duration CATCH_UP_DELAY = Duration.ofSeconds(10);
 
   /**
    * The number of request rounds for the first of two temporary servers. The first server runs only
@@ -55,7 +55,7 @@ final class WarmUp {
    * warm-up. Without the first, stopping the second would take new branches and deoptimize the code
    * just compiled.
    */
-  private static final int FIRST_SERVERS_ROUNDS = 200;
+  private static final int FIRST_SERVER_ROUNDS = 200;
 
   private static final int ROUNDS = 1500;
 
@@ -63,7 +63,7 @@ final class WarmUp {
    * The minimum number of cores for warming up during loading. With fewer, the warm-up would starve
    * the two loading threads.
    */
-  private static final int CORES_BESIDE_A_LOAD = 4;
+  private static final int CORES_DURING_LOAD_MIN = 4;
 
   /**
    * The free file descriptors required for a warm-up. It uses about two per client, and must leave
@@ -86,7 +86,7 @@ final class WarmUp {
   /** Starts the warm-up thread, if enabled. Call before the server starts. */
   static WarmUp begin(Config config, Server server) {
     WarmUp warmUp = new WarmUp(config, server.link());
-    if (config.mode().keepsData() && config.server.warmUp.value()) {
+    if (config.mode().hasDataset() && config.server.warmUp.value()) {
       server.onRoleChange(warmUp.roleChanges::release);
       Thread.ofPlatform().daemon().name("warm-up").start(warmUp::run);
     }
@@ -99,14 +99,14 @@ final class WarmUp {
 
   private void run() {
     try {
-      if (Runtime.getRuntime().availableProcessors() >= CORES_BESIDE_A_LOAD
+      if (Runtime.getRuntime().availableProcessors() >= CORES_DURING_LOAD_MIN
           && !loaded.await(SHORT_LOAD.toNanos(), TimeUnit.NANOSECONDS)
-          && rehearse(() -> loaded.getCount() > 0)) {
+          && runWorkload(() -> loaded.getCount() > 0)) {
         return;
       }
       do {
         awaitSettledReplica();
-      } while (!rehearse(link::isSet));
+      } while (!runWorkload(link::isSet));
       LOG.info("The request path is warmed up for a promotion");
     } catch (ExecutionException e) {
       LOG.info(
@@ -123,25 +123,25 @@ final class WarmUp {
         roleChanges.acquire();
       }
       wasConnected = link.isConnected();
-      Thread.sleep(SETTLING);
+      Thread.sleep(CATCH_UP_DELAY);
     } while (!wasConnected || !link.isConnected());
   }
 
-  /** Runs the warm-up workload. Returns false if {@code goesOn} stopped it early. */
-  private boolean rehearse(BooleanSupplier goesOn) throws InterruptedException, ExecutionException {
-    FutureTask<Boolean> rehearsal =
+  /** Runs the warm-up workload. Returns false if {@code shouldContinue} stopped it early. */
+  private boolean runWorkload(BooleanSupplier shouldContinue) throws InterruptedException, ExecutionException {
+    FutureTask<Boolean> workload =
         new FutureTask<>(
-            () -> serveAside(FIRST_SERVERS_ROUNDS, goesOn) && serveAside(ROUNDS, goesOn));
-    OwnProcess.silentThread("warm-up-load", rehearsal).start();
+            () -> runTemporaryServer(FIRST_SERVER_ROUNDS, shouldContinue) && runTemporaryServer(ROUNDS, shouldContinue));
+    OwnProcess.silentThread("warm-up-load", workload).start();
     try {
-      return rehearsal.get(MINUTES_MAX, TimeUnit.MINUTES);
+      return workload.get(MINUTES_MAX, TimeUnit.MINUTES);
     } catch (TimeoutException e) {
-      rehearsal.cancel(true);
+      workload.cancel(true);
       throw new ExecutionException(e);
     }
   }
 
-  private boolean serveAside(int rounds, BooleanSupplier goesOn)
+  private boolean runTemporaryServer(int rounds, BooleanSupplier shouldContinue)
       throws IOException, InterruptedException, ConfigFileException {
     if (Descriptors.spare() < SPARE_DESCRIPTORS_MIN) {
       throw new IOException("too few file descriptors are left");
@@ -153,15 +153,15 @@ final class WarmUp {
     directory.toFile().deleteOnExit();
     socket.toFile().deleteOnExit();
     try {
-      ServerParts parts = ServerParts.found();
-      Server aside =
+      ServerParts parts = ServerParts.load();
+      Server temporary =
           new Server(configure(parts, socket), parts, Thread.currentThread()::interrupt, () -> {});
       try (WarmUpClients clients = new WarmUpClients()) {
-        aside.start();
+        temporary.start();
         clients.connect(socket);
         delete(socket, directory);
         for (int round = 0; round < rounds; round++) {
-          if (!goesOn.getAsBoolean()) {
+          if (!shouldContinue.getAsBoolean()) {
             return false;
           }
           clients.sendRound();
@@ -169,7 +169,7 @@ final class WarmUp {
         return true;
       } finally {
         boolean _ = Thread.interrupted();
-        aside.stop();
+        temporary.stop();
       }
     } finally {
       delete(socket, directory);
@@ -182,7 +182,7 @@ final class WarmUp {
   }
 
   private Config configure(ServerParts parts, Path socket) throws ConfigFileException {
-    Config aside = new Config(config.mode(), parts::declare);
+    Config temporary = new Config(config.mode(), parts::declare);
     List<String> arguments =
         List.of(
             "--port", "0",
@@ -194,8 +194,8 @@ final class WarmUp {
             "--io-transport", config.network.ioTransport.text(),
             "--executor-affinity", config.network.executorAffinity.text(),
             "--redis-version", config.server.redisVersion.text());
-    new ConfigLoader(aside, "warm-up")
+    new ConfigLoader(temporary, "warm-up")
         .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
-    return aside;
+    return temporary;
   }
 }

@@ -67,14 +67,14 @@ final class WarmUpClients implements AutoCloseable {
 
   private byte[] drawRequest() {
     List<String> kinds = random.nextBoolean() ? USUAL : OTHERS;
-    List<String> words = new ArrayList<>();
+    List<String> arguments = new ArrayList<>();
     for (String word : kinds.get(random.nextInt(kinds.size())).split(" ", -1)) {
-      words.add(
+      arguments.add(
           word.equals("V")
               ? "v".repeat(1 + random.nextInt(random.nextBoolean() ? 100 : VALUE_BYTES_MAX))
               : word.replace("#", drawNumber(word.contains(":"))));
     }
-    return encode(words);
+    return encode(arguments);
   }
 
   private String drawNumber(boolean isInKey) {
@@ -82,8 +82,8 @@ final class WarmUpClients implements AutoCloseable {
     return (isInKey ? "0".repeat(number % PADDING_MAX) : "") + number;
   }
 
-  private static byte[] encode(List<String> words) {
-    return RequestWriter.encode(StandardCharsets.US_ASCII, words);
+  private static byte[] encode(List<String> arguments) {
+    return RequestWriter.encode(StandardCharsets.US_ASCII, arguments);
   }
 
   void connect(Path socket) throws IOException {

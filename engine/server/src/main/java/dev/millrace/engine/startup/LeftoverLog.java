@@ -41,28 +41,28 @@ final class LeftoverLog {
    * is newer and may hold writes that the AOF lacks. If the server crashes before a new AOF exists,
    * the restart loads the RDB file again.
    */
-  static void putAside(Environment environment, Config config) throws IOException {
+  static void renameIfStale(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();
-    Path log = place(config);
-    if (config.persistence.appendonly.isNamed()
+    Path log = logPath(config);
+    if (config.persistence.appendonly.isExplicit()
         || !Files.isRegularFile(rdb)
         || !Files.exists(log)) {
       return;
     }
-    Map<String, String> told;
+    Map<String, String> aux;
     try {
-      told = RdbAux.of(rdb, config);
+      aux = RdbAux.of(rdb, config);
     } catch (IOException e) {
       LOG.warn("cannot read {}, ignoring it: {}", rdb, e.getMessage());
       return;
     }
-    Instant saved = savedAt(rdb, told);
+    Instant saved = savedAt(rdb, aux);
     Instant written = writtenAt(log);
-    if (!isLater(saved, written, log) || isPastOf(log, told)) {
+    if (!isLater(saved, written, log) || coversRdb(log, aux)) {
       return;
     }
-    Path aside = OldLogs.aside(environment, log, OldLogs.OLDER);
-    Files.move(log, aside, StandardCopyOption.ATOMIC_MOVE);
+    Path renamed = OldLogs.renamedPath(environment, log, OldLogs.OLD_SUFFIX);
+    Files.move(log, renamed, StandardCopyOption.ATOMIC_MOVE);
     LOG.warn(
         "loading {} (saved {}) because it is newer than the existing AOF (written {})."
             + " The AOF was renamed to {}, unchanged. With appendonly yes in the"
@@ -70,7 +70,7 @@ final class LeftoverLog {
         rdb,
         saved,
         written,
-        aside);
+        renamed);
   }
 
   /**
@@ -85,7 +85,7 @@ final class LeftoverLog {
   }
 
   /** The AOF directory, or the single AOF file of a redis-server before version 7. */
-  private static Path place(Config config) throws IOException {
+  private static Path logPath(Config config) throws IOException {
     Path single = RedisLog.singleFile(config);
     return single == null ? config.persistence.logDirectory() : single;
   }
@@ -94,8 +94,8 @@ final class LeftoverLog {
    * When the save began. Uses the time in the RDB's header, because the file may be a later copy.
    * The header has only whole seconds, so the fraction comes from the file's creation time.
    */
-  private static Instant savedAt(Path rdb, Map<String, String> told) throws IOException {
-    String seconds = told.getOrDefault("ctime", "");
+  private static Instant savedAt(Path rdb, Map<String, String> aux) throws IOException {
+    String seconds = aux.getOrDefault("ctime", "");
     if (!seconds.matches("\\d{1,16}")) {
       return modifiedAt(rdb);
     }
@@ -127,9 +127,9 @@ final class LeftoverLog {
    * Whether the AOF already has every write that the RDB file has, judging by the RDB file's
    * replication ID and offset.
    */
-  private static boolean isPastOf(Path log, Map<String, String> told) throws IOException {
-    ReplicationId id = ReplicationId.tryParse(told.getOrDefault("repl-id", ""));
-    String offset = told.getOrDefault("repl-offset", "");
+  private static boolean coversRdb(Path log, Map<String, String> aux) throws IOException {
+    ReplicationId id = ReplicationId.tryParse(aux.getOrDefault("repl-id", ""));
+    String offset = aux.getOrDefault("repl-offset", "");
     if (id == null || !offset.matches("\\d{1,18}") || !Files.isDirectory(log)) {
       return false;
     }
@@ -141,8 +141,8 @@ final class LeftoverLog {
         end = Math.max(end, start + Files.size(log.resolve(name)));
       }
     }
-    long stands = Long.parseLong(offset);
-    return stands <= end && historyOf(store).stream().anyMatch(h -> h.covers(id, stands));
+    long rdbOffset = Long.parseLong(offset);
+    return rdbOffset <= end && historyOf(store).stream().anyMatch(h -> h.covers(id, rdbOffset));
   }
 
   /**

@@ -47,7 +47,7 @@ import org.slf4j.LoggerFactory;
 final class RedisLogImport {
   private static final Logger LOG = LoggerFactory.getLogger(RedisLogImport.class);
   private static final String IMPORT_SUFFIX = ".import";
-  private static final long REST_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
+  private static final long POLL_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   private final Environment environment;
   private final Config config;
@@ -72,52 +72,52 @@ final class RedisLogImport {
    *
    * @param found the redis-server AOF that the dataset was loaded from
    * @param isComplete false if loading skipped some data
-   * @param between called repeatedly during the import; an exception aborts the import
+   * @param poll called repeatedly during the import; an exception aborts the import
    */
-  void run(RedisLog found, boolean isComplete, Runnable between) throws IOException {
-    Path aside = OldLogs.aside(environment, found.place(), OldLogs.OF_REDIS);
-    Path made = aside.resolveSibling(aside.getFileName() + IMPORT_SUFFIX);
-    write(made, between);
+  void run(RedisLog found, boolean isComplete, Runnable poll) throws IOException {
+    Path renamed = OldLogs.renamedPath(environment, found.location(), OldLogs.REDIS_SUFFIX);
+    Path converted = renamed.resolveSibling(renamed.getFileName() + IMPORT_SUFFIX);
+    write(converted, poll);
     Path directory = config.persistence.logDirectory();
-    if (!found.place().equals(directory) && !RedisLog.isEmpty(directory)) {
+    if (!found.location().equals(directory) && !RedisLog.isEmpty(directory)) {
       // The imported AOF is a single file, so the AOF directory should be empty. If it is not,
       // redis-server was interrupted while upgrading to a multi-part AOF. Rename the leftover
       // directory to make way for the new AOF.
-      OldLogs.putAside(environment, directory, config.persistence.appendfilename.value());
+      OldLogs.renameExisting(environment, directory, config.persistence.appendfilename.value());
     }
-    Files.move(found.place(), aside, StandardCopyOption.ATOMIC_MOVE);
-    fsyncParent(aside);
-    moveIntoPlace(made, directory);
+    Files.move(found.location(), renamed, StandardCopyOption.ATOMIC_MOVE);
+    fsyncParent(renamed);
+    moveIntoPlace(converted, directory);
     LOG.warn(
         "imported the redis-server AOF. It was renamed to {}, unchanged, and {}",
-        aside,
+        renamed,
         isComplete ? "can be deleted" : "holds data that was skipped: keep it");
     SegmentedLog log = DiskLogSettings.open(environment, config);
     position.history(log.history());
-    keeper.goOn(log);
+    keeper.resume(log);
   }
 
-  private void write(Path made, Runnable between) throws IOException {
-    bases.takeApart(
-        () -> DiskLogSettings.open(environment, config, made), position.history(), clock.refresh());
-    while (bases.isUnderWay()) {
+  private void write(Path converted, Runnable poll) throws IOException {
+    bases.takeStandalone(
+        () -> DiskLogSettings.open(environment, config, converted), position.history(), clock.refresh());
+    while (bases.isInProgress()) {
       if (!snapshots.run(clock.getAsLong())) {
-        environment.parkNanos(REST_NANOS);
+        environment.parkNanos(POLL_NANOS);
       }
-      between.run();
+      poll.run();
     }
     // Also check that the snapshot file exists, because lastFailed() misses a cancelled snapshot.
-    if (bases.lastFailed() || !Files.exists(made.resolve(new BaseName(0).fileName()))) {
+    if (bases.lastFailed() || !Files.exists(converted.resolve(new BaseName(0).fileName()))) {
       throw new IOException(
           "cannot convert the redis-server AOF to a Millrace AOF, see the preceding"
               + " errors; the original is unchanged");
     }
   }
 
-  private static void moveIntoPlace(Path made, Path directory) throws IOException {
+  private static void moveIntoPlace(Path converted, Path directory) throws IOException {
     // If the target directory exists, it is empty. Delete it to make way for the rename.
     Files.deleteIfExists(directory);
-    Files.move(made, directory, StandardCopyOption.ATOMIC_MOVE);
+    Files.move(converted, directory, StandardCopyOption.ATOMIC_MOVE);
     fsyncParent(directory);
   }
 
@@ -128,18 +128,18 @@ final class RedisLogImport {
   /** Completes or cleans up an import that a crash interrupted. */
   static void finishInterrupted(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();
-    for (Path made : unfinishedImports(config.persistence.directory())) {
-      String name = String.valueOf(made.getFileName());
-      Path aside = made.resolveSibling(name.substring(0, name.length() - IMPORT_SUFFIX.length()));
-      if (Files.exists(aside) && RedisLog.isEmpty(directory)) {
-        moveIntoPlace(made, directory);
+    for (Path converted : unfinishedImports(config.persistence.directory())) {
+      String name = String.valueOf(converted.getFileName());
+      Path renamed = converted.resolveSibling(name.substring(0, name.length() - IMPORT_SUFFIX.length()));
+      if (Files.exists(renamed) && RedisLog.isEmpty(directory)) {
+        moveIntoPlace(converted, directory);
         LOG.warn(
             "the redis-server AOF was imported before a crash. It was renamed to {},"
                 + " unchanged, and can be deleted unless INFO persistence lists skipped data",
-            aside);
+            renamed);
       } else {
-        OldLogs.delete(made);
-        LOG.info("removed {}, which was incomplete", made);
+        OldLogs.delete(converted);
+        LOG.info("removed {}, which was incomplete", converted);
       }
     }
   }
@@ -149,7 +149,7 @@ final class RedisLogImport {
       return files
           .filter(file ->
               String.valueOf(file.getFileName())
-                  .matches(".*" + OldLogs.OF_REDIS + "\\d+\\" + IMPORT_SUFFIX))
+                  .matches(".*" + OldLogs.REDIS_SUFFIX + "\\d+\\" + IMPORT_SUFFIX))
           .toList();
     }
   }

@@ -40,7 +40,7 @@ final class RoleAtStart {
    * @param offset the dataset's replication offset
    * @param database the database selected at that offset
    */
-  void take(@Nullable SegmentedLog log, long offset, int database)
+  void start(@Nullable SegmentedLog log, long offset, int database)
       throws IOException, InterruptedException {
     if (following.role().master().isSet()) {
       // Wait here, so that the server is a replica before the executor loop starts. If it ran as a

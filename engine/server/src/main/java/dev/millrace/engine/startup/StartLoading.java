@@ -76,15 +76,15 @@ public final class StartLoading implements LoadProgress {
   /** Loads the dataset. On failure it stays unavailable to clients, and {@link #await} throws. */
   public void run() {
     try {
-      long standsAt = startup.datasetOffset(config, dataset.clock.refresh());
-      int database = startup.load(config, dataset, commands, standsAt, this);
+      long datasetOffset = startup.datasetOffset(config, dataset.clock.refresh());
+      int database = startup.load(config, dataset, commands, datasetOffset, this);
       if (startup.redisLog() != null) {
-        redisLogImport.run(startup.redisLog(), dataset.keyspace.skipped().isEmpty(), this::look);
+        redisLogImport.run(startup.redisLog(), dataset.keyspace.skipped().isEmpty(), this::poll);
         role.recovered();
       }
-      role.take(startup.log(), standsAt, database);
+      role.start(startup.log(), datasetOffset, database);
       loading.end();
-      pausedExpiry.look();
+      pausedExpiry.refresh();
       done.complete(true);
     } catch (AbandonedException e) {
       done.complete(false);
@@ -129,22 +129,22 @@ public final class StartLoading implements LoadProgress {
   @Override
   public void read(long bytes) {
     loading.progressed(bytes, 0);
-    look();
+    poll();
   }
 
   @Override
   public void afterEach() {
     if (KeyLoadDelay.pause(environment, config)) {
-      look();
+      poll();
       return;
     }
     steps++;
     if (steps % STEPS_PER_POLL == 0) {
-      look();
+      poll();
     }
   }
 
-  private void look() {
+  private void poll() {
     if (abandoned) {
       throw new AbandonedException();
     }

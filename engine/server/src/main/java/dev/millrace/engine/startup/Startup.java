@@ -98,7 +98,7 @@ public record Startup(
       Runnable serveOthers)
       throws IOException {
     if (log != null) {
-      storage.keeper().goOn(log);
+      storage.keeper().resume(log);
       following.recovered();
     }
     return new StartLoading(core, this, storage, following, pausedExpiry, serveOthers);
@@ -107,13 +107,13 @@ public record Startup(
   private static Startup inspect(Environment environment, Config config, LogDirectories directories)
       throws IOException {
     LeftoverFiles.delete(config);
-    if (!config.mode().keepsData()) {
-      return ofNothing(environment);
+    if (!config.mode().hasDataset()) {
+      return empty(environment);
     }
-    directories.deleteLeftForReplicas(config.persistence.logDirectory());
-    String lackOfLog = DelayAtStart.lackOfLog(config);
-    if (lackOfLog != null) {
-      throw new IOException(lackOfLog);
+    directories.deleteOrphanedReplicaLogs(config.persistence.logDirectory());
+    String missingLogError = DelayAtStart.missingAofError(config);
+    if (missingLogError != null) {
+      throw new IOException(missingLogError);
     }
     if (!config.persistence.appendonly.value()) {
       directories.deleteTemporaryFiles(config.persistence.logDirectory());
@@ -122,9 +122,9 @@ public record Startup(
     Files.createDirectories(config.persistence.directory());
     // Lock the directory first, or recovery could mistake another server's unfinished write for
     // corruption.
-    directories.own(config.persistence.logDirectory(), DirectoryLock.WHILE_ENDING);
+    directories.lock(config.persistence.logDirectory(), DirectoryLock.SHUTDOWN_WAIT);
     RedisLogImport.finishInterrupted(config);
-    LeftoverLog.putAside(environment, config);
+    LeftoverLog.renameIfStale(environment, config);
     RedisLog redisLog = RedisLog.find(config);
     if (redisLog != null) {
       return ofRedisLog(environment, redisLog);
@@ -133,14 +133,14 @@ public record Startup(
       SegmentedLog log = DiskLogSettings.open(environment, config);
       Recovery found = log.recovery();
       return new Startup(
-          log, null, found.history(), found.end(), 0, found.fresh() ? List.of() : known(log));
+          log, null, found.history(), found.end(), 0, found.fresh() ? List.of() : savedResyncs(log));
     } catch (AnnotatedLogException e) {
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
-      return ofRedisLog(environment, RedisLog.listed(config));
+      return ofRedisLog(environment, RedisLog.fromManifest(config));
     }
   }
 
-  private static Startup ofNothing(Environment environment) {
+  private static Startup empty(Environment environment) {
     ReplicationId id = ReplicationId.random(environment.newRandom());
     return new Startup(null, null, ReplicationHistory.startingWith(id), 0, 0, List.of());
   }
@@ -163,7 +163,7 @@ public record Startup(
       return 0;
     }
     SegmentedLog from = log;
-    if (!config.mode().keepsData()) {
+    if (!config.mode().hasDataset()) {
       return 0;
     }
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
@@ -174,7 +174,7 @@ public record Startup(
       loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
       return database;
     }
-    if (!holdsNothing(from)) {
+    if (!isEmpty(from)) {
       return loader.rebuild(from, to);
     }
     // Load expired keys too, so that this server expires them normally and writes a DEL for each.
@@ -189,20 +189,20 @@ public record Startup(
    * The offset up to which the AOF is replayed. On a delayed replica, this is before the AOF's end.
    */
   long datasetOffset(Config config, long now) throws IOException {
-    return log == null || holdsNothing(log)
+    return log == null || isEmpty(log)
         ? offset
         : Math.max(replayedFrom(log), DelayAtStart.dueOffset(config, log, now));
   }
 
   /** The number of bytes to load. */
   long bytes(Config config) throws IOException {
-    if (!config.mode().keepsData()) {
+    if (!config.mode().hasDataset()) {
       return 0;
     }
     if (redisLog != null) {
       return redisLog.bytes();
     }
-    if (log == null || holdsNothing(log)) {
+    if (log == null || isEmpty(log)) {
       Path file = config.persistence.rdbFile();
       return Files.exists(file) ? Files.size(file) : 0;
     }
@@ -211,7 +211,7 @@ public record Startup(
     return base + offset - replayedFrom(log);
   }
 
-  private static boolean holdsNothing(SegmentedLog log) {
+  private static boolean isEmpty(SegmentedLog log) {
     return log.bases().isEmpty() && log.recovery().end() == 0;
   }
 
@@ -230,19 +230,19 @@ public record Startup(
    */
   private static Startup ofRdb(Environment environment, Config config) throws IOException {
     ReplicationId fresh = ReplicationId.random(environment.newRandom());
-    Map<String, String> told = RdbAux.of(config.persistence.rdbFile(), config);
-    ReplicationId id = ReplicationId.tryParse(told.getOrDefault("repl-id", ""));
-    String offset = told.getOrDefault("repl-offset", "");
+    Map<String, String> aux = RdbAux.of(config.persistence.rdbFile(), config);
+    ReplicationId id = ReplicationId.tryParse(aux.getOrDefault("repl-id", ""));
+    String offset = aux.getOrDefault("repl-offset", "");
     if (id == null || !offset.matches("\\d{1,18}")) {
-      return ofNothing(environment);
+      return empty(environment);
     }
-    long stands = Long.parseLong(offset);
-    ReplicationHistory history = ReplicationHistory.ofMaster(id).fork(fresh, stands);
-    LOG.info("the dataset is at offset {} of history {}", stands, id);
-    return new Startup(null, null, history, stands, RdbAux.selectedDatabase(told), List.of());
+    long rdbOffset = Long.parseLong(offset);
+    ReplicationHistory history = ReplicationHistory.ofMaster(id).fork(fresh, rdbOffset);
+    LOG.info("the dataset is at offset {} of history {}", rdbOffset, id);
+    return new Startup(null, null, history, rdbOffset, RdbAux.selectedDatabase(aux), List.of());
   }
 
-  private static List<ResyncEntry> known(SegmentedLog log) {
+  private static List<ResyncEntry> savedResyncs(SegmentedLog log) {
     try {
       return log.notes().resyncs();
     } catch (IOException e) {
@@ -262,14 +262,14 @@ public record Startup(
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         // Decompress the RDB if needed, because stock Redis must be able to read an AOF's base
         // snapshot.
-        EnvelopeReader plain = new EnvelopeReader(new Watched(channel, progress), Envelope.RDB)) {
+        EnvelopeReader plain = new EnvelopeReader(new ProgressChannel(channel, progress), Envelope.RDB)) {
       ChannelCopy.drain(plain, draft);
       draft.adopt();
     }
   }
 
   /** A channel that reports its read progress. */
-  private record Watched(FileChannel from, LoadProgress progress) implements ReadableByteChannel {
+  private record ProgressChannel(FileChannel from, LoadProgress progress) implements ReadableByteChannel {
     @Override
     public int read(ByteBuffer buffer) throws IOException {
       int n = from.read(buffer);

@@ -28,7 +28,7 @@ final class Authorities {
   /** A call to one of the trust manager's check methods, such as {@code checkClientTrusted}. */
   @FunctionalInterface
   interface Check {
-    void by(X509ExtendedTrustManager verifier) throws CertificateException;
+    void run(X509ExtendedTrustManager verifier) throws CertificateException;
   }
 
   /**
@@ -36,12 +36,12 @@ final class Authorities {
    *
    * @param verifier null if no CA can be trusted
    */
-  private record Period(List<X509Certificate> valid, @Nullable X509ExtendedTrustManager verifier) {}
+  private record CachedVerifier(List<X509Certificate> valid, @Nullable X509ExtendedTrustManager verifier) {}
 
   private final List<X509Certificate> all;
   private final InstantSource clock;
   private final Map<X509Certificate, List<X509Certificate>> issuers = new HashMap<>();
-  private volatile Period period = new Period(List.of(), null);
+  private volatile CachedVerifier cached = new CachedVerifier(List.of(), null);
 
   Authorities(List<X509Certificate> certificates, InstantSource clock) {
     this.all = certificates.stream().distinct().toList();
@@ -102,7 +102,7 @@ final class Authorities {
       throw new CertificateException(ownFault.get());
     }
     try {
-      check.by(verifierAt(now));
+      check.run(verifierAt(now));
     } catch (CertificateException e) {
       throw outdatedIssuer(chain, now).map(CertificateException::new).orElse(e);
     }
@@ -128,11 +128,11 @@ final class Authorities {
 
   private X509ExtendedTrustManager verifierAt(Instant now) throws CertificateException {
     List<X509Certificate> valid = all.stream().filter(each -> Validity.isValid(each, now)).toList();
-    Period current = period;
+    CachedVerifier current = cached;
     if (!current.valid().equals(valid)) {
       List<X509Certificate> trusted = withoutOrphans(valid);
-      current = new Period(valid, trusted.isEmpty() ? null : verifierOf(trusted));
-      period = current;
+      current = new CachedVerifier(valid, trusted.isEmpty() ? null : verifierOf(trusted));
+      cached = current;
     }
     X509ExtendedTrustManager verifier = current.verifier();
     if (verifier == null) {

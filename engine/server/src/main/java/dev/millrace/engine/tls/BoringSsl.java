@@ -60,7 +60,7 @@ final class BoringSsl implements AutoCloseable {
   static BoringSsl open(ServerTerms terms, LongSupplier nanoClock) throws SSLException {
     BoringSsl opened = new BoringSsl(terms, nanoClock);
     try {
-      opened.answerOneHello(terms);
+      opened.testHandshake(terms);
       return opened;
     } catch (SSLException | RuntimeException e) {
       opened.close();
@@ -122,7 +122,7 @@ final class BoringSsl implements AutoCloseable {
    * Starts a handshake with an in-memory client, to detect a bad key now. BoringSSL would otherwise
    * reject the key only when the first real client connects.
    */
-  private void answerOneHello(ServerTerms terms) throws SSLException {
+  private void testHandshake(ServerTerms terms) throws SSLException {
     SslContext clients =
         SslContextBuilder.forClient()
             .sslProvider(SslProvider.OPENSSL_REFCNT)
@@ -133,17 +133,17 @@ final class BoringSsl implements AutoCloseable {
     SSLEngine client = clients.newEngine(ByteBufAllocator.DEFAULT);
     SSLEngine server = createEngine();
     try {
-      ByteBuffer nothing = ByteBuffer.allocate(0);
+      ByteBuffer empty = ByteBuffer.allocate(0);
       ByteBuffer hello = ByteBuffer.allocate(HANDSHAKE_MESSAGE_BYTES_MAX);
       ByteBuffer answer = ByteBuffer.allocate(HANDSHAKE_MESSAGE_BYTES_MAX);
-      client.wrap(nothing, hello);
+      client.wrap(empty, hello);
       server.unwrap(hello.flip(), answer);
       for (Runnable task; (task = server.getDelegatedTask()) != null; ) {
         task.run();
       }
       // Wrap twice: on failure, the first call only produces a TLS alert, and the second throws.
-      server.wrap(nothing, answer.clear());
-      server.wrap(nothing, answer.clear());
+      server.wrap(empty, answer.clear());
+      server.wrap(empty, answer.clear());
     } finally {
       ReferenceCountUtil.release(server);
       ReferenceCountUtil.release(client);

@@ -33,7 +33,7 @@ final class BoringSslLimits {
    * Returns why BoringSSL cannot serve this configuration, if there is a reason. The native library
    * is loaded only after the checks that do not need it.
    */
-  static Optional<String> obstacle(ServerTerms terms) {
+  static Optional<String> unsupportedReason(ServerTerms terms) {
     return javaProperty()
         .or(() -> keyType(terms))
         .or(() -> tls13Suites(terms))
@@ -73,8 +73,8 @@ final class BoringSslLimits {
   }
 
   private static String typeOf(PublicKey key) {
-    return key instanceof ECPublicKey curved
-        ? "P-" + curved.getParams().getCurve().getField().getFieldSize()
+    return key instanceof ECPublicKey ecKey
+        ? "P-" + ecKey.getParams().getCurve().getField().getFieldSize()
         : key.getAlgorithm();
   }
 

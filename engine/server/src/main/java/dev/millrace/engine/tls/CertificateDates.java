@@ -48,11 +48,11 @@ public record CertificateDates(
    * Checks whether these newly read certificates may replace the ones in use. Returns an error if
    * the new certificate is expired or not yet valid, while the old one is valid.
    */
-  public Optional<String> objectionToReplacing(CertificateDates inUse, Instant now) {
-    return objection(server, inUse.server, now).or(() -> objection(client, inUse.client, now));
+  public Optional<String> replacementError(CertificateDates inUse, Instant now) {
+    return chainError(server, inUse.server, now).or(() -> chainError(client, inUse.client, now));
   }
 
-  private static Optional<String> objection(
+  private static Optional<String> chainError(
       List<X509Certificate> renewed, List<X509Certificate> inUse, Instant now) {
     return Validity.fault(renewed.getFirst(), now)
         .filter(_ -> Validity.isValid(inUse.getFirst(), now));

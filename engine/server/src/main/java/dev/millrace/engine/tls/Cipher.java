@@ -9,9 +9,9 @@ import java.util.Set;
  * A TLS 1.2 cipher that Java or BoringSSL may support.
  *
  * @param name the standard name, which Java uses
- * @param words the names and keywords that select this cipher in an OpenSSL cipher list
+ * @param keywords the names and keywords that select this cipher in an OpenSSL cipher list
  */
-record Cipher(String name, int bits, Set<String> words) {
+record Cipher(String name, int bits, Set<String> keywords) {
   @SuppressWarnings("ImmutableEnumChecker") // the lists are immutable
   private enum KeyExchange {
     ECDHE_ECDSA("ECDHE-ECDSA-", "kECDHE kEECDH ECDHE EECDH ECDH aECDSA ECDSA"),
@@ -21,11 +21,11 @@ record Cipher(String name, int bits, Set<String> words) {
     RSA("", "kRSA RSA aRSA");
 
     final String prefix;
-    final List<String> words;
+    final List<String> keywords;
 
-    KeyExchange(String prefix, String words) {
+    KeyExchange(String prefix, String keywords) {
       this.prefix = prefix;
-      this.words = List.of(words.split(" "));
+      this.keywords = List.of(keywords.split(" "));
     }
 
     boolean isElliptic() {
@@ -92,29 +92,29 @@ record Cipher(String name, int bits, Set<String> words) {
    */
   private static Cipher cbc(KeyExchange exchange, int bits, String mac) {
     String aes = "AES" + bits;
-    List<String> words = new ArrayList<>(List.of("AES", aes, "CBC", "FIPS", mac));
+    List<String> keywords = new ArrayList<>(List.of("AES", aes, "CBC", "FIPS", mac));
     if (!mac.equals("SHA")) {
-      words.add("TLSv1.2");
+      keywords.add("TLSv1.2");
     } else if (exchange.isElliptic()) {
-      words.addAll(List.of("SHA1", "TLSv1", "TLSv1.0"));
+      keywords.addAll(List.of("SHA1", "TLSv1", "TLSv1.0"));
     } else {
-      words.addAll(List.of("SHA1", "SSLv3"));
+      keywords.addAll(List.of("SHA1", "SSLv3"));
     }
-    return of(exchange, "AES_" + bits + "_CBC_" + mac, aes + "-" + mac, bits, words);
+    return of(exchange, "AES_" + bits + "_CBC_" + mac, aes + "-" + mac, bits, keywords);
   }
 
   private static Cipher of(
       KeyExchange exchange, String standard, String openSsl, int bits, List<String> own) {
     String name = "TLS_" + exchange + "_WITH_" + standard;
-    Set<String> words = new HashSet<>(List.of(name, exchange.prefix + openSsl, "ALL", "HIGH"));
-    words.addAll(exchange.words);
-    words.addAll(own);
-    return new Cipher(name, bits, Set.copyOf(words));
+    Set<String> keywords = new HashSet<>(List.of(name, exchange.prefix + openSsl, "ALL", "HIGH"));
+    keywords.addAll(exchange.keywords);
+    keywords.addAll(own);
+    return new Cipher(name, bits, Set.copyOf(keywords));
   }
 
   /** Whether OpenSSL allows this cipher at the given {@code @SECLEVEL}. */
   boolean isAllowedAt(int securityLevel) {
-    return (securityLevel < 3 || !words.contains("kRSA"))
-        && (securityLevel < 4 || (bits == 256 && !words.contains("SHA1")));
+    return (securityLevel < 3 || !keywords.contains("kRSA"))
+        && (securityLevel < 4 || (bits == 256 && !keywords.contains("SHA1")));
   }
 }

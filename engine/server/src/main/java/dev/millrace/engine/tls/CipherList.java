@@ -19,7 +19,7 @@ final class CipherList {
       Pattern.compile("[:, ;]+|([!+@-]?)([\\w.=][\\w.=-]*+(?:\\+[\\w.=-]++)*+)");
 
   /** Keywords of current and former OpenSSL versions that match no supported cipher. */
-  private static final Set<String> SELECTING_NONE =
+  private static final Set<String> UNSUPPORTED_KEYWORDS =
       words(
           """
           DEFAULT COMPLEMENTOFDEFAULT COMPLEMENTOFALL MEDIUM LOW EXP EXPORT EXPORT40 EXPORT56
@@ -36,7 +36,7 @@ final class CipherList {
    * as real if at least one of its parts is in this set, and the others are in {@link
    * #COMMON_PARTS}.
    */
-  private static final Set<String> FOREIGN_PARTS =
+  private static final Set<String> UNSUPPORTED_PARTS =
       words(
           """
           ADH AECDH DH ECDH anon PSK SRP KRB5 EXP EXP1024 EXPORT NULL DES DES40 3DES RC2 RC4 IDEA
@@ -96,7 +96,7 @@ final class CipherList {
         throw unknown(word);
       }
     }
-    Predicate<Cipher> matches = cipher -> cipher.words().containsAll(words);
+    Predicate<Cipher> matches = cipher -> cipher.keywords().containsAll(words);
     switch (operator) {
       case "!" -> {
         enabled.removeIf(matches);
@@ -129,16 +129,16 @@ final class CipherList {
   }
 
   private static boolean isKnown(String word) {
-    return SELECTING_NONE.contains(word)
+    return UNSUPPORTED_KEYWORDS.contains(word)
         || Ciphers.TLS13_SUITES.contains(word)
-        || Cipher.ALL.stream().anyMatch(cipher -> cipher.words().contains(word))
-        || isForeignName(List.of(word.split("[-_]", -1)));
+        || Cipher.ALL.stream().anyMatch(cipher -> cipher.keywords().contains(word))
+        || isUnsupportedName(List.of(word.split("[-_]", -1)));
   }
 
-  private static boolean isForeignName(List<String> parts) {
+  private static boolean isUnsupportedName(List<String> parts) {
     return parts.size() > 1
-        && parts.stream().anyMatch(FOREIGN_PARTS::contains)
+        && parts.stream().anyMatch(UNSUPPORTED_PARTS::contains)
         && parts.stream()
-            .allMatch(part -> FOREIGN_PARTS.contains(part) || COMMON_PARTS.contains(part));
+            .allMatch(part -> UNSUPPORTED_PARTS.contains(part) || COMMON_PARTS.contains(part));
   }
 }

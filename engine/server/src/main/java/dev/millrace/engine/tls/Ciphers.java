@@ -29,15 +29,15 @@ final class Ciphers {
    */
   static String[] choose(String[] enabled, String expression, String suites)
       throws ConfigException {
-    List<String> newer = Stream.of(enabled).filter(TLS13_SUITES::contains).toList();
-    List<String> older = Stream.of(enabled).filter(Ciphers::isForTls12).toList();
+    List<String> tls13 = Stream.of(enabled).filter(TLS13_SUITES::contains).toList();
+    List<String> tls12 = Stream.of(enabled).filter(Ciphers::isForTls12).toList();
     if (!suites.isEmpty()) {
-      newer = supported(suitesIn(suites), newer, "tls-ciphersuites", suites);
+      tls13 = supported(suitesIn(suites), tls13, "tls-ciphersuites", suites);
     }
     if (!expression.isEmpty()) {
-      older = supported(CipherList.evaluate(expression), older, "tls-ciphers", expression);
+      tls12 = supported(CipherList.evaluate(expression), tls12, "tls-ciphers", expression);
     }
-    return Stream.concat(newer.stream(), older.stream()).toArray(String[]::new);
+    return Stream.concat(tls13.stream(), tls12.stream()).toArray(String[]::new);
   }
 
   /**

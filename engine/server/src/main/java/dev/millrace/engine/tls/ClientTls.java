@@ -40,7 +40,7 @@ public final class ClientTls {
     try {
       Authorities trusted =
           new Authorities(
-              authorities == null ? ofTheSystem() : CertificateFiles.read(authorities),
+              authorities == null ? systemCas() : CertificateFiles.read(authorities),
               InstantSource.system());
       KeyManager[] identities = {};
       if (certificate != null) {
@@ -54,7 +54,7 @@ public final class ClientTls {
     }
   }
 
-  private static List<X509Certificate> ofTheSystem() throws GeneralSecurityException {
+  private static List<X509Certificate> systemCas() throws GeneralSecurityException {
     TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
     factory.init((KeyStore) null);
     return List.of(((X509TrustManager) factory.getTrustManagers()[0]).getAcceptedIssuers());
@@ -65,7 +65,7 @@ public final class ClientTls {
    * too, because anyone can get a certificate from a public CA. With a private CA, any certificate
    * from that CA is accepted, as on a replication link.
    */
-  public Socket over(Socket connected, String host) throws IOException {
+  public Socket wrap(Socket connected, String host) throws IOException {
     SSLSocket socket =
         (SSLSocket)
             context.getSocketFactory().createSocket(connected, host, connected.getPort(), false);

@@ -30,7 +30,7 @@ final class Der {
   }
 
   /** Wraps a PKCS#1 RSA key in PKCS#8. */
-  static byte[] envelopeOfRsa(byte[] key) {
+  static byte[] rsaToPkcs8(byte[] key) {
     return element(SEQUENCE, VERSION, element(SEQUENCE, RSA), element(OCTET_STRING, key));
   }
 
@@ -40,7 +40,7 @@ final class Der {
    *
    * @throws RuntimeException if the input is not such a key
    */
-  static byte[] envelopeOfCurve(byte[] key) {
+  static byte[] ecToPkcs8(byte[] key) {
     ByteBuffer inside = next(ByteBuffer.wrap(key), SEQUENCE);
     while (inside.hasRemaining()) {
       int tag = inside.get() & 0xff;

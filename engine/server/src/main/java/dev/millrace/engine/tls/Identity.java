@@ -19,17 +19,17 @@ record Identity(List<X509Certificate> chain, PrivateKey key) {
       throws ConfigException {
     List<X509Certificate> chain = CertificateFiles.read(certificate);
     PrivateKey key = PrivateKeyFile.read(keyFile, password);
-    if (!belongTogether(chain.getFirst(), key)) {
+    if (!keyMatches(chain.getFirst(), key)) {
       throw new ConfigException(
           "the private key in " + keyFile + " does not match the certificate in " + certificate);
     }
     return new Identity(chain.size() == 1 ? authorities.chainOf(chain.getFirst()) : chain, key);
   }
 
-  private static boolean belongTogether(X509Certificate certificate, PrivateKey key) {
-    if (key instanceof RSAKey secret) {
-      return certificate.getPublicKey() instanceof RSAKey shown
-          && shown.getModulus().equals(secret.getModulus());
+  private static boolean keyMatches(X509Certificate certificate, PrivateKey key) {
+    if (key instanceof RSAKey privateKey) {
+      return certificate.getPublicKey() instanceof RSAKey publicKey
+          && publicKey.getModulus().equals(privateKey.getModulus());
     }
     String algorithm = key.getAlgorithm().equals("EC") ? "SHA256withECDSA" : key.getAlgorithm();
     try {

@@ -59,16 +59,16 @@ final class Pbes2Key {
   private static byte[] derive(ByteBuffer derivation, String password, int keyBytes)
       throws GeneralSecurityException {
     String function = objectId(derivation);
-    ByteBuffer terms = Der.next(derivation, Der.SEQUENCE);
-    byte[] salt = Der.bytes(terms, Der.OCTET_STRING);
+    ByteBuffer kdfParameters = Der.next(derivation, Der.SEQUENCE);
+    byte[] salt = Der.bytes(kdfParameters, Der.OCTET_STRING);
     return switch (function) {
       case SCRYPT ->
-          new Scrypt(salt, Der.integer(terms), Der.integer(terms), Der.integer(terms))
+          new Scrypt(salt, Der.integer(kdfParameters), Der.integer(kdfParameters), Der.integer(kdfParameters))
               .key(password, keyBytes);
       case PBKDF2 -> {
         PBEKeySpec spec =
-            new PBEKeySpec(password.toCharArray(), salt, Der.integer(terms), 8 * keyBytes);
-        yield SecretKeyFactory.getInstance("PBKDF2WithHmac" + hash(terms))
+            new PBEKeySpec(password.toCharArray(), salt, Der.integer(kdfParameters), 8 * keyBytes);
+        yield SecretKeyFactory.getInstance("PBKDF2WithHmac" + hash(kdfParameters))
             .generateSecret(spec)
             .getEncoded();
       }
@@ -77,14 +77,14 @@ final class Pbes2Key {
   }
 
   /** Reads the hash algorithm from PBKDF2's optional parameters; SHA1 by default. */
-  private static String hash(ByteBuffer terms) throws NoSuchAlgorithmException {
-    if (terms.hasRemaining() && terms.get(terms.position()) != Der.SEQUENCE) {
-      Der.integer(terms); // skip the key length: the cipher determines it
+  private static String hash(ByteBuffer kdfParameters) throws NoSuchAlgorithmException {
+    if (kdfParameters.hasRemaining() && kdfParameters.get(kdfParameters.position()) != Der.SEQUENCE) {
+      Der.integer(kdfParameters); // skip the key length: the cipher determines it
     }
-    if (!terms.hasRemaining()) {
+    if (!kdfParameters.hasRemaining()) {
       return "SHA1";
     }
-    return switch (objectId(Der.next(terms, Der.SEQUENCE))) {
+    return switch (objectId(Der.next(kdfParameters, Der.SEQUENCE))) {
       case "2a864886f70d0207" -> "SHA1";
       case "2a864886f70d0208" -> "SHA224";
       case "2a864886f70d0209" -> "SHA256";

@@ -24,7 +24,7 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
   private static final String BEGIN = "-----BEGIN ";
   private static final String END = "-----END ";
   private static final String DASHES = "-----";
-  private static final Pattern JOINT =
+  private static final Pattern FILE_BOUNDARY =
       Pattern.compile("\\xef\\xbb\\xbf|\\xff\\xfe|\\xfe\\xff|(?<=-----)(?=-----BEGIN )");
   private static final String ENCRYPTION = "DEK-Info:";
 
@@ -68,7 +68,7 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
    * a byte-order mark, be in UTF-16, or lack a final newline.
    */
   private static List<String> lines(String text) {
-    return JOINT
+    return FILE_BOUNDARY
         .matcher(text.replace("\0", ""))
         .replaceAll("\n")
         .lines()

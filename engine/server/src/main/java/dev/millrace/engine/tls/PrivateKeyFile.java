@@ -57,8 +57,8 @@ final class PrivateKeyFile {
           encryption == null ? block.content() : decrypt(block.content(), encryption, password);
       return switch (block.label()) {
         case "ENCRYPTED PRIVATE KEY" -> parse(decrypt(key, password));
-        case "RSA PRIVATE KEY" -> parse(new PKCS8EncodedKeySpec(Der.envelopeOfRsa(key)));
-        case "EC PRIVATE KEY" -> parse(new PKCS8EncodedKeySpec(Der.envelopeOfCurve(key)));
+        case "RSA PRIVATE KEY" -> parse(new PKCS8EncodedKeySpec(Der.rsaToPkcs8(key)));
+        case "EC PRIVATE KEY" -> parse(new PKCS8EncodedKeySpec(Der.ecToPkcs8(key)));
         default -> parse(new PKCS8EncodedKeySpec(key));
       };
     } catch (NoSuchAlgorithmException e) {
@@ -105,9 +105,9 @@ final class PrivateKeyFile {
   /** Decrypts a legacy {@code Proc-Type: 4,ENCRYPTED} key, using OpenSSL's own key derivation. */
   private static byte[] decrypt(byte[] key, String encryption, String password)
       throws GeneralSecurityException {
-    String[] cipherAndStart = encryption.split(",", 2);
-    String name = cipherAndStart[0].toUpperCase(Locale.ROOT);
-    byte[] start = HexFormat.of().parseHex(cipherAndStart[1].strip());
+    String[] cipherAndIv = encryption.split(",", 2);
+    String name = cipherAndIv[0].toUpperCase(Locale.ROOT);
+    byte[] iv = HexFormat.of().parseHex(cipherAndIv[1].strip());
     boolean triple = name.equals("DES-EDE3-CBC");
     if (!triple && !name.matches("AES-(128|192|256)-CBC")) {
       throw new NoSuchAlgorithmException("the cipher " + name);
@@ -116,12 +116,12 @@ final class PrivateKeyFile {
     Cipher cipher = Cipher.getInstance(triple ? "DESede/CBC/PKCS5Padding" : "AES/CBC/PKCS5Padding");
     cipher.init(
         Cipher.DECRYPT_MODE,
-        new SecretKeySpec(stretch(password, start, keyBytes), triple ? "DESede" : "AES"),
-        new IvParameterSpec(start));
+        new SecretKeySpec(stretch(password, iv, keyBytes), triple ? "DESede" : "AES"),
+        new IvParameterSpec(iv));
     return cipher.doFinal(key);
   }
 
-  private static byte[] stretch(String password, byte[] start, int bytes)
+  private static byte[] stretch(String password, byte[] iv, int bytes)
       throws GeneralSecurityException {
     MessageDigest digest = MessageDigest.getInstance("MD5");
     byte[] stretched = new byte[0];
@@ -129,7 +129,7 @@ final class PrivateKeyFile {
     while (stretched.length < bytes) {
       digest.update(last);
       digest.update(password.getBytes(StandardCharsets.UTF_8));
-      digest.update(start, 0, 8);
+      digest.update(iv, 0, 8);
       last = digest.digest();
       int at = stretched.length;
       stretched = Arrays.copyOf(stretched, at + last.length);

@@ -49,7 +49,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
     }
   }
 
-  private final Identity ours;
+  private final Identity serverIdentity;
   private final Authorities authorities;
   private final CertificateDates dates;
   private final SSLContext server;
@@ -77,20 +77,20 @@ public final class Tls implements SocketLayer, AutoCloseable {
 
   Tls(TlsSettings settings, Path directory, LongSupplier nanoClock) throws ConfigException {
     authorities = authorities(settings, directory);
-    ours = identity(directory, settings.certFile, settings.keyFile, settings.keyFilePass.value());
-    Identity asClient =
+    serverIdentity = identity(directory, settings.certFile, settings.keyFile, settings.keyFilePass.value());
+    Identity clientIdentity =
         settings.clientCertFile.isSet()
             ? identity(
                 directory,
                 settings.clientCertFile,
                 settings.clientKeyFile,
                 settings.clientKeyFilePass.value())
-            : ours;
+            : serverIdentity;
     requireAuthorities(settings);
-    dates = new CertificateDates(ours.chain(), asClient.chain(), authorities.all());
+    dates = new CertificateDates(serverIdentity.chain(), clientIdentity.chain(), authorities.all());
     X509TrustManager trusted = new PeerVerifier(() -> authorities, this::admitted);
-    server = context(ours, trusted);
-    client = context(asClient, trusted);
+    server = context(serverIdentity, trusted);
+    client = context(clientIdentity, trusted);
     configureSessions(server.getServerSessionContext(), settings);
     parameters = server.getDefaultSSLParameters();
     parameters.setProtocols(protocols(settings.protocols.value()));
@@ -103,10 +103,10 @@ public final class Tls implements SocketLayer, AutoCloseable {
       case OPTIONAL -> parameters.setWantClientAuth(true);
       case NO -> parameters.setNeedClientAuth(false);
     }
-    ServerTerms terms = new ServerTerms(settings, ours, asClient, trusted, parameters);
+    ServerTerms terms = new ServerTerms(settings, serverIdentity, clientIdentity, trusted, parameters);
     choice = choose(terms, nanoClock);
-    boolean cautious = isCautious(terms);
-    storm = new StormEngine(() -> cautious ? tryBoringSsl(terms, nanoClock).boringSsl() : null);
+    boolean javaPreferred = prefersJava(terms);
+    storm = new StormEngine(() -> javaPreferred ? tryBoringSsl(terms, nanoClock).boringSsl() : null);
   }
 
   private void admitted(X509Certificate client) {
@@ -118,7 +118,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
    * the server asks for client certificates. A client's certificate may have a key type that
    * BoringSSL rejects.
    */
-  private static boolean isCautious(ServerTerms terms) {
+  private static boolean prefersJava(ServerTerms terms) {
     return terms.asksForClientCertificates()
         && terms.settings().engine.value() == TlsSettings.Engine.AUTO;
   }
@@ -130,7 +130,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
     if (terms.settings().port.value() == 0) {
       return new EngineChoice(null, "tls-port is 0");
     }
-    if (isCautious(terms)) {
+    if (prefersJava(terms)) {
       return new EngineChoice(
           null,
           "client certificates may have any key type; if all are RSA, P-256 or P-384, set"
@@ -140,9 +140,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   private static EngineChoice tryBoringSsl(ServerTerms terms, LongSupplier nanoClock) {
-    Optional<String> obstacle = BoringSslLimits.obstacle(terms);
-    if (obstacle.isPresent()) {
-      return new EngineChoice(null, obstacle.get());
+    Optional<String> reason = BoringSslLimits.unsupportedReason(terms);
+    if (reason.isPresent()) {
+      return new EngineChoice(null, reason.get());
     }
 
     try {
@@ -220,9 +220,9 @@ public final class Tls implements SocketLayer, AutoCloseable {
     }
   }
 
-  private static String[] protocols(String words) throws ConfigException {
-    List<String> spoken = new ArrayList<>();
-    for (String word : (words.isEmpty() ? "TLSv1.2 TLSv1.3" : words).strip().split("\\s+", -1)) {
+  private static String[] protocols(String names) throws ConfigException {
+    List<String> enabled = new ArrayList<>();
+    for (String word : (names.isEmpty() ? "TLSv1.2 TLSv1.3" : names).strip().split("\\s+", -1)) {
       int known =
           PROTOCOLS.stream()
               .map(name -> name.toLowerCase(Locale.ROOT))
@@ -231,13 +231,13 @@ public final class Tls implements SocketLayer, AutoCloseable {
       if (known < 0) {
         throw new ConfigException("tls-protocols: " + word + " is not one of " + PROTOCOLS);
       }
-      spoken.add(PROTOCOLS.get(known));
+      enabled.add(PROTOCOLS.get(known));
     }
-    spoken.removeAll(PROTOCOLS.subList(0, 2));
-    if (spoken.isEmpty()) {
+    enabled.removeAll(PROTOCOLS.subList(0, 2));
+    if (enabled.isEmpty()) {
       throw new ConfigException("tls-protocols: TLSv1 and TLSv1.1 are no longer supported");
     }
-    return spoken.toArray(new String[0]);
+    return enabled.toArray(new String[0]);
   }
 
   /**
@@ -247,7 +247,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
   public static TlsMaterial material(Supplier<Tls> current) {
     SSLParameters parameters = current.get().parameters;
     return new TlsMaterial(
-        new IdentityPresenter(() -> current.get().ours),
+        new IdentityPresenter(() -> current.get().serverIdentity),
         new PeerVerifier(() -> current.get().authorities),
         List.of(parameters.getProtocols()),
         List.of(parameters.getCipherSuites()));

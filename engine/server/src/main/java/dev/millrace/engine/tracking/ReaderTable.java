@@ -19,7 +19,7 @@ import java.util.random.RandomGenerator;
  */
 final class ReaderTable implements AutoCloseable {
   private static final int CLIENTS = 16;
-  private static final int FIRST_ROOM = 1;
+  private static final int INITIAL_CAPACITY = 1;
 
   private final SlabAllocator memory;
   private final KeyHashing hashing;
@@ -70,7 +70,7 @@ final class ReaderTable implements AutoCloseable {
   void add(long key, int length, long hash, long client) {
     long entry = dict.find(key, length, hash);
     if (entry == 0) {
-      entry = create(key, length, FIRST_ROOM);
+      entry = create(key, length, INITIAL_CAPACITY);
       dict.insert(entry, hash);
     }
     int count = clients(entry);
@@ -78,7 +78,7 @@ final class ReaderTable implements AutoCloseable {
     if (at < count && client(entry, at) == client) {
       return;
     }
-    if (count == room(entry)) {
+    if (count == capacity(entry)) {
       entry = enlarge(entry, hash);
     }
     long place = entry + CLIENTS + 8L * at;
@@ -129,7 +129,7 @@ final class ReaderTable implements AutoCloseable {
   }
 
   static long keyAddress(long entry) {
-    return entry + CLIENTS + 8L * room(entry);
+    return entry + CLIENTS + 8L * capacity(entry);
   }
 
   static int keyLength(long entry) {
@@ -144,23 +144,23 @@ final class ReaderTable implements AutoCloseable {
     return Memory.getLong(entry + CLIENTS + 8L * index);
   }
 
-  private static int room(long entry) {
+  private static int capacity(long entry) {
     return Memory.getInt(entry + 8);
   }
 
-  private long create(long key, int length, int room) {
-    long entry = memory.allocate(CLIENTS + 8L * room + length);
+  private long create(long key, int length, int capacity) {
+    long entry = memory.allocate(CLIENTS + 8L * capacity + length);
     Memory.putInt(entry, length);
     Memory.putInt(entry + 4, 0);
-    Memory.putInt(entry + 8, room);
+    Memory.putInt(entry + 8, capacity);
     Memory.putInt(entry + 12, 0);
-    Memory.copy(key, entry + CLIENTS + 8L * room, length);
+    Memory.copy(key, entry + CLIENTS + 8L * capacity, length);
     return entry;
   }
 
   private long enlarge(long entry, long hash) {
     int count = clients(entry);
-    long larger = create(keyAddress(entry), keyLength(entry), room(entry) * 2);
+    long larger = create(keyAddress(entry), keyLength(entry), capacity(entry) * 2);
     Memory.copy(entry + CLIENTS, larger + CLIENTS, 8L * count);
     Memory.putInt(larger + 4, count);
     dict.replace(entry, larger, hash);

@@ -179,15 +179,15 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       return;
     }
     // In Redis 7.0, if a script reads any key, all of its declared keys are tracked.
-    boolean reads = command.showsItself() ? scriptHasRead : command.has(CommandFlag.READONLY);
-    scriptHasRead &= !command.showsItself();
+    boolean reads = command.feedsMonitorFirst() ? scriptHasRead : command.has(CommandFlag.READONLY);
+    scriptHasRead &= !command.feedsMonitorFirst();
     if (reads) {
-      remember(client, state, request, command);
+      trackKeys(client, state, request, command);
     }
   }
 
   @Override
-  public void waits(Client client, Request request, Command command) {
+  public void blocked(Client client, Request request, Command command) {
     TrackingState state = of(client);
     if (state != null) {
       state.cachingWhenBlocked = state.caching;
@@ -213,11 +213,11 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     Client caller = call.current();
     TrackingState state = caller == null ? null : of(caller);
     if (caller != null && state != null && caller.runsScript()) {
-      remember(caller, state, request, command);
+      trackKeys(caller, state, request, command);
     }
   }
 
-  private void remember(Client client, TrackingState state, Request request, Command command) {
+  private void trackKeys(Client client, TrackingState state, Request request, Command command) {
     boolean caching =
         client.blocker() instanceof KeyWait ? state.cachingWhenBlocked : state.caching;
     if (state.broadcast
@@ -300,7 +300,7 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
    */
   private byte @Nullable [] copy(long key, int length) {
     copiedBytes += length;
-    return HeapShare.holds(copiedBytes) ? Memory.bytes(key, length) : null;
+    return HeapShare.fits(copiedBytes) ? Memory.bytes(key, length) : null;
   }
 
   /** Invalidates an entry's key for all its readers, and frees the entry. */
@@ -370,13 +370,13 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       return;
     }
     // Send the invalidations even if the client turned tracking off in the same transaction.
-    TrackingState told = state == null ? new TrackingState() : state;
+    TrackingState effective = state == null ? new TrackingState() : state;
     for (byte @Nullable [] key : pending) {
       if (key == null) {
-        sendNull(client, told);
+        sendNull(client, effective);
       } else {
         keys.beginPart().array(1).bulk(key);
-        send(client, told);
+        send(client, effective);
       }
     }
     pending.clear();
@@ -425,12 +425,12 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
   /** Encodes the changed keys, omitting those changed by {@code except}; false if none remain. */
   private boolean collect(PrefixWatch watch, @Nullable Client except) {
     int count = 0;
-    for (Client by : watch.changed.values()) {
-      count += except == null || by != except ? 1 : 0;
+    for (Client writer : watch.changed.values()) {
+      count += except == null || writer != except ? 1 : 0;
     }
     keys.beginPart().array(count);
-    watch.changed.forEach((key, by) -> {
-      if (except == null || by != except) {
+    watch.changed.forEach((key, writer) -> {
+      if (except == null || writer != except) {
         keys.bulk(key);
       }
     });

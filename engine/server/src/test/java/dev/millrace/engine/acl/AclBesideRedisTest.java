@@ -25,16 +25,16 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class AclBesideRedisTest {
   @TempDir Path directory;
-  private Conversation talk;
+  private Conversation conversation;
 
   @BeforeEach
   void start() {
-    talk = new Conversation(directory, 4);
+    conversation = new Conversation(directory, 4);
   }
 
   @AfterEach
   void stop() {
-    talk.close();
+    conversation.close();
   }
 
   /** Applies rules one by one, comparing ACL GETUSER and ACL LIST after each. */
@@ -42,9 +42,9 @@ class AclBesideRedisTest {
     for (String rule : rules) {
       List<Object> command = new ArrayList<>(List.of("ACL", "SETUSER", user));
       command.addAll(List.of(rule.split("\\|\\|")));
-      talk.say(0, command.toArray());
-      talk.say(0, "ACL", "GETUSER", user);
-      talk.say(0, "ACL", "LIST");
+      conversation.call(0, command.toArray());
+      conversation.call(0, "ACL", "GETUSER", user);
+      conversation.call(0, "ACL", "LIST");
     }
   }
 
@@ -91,12 +91,12 @@ class AclBesideRedisTest {
   void shouldAuthorizeCommandsAsRedisDoes() {
     // Compare the results of ACL DRYRUN instead of the rule lists, because Redis prints rules such
     // as "-get" in arbitrary order.
-    talk.play(
+    conversation.play(
         """
         0 ACL|SETUSER|bob|on|nopass|~key*|%R~r*|%W~w*|&ch*|+@all|-@dangerous|-get
         0 ACL|SETUSER|bob|(+get ~sel* resetchannels)
         """);
-    talk.say(0, "ACL", "SETUSER", "bob", "+config|get");
+    conversation.call(0, "ACL", "SETUSER", "bob", "+config|get");
     for (String call :
         List.of(
             "nosuch|a",
@@ -147,15 +147,15 @@ class AclBesideRedisTest {
             "auth|x",
             "quit")) {
       Object[] command = ("ACL|DRYRUN|bob|" + call).split("\\|");
-      talk.say(0, command);
-      talk.say(0, Arrays.stream(command).map(w -> w.equals("bob") ? "default" : w).toArray());
+      conversation.call(0, command);
+      conversation.call(0, Arrays.stream(command).map(w -> w.equals("bob") ? "default" : w).toArray());
     }
-    talk.play("0 ACL|DRYRUN|nosuch|get|a");
+    conversation.play("0 ACL|DRYRUN|nosuch|get|a");
   }
 
   @Test
   void shouldDenyAndLogAsRedisDoes() {
-    talk.play(
+    conversation.play(
         """
         0 ACL|SETUSER|bob|on|>pw|~k*|+@all|-flushall|-@dangerous|resetchannels|&ch*
         1 AUTH|bob|bad
@@ -195,14 +195,14 @@ class AclBesideRedisTest {
         1 HELLO|2|AUTH|bob|bad
         1 HELLO|2|AUTH|bob|pw
         """);
-    for (RespClient client : List.of(talk.ours(0), talk.real(0))) {
+    for (RespClient client : List.of(conversation.ours(0), conversation.real(0))) {
       List<?> log = (List<?>) client.call("ACL", "LOG", "20");
       assertThat(log.stream().map(AclBesideRedisTest::event).toList())
           .isEqualTo(
-              ((List<?>) talk.real(0).call("ACL", "LOG", "20"))
+              ((List<?>) conversation.real(0).call("ACL", "LOG", "20"))
                   .stream().map(AclBesideRedisTest::event).toList());
     }
-    talk.play(
+    conversation.play(
         """
         0 ACL|LOG|0
         0 ACL|LOG|-1
@@ -230,7 +230,7 @@ class AclBesideRedisTest {
 
   @Test
   void shouldRunAScriptWithItsCallersPermissions() {
-    talk.play(
+    conversation.play(
         """
         0 ACL|SETUSER|b|on|nopass|+@all|-set|~a*|resetchannels|&c*
         1 AUTH|b|x
@@ -245,14 +245,14 @@ class AclBesideRedisTest {
             "return tostring(redis.acl_check_cmd('set','a','b'))",
             "return tostring(redis.acl_check_cmd('get','a'))",
             "return tostring(redis.acl_check_cmd('config','set'))")) {
-      talk.say(1, "EVAL", script, "0");
+      conversation.call(1, "EVAL", script, "0");
     }
-    talk.say(1, "EVAL", "return 1", "1", "notallowed");
+    conversation.call(1, "EVAL", "return 1", "1", "notallowed");
   }
 
   @Test
   void shouldRequireTheDefaultUsersPassword() {
-    talk.play(
+    conversation.play(
         """
         0 AUTH|x
         0 AUTH|default|anything
@@ -271,8 +271,8 @@ class AclBesideRedisTest {
         """);
     // A new connection gets NOAUTH unless the default user is on and has nopass.
     for (String rules : List.of(">x", "resetpass", "nopass", "off", "on")) {
-      talk.say(0, "ACL", "SETUSER", "default", rules);
-      for (Peer peer : List.of(talk.ours(), talk.real())) {
+      conversation.call(0, "ACL", "SETUSER", "default", rules);
+      for (Peer peer : List.of(conversation.ours(), conversation.real())) {
         try (RespClient fresh = RespClient.connect(peer.port())) {
           boolean asked = !rules.equals("nopass") && !rules.equals("on");
           assertThat(fresh.wire("GET", "a"))
@@ -285,7 +285,7 @@ class AclBesideRedisTest {
 
   @Test
   void shouldDisconnectUsersThatAreDeletedOrLoseChannelAccess() {
-    talk.play(
+    conversation.play(
         """
         0 ACL|SETUSER|bob|reset|on|nopass|+@all|~*|&a*|&b
         1 AUTH|bob|x
@@ -296,30 +296,30 @@ class AclBesideRedisTest {
         0 ACL|SETUSER|bob|&c
         0 CLIENT|KILL|USER|nosuch
         """);
-    talk.ours(0).text("ACL", "SETUSER", "bob", "resetchannels", "&a1");
-    talk.real(0).text("ACL", "SETUSER", "bob", "resetchannels", "&a1");
-    assertThat(talk.ours(1).isAtEnd()).isTrue();
-    assertThat(talk.real(1).isAtEnd()).isTrue();
-    assertThat(talk.ours(0).call("ACL", "DELUSER", "default").toString())
-        .isEqualTo(talk.real(0).call("ACL", "DELUSER", "default").toString());
+    conversation.ours(0).text("ACL", "SETUSER", "bob", "resetchannels", "&a1");
+    conversation.real(0).text("ACL", "SETUSER", "bob", "resetchannels", "&a1");
+    assertThat(conversation.ours(1).isAtEnd()).isTrue();
+    assertThat(conversation.real(1).isAtEnd()).isTrue();
+    assertThat(conversation.ours(0).call("ACL", "DELUSER", "default").toString())
+        .isEqualTo(conversation.real(0).call("ACL", "DELUSER", "default").toString());
     for (int side = 0; side < 2; side++) {
-      RespClient admin = side == 0 ? talk.ours(0) : talk.real(0);
+      RespClient admin = side == 0 ? conversation.ours(0) : conversation.real(0);
       assertThat(admin.call("ACL", "DELUSER", "nosuch", "bob")).isEqualTo(1L);
-      assertThat((side == 0 ? talk.ours(2) : talk.real(2)).isAtEnd()).isTrue();
+      assertThat((side == 0 ? conversation.ours(2) : conversation.real(2)).isAtEnd()).isTrue();
     }
   }
 
   @Test
   void shouldListCategoriesAsRedisDoes() {
-    talk.play("0 ACL|CAT\n0 ACL|CAT|nosuch\n0 ACL|CAT|a|b\n0 ACL|USERS\n0 ACL|NOSUCH\n0 ACL");
+    conversation.play("0 ACL|CAT\n0 ACL|CAT|nosuch\n0 ACL|CAT|a|b\n0 ACL|USERS\n0 ACL|NOSUCH\n0 ACL");
     // Compare only commands that both servers have; Millrace has additional ones.
-    TreeSet<String> known = names(talk.ours(0));
-    known.retainAll(names(talk.real(0)));
-    for (Object category : (List<?>) talk.real(0).call("ACL", "CAT")) {
+    TreeSet<String> known = names(conversation.ours(0));
+    known.retainAll(names(conversation.real(0)));
+    for (Object category : (List<?>) conversation.real(0).call("ACL", "CAT")) {
       String name = RespClient.render(category);
-      assertThat(members(talk.ours(0), name, known))
+      assertThat(members(conversation.ours(0), name, known))
           .as(name)
-          .isEqualTo(members(talk.real(0), name, known));
+          .isEqualTo(members(conversation.real(0), name, known));
     }
   }
 
@@ -446,9 +446,9 @@ class AclBesideRedisTest {
   void shouldEnforceRandomRulesAsRedisDoes() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
-    List<String> said = new ArrayList<>();
+    List<String> sent = new ArrayList<>();
     try {
-      talk.play("0 ACL|SETUSER|u|allkeys");
+      conversation.play("0 ACL|SETUSER|u|allkeys");
       for (int i = 0; i < Integer.getInteger("millrace.differential", 1200); i++) {
         Object[] command;
         if (random.nextInt(3) == 0) {
@@ -460,13 +460,13 @@ class AclBesideRedisTest {
           }
           command = call.split("\\|");
         }
-        said.add(Arrays.toString(command));
-        talk.say(0, command);
+        sent.add(Arrays.toString(command));
+        conversation.call(0, command);
       }
     } catch (AssertionError | RuntimeException e) {
-      List<String> rules = said.stream().filter(each -> each.contains("SETUSER")).toList();
+      List<String> rules = sent.stream().filter(each -> each.contains("SETUSER")).toList();
       throw new AssertionError(
-          "seed " + seed + "; the rules were " + rules + ", the call " + said.getLast(), e);
+          "seed " + seed + "; the rules were " + rules + ", the call " + sent.getLast(), e);
     }
   }
 
@@ -478,13 +478,13 @@ class AclBesideRedisTest {
   void shouldGeneratePasswordsOfTheRequestedLength() {
     for (Map.Entry<String, Integer> asked :
         Map.of("1", 1, "5", 2, "256", 64, "4096", 1024).entrySet()) {
-      assertThat(talk.ours(0).text("ACL", "GENPASS", asked.getKey()))
+      assertThat(conversation.ours(0).text("ACL", "GENPASS", asked.getKey()))
           .matches("[0-9a-f]{" + asked.getValue() + "}");
     }
-    assertThat(talk.ours(0).text("ACL", "GENPASS"))
+    assertThat(conversation.ours(0).text("ACL", "GENPASS"))
         .hasSize(64)
-        .isNotEqualTo(talk.ours(0).text("ACL", "GENPASS"));
-    talk.play(
+        .isNotEqualTo(conversation.ours(0).text("ACL", "GENPASS"));
+    conversation.play(
         """
         0 ACL|GENPASS|0
         0 ACL|GENPASS|4097
@@ -495,44 +495,44 @@ class AclBesideRedisTest {
 
   @Test
   void shouldAuthorizeMigrateAndSortAsRedisDoes() {
-    talk.say(0, "ACL", "SETUSER", "m", "+@all", "%R~read*", "%W~write*", "%RW~rw*");
+    conversation.call(0, "ACL", "SETUSER", "m", "+@all", "%R~read*", "%W~write*", "%RW~rw*");
     for (String key : List.of("rw", "read", "write")) {
-      talk.say(0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", key, "0", "5");
-      talk.say(0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", "", "0", "5", "KEYS", key);
-      talk.say(
+      conversation.call(0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", key, "0", "5");
+      conversation.call(0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", "", "0", "5", "KEYS", key);
+      conversation.call(
           0, "ACL", "DRYRUN", "m", "MIGRATE", "h", "1", "", "0", "5", "AUTH", "KEYS", "KEYS", key);
     }
-    talk.say(0, "SET", "v1", "1");
-    talk.say(0, "RPUSH", "l", "1");
+    conversation.call(0, "SET", "v1", "1");
+    conversation.call(0, "RPUSH", "l", "1");
     for (String rules : List.of("(+sort ~l)", "(+sort ~l ~v*)", "(+sort ~l %W~*)", "(+sort ~*)")) {
-      talk.say(0, "ACL", "SETUSER", "s", "reset", "on", "nopass", "+ping", rules);
-      talk.say(1, "AUTH", "s", "");
-      talk.say(1, "SORT", "l", "BY", "v*");
-      talk.say(1, "SORT", "l", "BY", "nosort");
-      talk.say(1, "SORT", "l", "GET", "v*");
-      talk.say(1, "SORT", "l", "GET", "#");
+      conversation.call(0, "ACL", "SETUSER", "s", "reset", "on", "nopass", "+ping", rules);
+      conversation.call(1, "AUTH", "s", "");
+      conversation.call(1, "SORT", "l", "BY", "v*");
+      conversation.call(1, "SORT", "l", "BY", "nosort");
+      conversation.call(1, "SORT", "l", "GET", "v*");
+      conversation.call(1, "SORT", "l", "GET", "#");
     }
-    talk.say(0, "ACL", "SETUSER", "s", "(+sort %R~*)");
-    talk.say(1, "SORT", "l", "BY", "v*", "GET", "v*");
+    conversation.call(0, "ACL", "SETUSER", "s", "(+sort %R~*)");
+    conversation.call(1, "SORT", "l", "BY", "v*", "GET", "v*");
   }
 
   @Test
   void sortInAScriptShouldUseThePermissionsOfTheCaller() {
-    talk.say(0, "SET", "secret:1", "7");
-    talk.say(0, "RPUSH", "l", "1");
-    talk.say(
+    conversation.call(0, "SET", "secret:1", "7");
+    conversation.call(0, "RPUSH", "l", "1");
+    conversation.call(
         0,
         "FUNCTION",
         "LOAD",
         "#!lua name=lib\nredis.register_function('f', function(_, a) return redis.pcall(unpack(a)) end)");
-    talk.say(0, "ACL", "SETUSER", "s", "on", "nopass", "+@all", "~l");
-    talk.say(1, "AUTH", "s", "");
+    conversation.call(0, "ACL", "SETUSER", "s", "on", "nopass", "+@all", "~l");
+    conversation.call(1, "AUTH", "s", "");
     for (String sort : List.of("SORT", "SORT_RO")) {
       for (String option : List.of("BY", "GET")) {
         for (int client = 0; client < 2; client++) {
-          talk.say(
+          conversation.call(
               client, "EVAL", "return redis.pcall(unpack(ARGV))", 0, sort, "l", option, "secret:*");
-          talk.say(client, "FCALL", "f", 0, sort, "l", option, "secret:*");
+          conversation.call(client, "FCALL", "f", 0, sort, "l", option, "secret:*");
         }
       }
     }

@@ -122,9 +122,9 @@ class AclFileTest {
               "user x on #abc")) {
         Files.writeString(file, USERS + bad + "\n");
         Files.writeString(theirFile, USERS + bad + "\n");
-        String answer = RespClient.render(ours.client().call("ACL", "LOAD")).trim();
-        String wanted = RespClient.render(real.client().call("ACL", "LOAD")).trim();
-        assertThat(answer).isEqualTo(wanted.replace(theirFile.toString(), file.toString()));
+        String reply = RespClient.render(ours.client().call("ACL", "LOAD")).trim();
+        String expected = RespClient.render(real.client().call("ACL", "LOAD")).trim();
+        assertThat(reply).isEqualTo(expected.replace(theirFile.toString(), file.toString()));
       }
       assertThat(ours.client().text("ACL", "LIST")).isEqualTo(real.client().text("ACL", "LIST"));
       Files.delete(file);

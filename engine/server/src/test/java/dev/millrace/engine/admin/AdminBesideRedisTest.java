@@ -249,11 +249,11 @@ class AdminBesideRedisTest {
       String name, Map<String, Object> ours, Map<String, Object> theirs) {
     assertThat(ours).as(name).containsKeys("summary", "complexity");
     for (String field : List.of("since", "group", "arguments")) {
-      assertThat(ours.get(field)).as("%s of %s", field, name).isEqualTo(current(theirs.get(field)));
+      assertThat(ours.get(field)).as("%s of %s", field, name).isEqualTo(withoutDeprecation(theirs.get(field)));
     }
     if (ours.get("subcommands") != null) {
       Map<String, Object> ourChildren = new TreeMap<>(Wire.map(ours.get("subcommands")));
-      ourChildren.keySet().removeIf(AdminBesideRedisTest::isBeyondRedis);
+      ourChildren.keySet().removeIf(AdminBesideRedisTest::isUnknownToRedis);
       Map<String, Object> theirChildren = Wire.map(theirs.get("subcommands"));
       assertThat(theirChildren).containsKeys(ourChildren.keySet().toArray(new String[0]));
       ourChildren.forEach(
@@ -265,7 +265,7 @@ class AdminBesideRedisTest {
    * Removes the {@code deprecated_since} fields from a COMMAND DOCS reply, because Millrace does
    * not report them for arguments.
    */
-  private static @Nullable Object current(@Nullable Object docs) {
+  private static @Nullable Object withoutDeprecation(@Nullable Object docs) {
     if (!(docs instanceof List<?> list)) {
       return docs;
     }
@@ -274,7 +274,7 @@ class AdminBesideRedisTest {
       if ("deprecated_since".equals(list.get(i))) {
         i++;
       } else {
-        left.add(current(list.get(i)));
+        left.add(withoutDeprecation(list.get(i)));
       }
     }
     return left;
@@ -343,19 +343,19 @@ class AdminBesideRedisTest {
       assertThat(Wire.list(Wire.read(admin.both.ourReply(0, "COMMAND")))).hasSize(known);
       List<String> names = names(admin.both.ourReply(0, "COMMAND", "LIST"));
       assertThat(names(admin.both.theirReply(0, "COMMAND", "LIST")))
-          .containsAll(names.stream().filter(name -> !isBeyondRedis(name)).toList());
+          .containsAll(names.stream().filter(name -> !isUnknownToRedis(name)).toList());
       assertThat(names.stream().filter(name -> !name.contains("|"))).hasSize(known);
     }
   }
 
   private static List<Command> knownToRedis(AdminFixture admin) {
     return admin.both.runner().table().shown().stream()
-        .filter(command -> !isBeyondRedis(command.name()))
+        .filter(command -> !isUnknownToRedis(command.name()))
         .toList();
   }
 
   /** Matches Bloom filter commands, commands added in Redis 7.2 to 8.4, and Millrace's own. */
-  private static boolean isBeyondRedis(String name) {
+  private static boolean isUnknownToRedis(String name) {
     return name.startsWith("bf.")
         || name.matches("client\\|(setinfo|no-touch|capa)")
         || name.equals("cluster|migration")
@@ -424,7 +424,7 @@ class AdminBesideRedisTest {
             """);
       }
       admin.same(0, "DEBUG|PROTOCOL|push");
-      assertThat(admin.asked)
+      assertThat(admin.requested)
           .contains("activeExpiry false", "activeExpiry true", "changeReplicationId");
     }
   }
@@ -521,15 +521,15 @@ class AdminBesideRedisTest {
   void bgsaveAndBgrewriteaofShouldUseTheSameRepliesAsRedis() {
     try (AdminFixture admin = new AdminFixture(1)) {
       assertThat(admin.both.ourReply(0, "BGSAVE")).isEqualTo("+Background saving started\r\n");
-      admin.answer = Persistence.Answer.SCHEDULED;
+      admin.answer = Persistence.Outcome.SCHEDULED;
       assertThat(admin.both.ourReply(0, "BGSAVE", "SCHEDULE"))
           .isEqualTo("+Background saving scheduled\r\n");
-      admin.answer = Persistence.Answer.ALREADY;
+      admin.answer = Persistence.Outcome.ALREADY;
       assertThat(admin.both.ourReply(0, "BGSAVE"))
           .isEqualTo("-ERR Background save already in progress\r\n");
       assertThat(admin.both.ourReply(0, "BGREWRITEAOF"))
           .isEqualTo("-ERR Background append only file rewriting already in progress\r\n");
-      assertThat(admin.asked).containsExactly("save false", "save true", "save false", "base");
+      assertThat(admin.requested).containsExactly("save false", "save true", "save false", "base");
     }
   }
 

@@ -50,7 +50,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs admin commands against both a real Redis and Millrace's command handlers. The server behind
  * those handlers is a stub. It does not carry out the requested actions, and only records them in
- * {@link #asked}.
+ * {@link #requested}.
  *
  * <p>Owned by: the test's thread.
  */
@@ -61,12 +61,12 @@ final class AdminFixture implements AutoCloseable {
 
   final Config config = new Config();
   final Clients clients = new Clients();
-  final List<String> asked = new ArrayList<>();
+  final List<String> requested = new ArrayList<>();
   final SideBySide both;
   final Slowlog slowlog;
   final LatencyMonitor latency;
 
-  Persistence.Answer answer = Persistence.Answer.STARTED;
+  Persistence.Outcome answer = Persistence.Outcome.STARTED;
   private final DumpPayload payload = new DumpPayload();
   private final SlabAllocator names = new SlabAllocator();
   private final Messaging messaging;
@@ -203,7 +203,7 @@ final class AdminFixture implements AutoCloseable {
 
   private final class FakePersistence implements Persistence {
     @Override
-    public Answer saveInForeground(Consumer<Boolean> ended) {
+    public Outcome saveInForeground(Consumer<Boolean> ended) {
       return save(true, ended);
     }
 
@@ -213,14 +213,14 @@ final class AdminFixture implements AutoCloseable {
     }
 
     @Override
-    public Answer save(boolean mayWait, Consumer<Boolean> ended) {
-      asked.add("save " + mayWait);
+    public Outcome save(boolean mayWait, Consumer<Boolean> ended) {
+      requested.add("save " + mayWait);
       return answer;
     }
 
     @Override
-    public Answer takeBase() {
-      asked.add("base");
+    public Outcome takeBase() {
+      requested.add("base");
       return answer;
     }
 
@@ -233,7 +233,7 @@ final class AdminFixture implements AutoCloseable {
   private final class FakeLifecycle implements Lifecycle {
     @Override
     public void shutdown(Shutdown how, Consumer<String> failed) {
-      asked.add("shutdown " + how);
+      requested.add("shutdown " + how);
     }
 
     @Override
@@ -249,7 +249,7 @@ final class AdminFixture implements AutoCloseable {
 
   private final class FakeActions implements DebugActions {
     @Override
-    public void clockwork(boolean on) {}
+    public void cron(boolean on) {}
 
     @Override
     public void populated() {}
@@ -257,19 +257,19 @@ final class AdminFixture implements AutoCloseable {
     @Override
     public void reload(
         boolean save, boolean flush, boolean merge, Consumer<@Nullable String> ended) {
-      asked.add("reload " + save + " " + flush);
+      requested.add("reload " + save + " " + flush);
       ended.accept(null);
     }
 
     @Override
-    public void loadLog(Consumer<@Nullable String> ended) {
-      asked.add("loadLog");
+    public void loadAof(Consumer<@Nullable String> ended) {
+      requested.add("loadLog");
       ended.accept(null);
     }
 
     @Override
     public void changeReplicationId() {
-      asked.add("changeReplicationId");
+      requested.add("changeReplicationId");
     }
 
     @Override
@@ -277,7 +277,7 @@ final class AdminFixture implements AutoCloseable {
 
     @Override
     public void activeExpiry(boolean on) {
-      asked.add("activeExpiry " + on);
+      requested.add("activeExpiry " + on);
     }
   }
 }

@@ -82,7 +82,7 @@ final class CommandMix {
       case 5 -> keys(both, make, client, inMulti);
       case 6, 7 -> expiry(both, make, client, inMulti);
       case 8 -> names(both, make, client);
-      default -> about(both, make, client, inMulti);
+      default -> introspection(both, make, client, inMulti);
     }
   }
 
@@ -257,7 +257,7 @@ final class CommandMix {
     }
   }
 
-  private static void about(SideBySide both, RandomCommands make, int client, boolean inMulti) {
+  private static void introspection(SideBySide both, RandomCommands make, int client, boolean inMulti) {
     Object key = anyKey(make);
     switch (make.below(inMulti ? 4 : 7)) {
       case 0 ->
@@ -267,7 +267,7 @@ final class CommandMix {
       case 2 -> both.same(client, "OBJECT", make.anyOf("HELP"));
       case 3 -> both.same(client, make.anyOf("NOSUCH", "GETT"), make.integer(), "x y");
       case 4 -> both.sameButForTime(client, "OBJECT", "IDLETIME", key);
-      case 5 -> exchange(both, make, client);
+      case 5 -> dumpAndRestore(both, make, client);
       default -> {
         List<List<Object>> options = new ArrayList<>();
         while (make.chance(2)) {
@@ -284,7 +284,7 @@ final class CommandMix {
   }
 
   /** Checks that Millrace and Redis can each RESTORE the other's DUMP payload. */
-  private static void exchange(SideBySide both, RandomCommands make, int client) {
+  private static void dumpAndRestore(SideBySide both, RandomCommands make, int client) {
     Object key = make.key();
     if (both.ourReply(client, "TYPE", key).equals("+list\r\n")) {
       both.same(client, "TYPE", key); // skip lists, whose payloads are tested elsewhere
@@ -298,9 +298,9 @@ final class CommandMix {
     }
     Object target = make.key();
     String[] ttl = {"0", Long.toString(make.secondsToLive() * 1000)};
-    String life = ttl[make.below(2)];
-    String reply = both.ourReply(client, "RESTORE", target, life, payload(their), "REPLACE");
-    String expected = both.theirReply(client, "RESTORE", target, life, payload(our), "REPLACE");
+    String ttlMillis = ttl[make.below(2)];
+    String reply = both.ourReply(client, "RESTORE", target, ttlMillis, payload(their), "REPLACE");
+    String expected = both.theirReply(client, "RESTORE", target, ttlMillis, payload(our), "REPLACE");
     if (!reply.equals(expected)) {
       throw new AssertionError("RESTORE of a value DUMP gave: " + reply + " beside " + expected);
     }

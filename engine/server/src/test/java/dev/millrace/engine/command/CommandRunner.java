@@ -108,24 +108,24 @@ public final class CommandRunner implements AutoCloseable {
   /**
    * Creates a runner with an empty dataset, the built-in commands and those of the given plugins.
    */
-  public CommandRunner(long seed, ServerPart... others) {
-    this(KeyHashing.PLAIN, seed, others);
+  public CommandRunner(long seed, ServerPart... plugins) {
+    this(KeyHashing.PLAIN, seed, plugins);
   }
 
   /** Creates a runner with the given key hashing: by cluster slot, or plain. */
-  public CommandRunner(KeyHashing hashing, long seed, ServerPart... others) {
-    this(RedisVersion.V7_0, hashing, seed, others);
+  public CommandRunner(KeyHashing hashing, long seed, ServerPart... plugins) {
+    this(RedisVersion.V7_0, hashing, seed, plugins);
   }
 
   /**
    * Creates a runner that emulates the given Redis version. The other constructors use 7.0, to
    * match Debian's Redis.
    */
-  public CommandRunner(RedisVersion version, long seed, ServerPart... others) {
-    this(version, KeyHashing.PLAIN, seed, others);
+  public CommandRunner(RedisVersion version, long seed, ServerPart... plugins) {
+    this(version, KeyHashing.PLAIN, seed, plugins);
   }
 
-  private CommandRunner(RedisVersion version, KeyHashing hashing, long seed, ServerPart... others) {
+  private CommandRunner(RedisVersion version, KeyHashing hashing, long seed, ServerPart... plugins) {
     config.server.redisVersion.value(version);
     table.reporting(version);
     pool =
@@ -150,7 +150,7 @@ public final class CommandRunner implements AutoCloseable {
     Session internal = new Session(0);
     waiters = new KeyWaiters(keyspace, memory, new Clients());
     call = new Call(keyspace, watches, waiters, effects, internal.client, nothing(), version);
-    DeletionPropagation.tell(keyspace, types.hashes(), effects, call);
+    DeletionPropagation.register(keyspace, types.hashes(), effects, call);
     dispatcher =
         new Dispatcher(
             Environment.SYSTEM,
@@ -165,7 +165,7 @@ public final class CommandRunner implements AutoCloseable {
             Environment.SYSTEM, table, pool, dispatcher::scripts, () -> 5_000, List::of);
     scripts = new Scripts(scriptEngine);
     libraries = new Libraries(scriptEngine);
-    ServerParts parts = new ServerParts(List.of(others));
+    ServerParts parts = new ServerParts(List.of(plugins));
     parts.join(new SharedParts(types, scratch));
     table.addAll(
         parts.commands(),

@@ -131,8 +131,8 @@ class FieldExpiryTest {
       }
       runner.advanceMillis(101);
       ExpiryTurns turns = runner.keyspace().expiryTurns();
-      turns.begin();
-      while (turns.goOn(false)) {
+      turns.runPeriodic();
+      while (turns.runIfBehind(false)) {
         // Repeat until the active expiry cycle ends.
       }
       assertThat(wire(runner, "EXISTS large")).isEqualTo(":0\r\n");

@@ -134,8 +134,8 @@ final class GeoMix {
       case 0 -> make.anyOf("-1", "abc", "", "nan", "0", "inf");
       case 1 -> "0";
       default -> {
-        double most = key.equals("town") ? 5_000 : 8_000_000;
-        yield Double.toString(make.below(1_000_000) / 1e6 * most);
+        double max = key.equals("town") ? 5_000 : 8_000_000;
+        yield Double.toString(make.below(1_000_000) / 1e6 * max);
       }
     };
   }

@@ -56,10 +56,10 @@ final class HashMix {
       case 11, 12 -> send(client, List.of("HINCRBY", key(), field(), make.integer()), List.of());
       case 13, 14 -> send(client, List.of("HINCRBYFLOAT", key(), field(), make.real()), List.of());
       case 15 -> send(client, List.of("HLEN", key()), List.of());
-      case 16, 17 -> whole(client, make.anyOf("HGETALL", "HKEYS", "HVALS"), key());
+      case 16, 17 -> compareAll(client, make.anyOf("HGETALL", "HKEYS", "HVALS"), key());
       case 18, 19 -> scan(client);
-      case 20 -> draw(client);
-      case 21 -> about(client);
+      case 20 -> randomFields(client);
+      case 21 -> introspection(client);
       case 22 -> copies(client);
       default -> {
         if (make.chance(6)) {
@@ -120,7 +120,7 @@ final class HashMix {
   }
 
   /** Compares a reply that lists a whole hash. Order matters only for the listpack encoding. */
-  private void whole(int client, Object... command) {
+  private void compareAll(int client, Object... command) {
     if (hasOrder(client, command[1])) {
       both.same(client, command);
     } else {
@@ -148,24 +148,24 @@ final class HashMix {
     // command, unless the key holds a string and HSCAN therefore fails anyway.
     if (List.of(command).contains(count)
         || both.ourReply(client, "TYPE", key).equals("+string\r\n")) {
-      whole(client, command);
+      compareAll(client, command);
     }
   }
 
-  private void draw(int client) {
+  private void randomFields(int client) {
     Object key = key();
-    boolean sure = make.chance(2);
-    Object count = sure ? "100000" : make.below(20) - 10;
+    boolean deterministic = make.chance(2);
+    Object count = deterministic ? "100000" : make.below(20) - 10;
     List<Object> command = new ArrayList<>(List.of("HRANDFIELD", key, count));
     if (make.chance(2)) {
       command.add(make.anyOf("WITHVALUES", "WITHVALUES", "WITHVALUE"));
     }
     if (make.chance(8)) {
       command.set(2, make.anyOf("abc", "-9223372036854775808", "4611686018427387904", "1.0", ""));
-      sure = true;
+      deterministic = true;
     }
-    if (sure) {
-      whole(client, command.toArray());
+    if (deterministic) {
+      compareAll(client, command.toArray());
     } else {
       both.sameShape(client, command.toArray());
     }
@@ -174,18 +174,18 @@ final class HashMix {
     }
   }
 
-  private void about(int client) {
+  private void introspection(int client) {
     Object key = key();
     switch (make.below(4)) {
       case 0 -> both.same(client, "TYPE", key);
       case 1 -> both.same(client, make.anyOf("GET", "INCR", "APPEND", "STRLEN", "LLEN"), key);
       case 2 -> both.same(client, "EXISTS", key, key());
-      default -> exchange(client, key);
+      default -> dumpAndRestore(client, key);
     }
   }
 
   /** Checks that Millrace and Redis can each RESTORE the other's DUMP payload. */
-  private void exchange(int client, Object key) {
+  private void dumpAndRestore(int client, Object key) {
     String our = both.ourReply(client, "DUMP", key);
     String their = both.theirReply(client, "DUMP", key);
     if (!our.startsWith("$") || our.startsWith("$-1")) {
@@ -217,7 +217,7 @@ final class HashMix {
     for (String key : KEYS) {
       both.same(0, "TYPE", key);
       both.same(0, "OBJECT", "ENCODING", key);
-      whole(0, "HGETALL", key);
+      compareAll(0, "HGETALL", key);
     }
   }
 }

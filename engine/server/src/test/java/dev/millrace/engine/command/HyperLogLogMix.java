@@ -90,7 +90,7 @@ final class HyperLogLogMix {
       case 0, 1 -> both.same(client, "DEL", key);
       case 2 -> both.same(client, "SET", key, make.value());
       case 3 -> setCorruptValue(client, key);
-      case 4 -> both.same(client, "SETRANGE", key, make.below(30), noHalfRun(bytes(1)));
+      case 4 -> both.same(client, "SETRANGE", key, make.below(30), withoutPartialOpcode(bytes(1)));
       default -> {
         // Read the raw HyperLogLog from Redis, and SET it on both servers. Occasionally drop the
         // last byte of a dense value.
@@ -118,14 +118,14 @@ final class HyperLogLogMix {
     if (make.chance(4) && value.length > 0) {
       value[random.nextInt(value.length)]++;
     }
-    both.same(client, "SET", key, noHalfRun(value));
+    both.same(client, "SET", key, withoutPartialOpcode(value));
   }
 
   /**
    * Ensures that the value does not end in the middle of a two-byte opcode. Millrace rejects such a
    * value as corrupt, whereas Redis reads past its end.
    */
-  private static byte[] noHalfRun(byte[] value) {
+  private static byte[] withoutPartialOpcode(byte[] value) {
     int last = value.length - 1;
     if (last >= 0 && (value[last] & 0xc0) == 0x40) {
       value[last] = (byte) (value[last] | 0x80);

@@ -198,7 +198,7 @@ class LaterCommandsTest {
         .onKeyEvent(
             new KeyEventListener() {
               @Override
-              public void happened(
+              public void onEvent(
                   int kind, String event, Database database, long key, int length) {
                 events.add(event);
               }

@@ -56,7 +56,7 @@ final class ListMix {
     switch (make.below(22)) {
       case 0, 1, 2, 3, 4 -> push(client);
       case 5, 6 -> pop(client);
-      case 7 -> several(client);
+      case 7 -> multiPop(client);
       case 8, 9 -> move(client);
       case 10, 11 -> read(client);
       case 12 -> positions(client);
@@ -79,8 +79,8 @@ final class ListMix {
           send(client, List.of("LTRIM", key(), make.below(3), -1 - make.below(3)), List.of());
         }
       }
-      case 18 -> waiting(client);
-      case 19 -> about(client);
+      case 18 -> blocking(client);
+      case 19 -> introspection(client);
       case 20 -> copies(client);
       default -> {
         if (make.chance(8)) {
@@ -128,7 +128,7 @@ final class ListMix {
     send(client, List.of(make.anyOf("LPOP", "RPOP"), key()), count);
   }
 
-  private void several(int client) {
+  private void multiPop(int client) {
     boolean waits = make.chance(2);
     List<Object> command = new ArrayList<>();
     command.add(waits ? "BLMPOP" : make.anyOf("LMPOP"));
@@ -167,7 +167,7 @@ final class ListMix {
   }
 
   /** Runs a blocking command inside MULTI, where it returns immediately. */
-  private void waiting(int client) {
+  private void blocking(int client) {
     switch (make.below(3)) {
       case 0 ->
           inTransaction(
@@ -212,7 +212,7 @@ final class ListMix {
     send(client, List.of(make.anyOf("LPOS"), key(), element()), options);
   }
 
-  private void about(int client) {
+  private void introspection(int client) {
     Object key = key();
     switch (make.below(5)) {
       case 0 -> both.same(client, "OBJECT", "ENCODING", key);

@@ -99,7 +99,7 @@ final class RandomCommands {
    * far apart. Both servers then agree on which of two expiry times is later, even though their
    * clocks differ slightly.
    */
-  private int times;
+  private int ttlCount;
 
   RandomCommands(RandomGenerator random, String... keys) {
     this.random = random;
@@ -157,7 +157,7 @@ final class RandomCommands {
 
   /** Returns a long TTL in seconds. The TTL is always a multiple of 1,000. */
   long secondsToLive() {
-    return 10_000 + 1_000L * (times++ % 500) * (1 + random.nextInt(3));
+    return 10_000 + 1_000L * (ttlCount++ % 500) * (1 + random.nextInt(3));
   }
 
   /** Returns a random expiry option and its argument. The argument is occasionally invalid. */
@@ -172,12 +172,12 @@ final class RandomCommands {
         number = "-" + number;
       }
     } else {
-      number = Long.toString(moment(kind));
+      number = Long.toString(expiryArgument(kind));
     }
     return List.of(kind, number);
   }
 
-  private long moment(String kind) {
+  private long expiryArgument(String kind) {
     long seconds = secondsToLive();
     return switch (kind.toUpperCase(java.util.Locale.ROOT)) {
       case "EX" -> seconds;

@@ -24,15 +24,15 @@ final class SetMix {
   private final SideBySide both;
   private final RandomCommands make;
   private final int clients;
-  private final boolean draws;
+  private final boolean includeSpop;
 
   /**
    * Creates a generator of random set commands.
    *
-   * @param draws whether to include SPOP, which removes different members on each server
+   * @param includeSpop whether to include SPOP, which removes different members on each server
    */
-  SetMix(SideBySide both, RandomGenerator random, int clients, boolean draws) {
-    this.draws = draws;
+  SetMix(SideBySide both, RandomGenerator random, int clients, boolean includeSpop) {
+    this.includeSpop = includeSpop;
     this.both = both;
     this.make = new RandomCommands(random, KEYS.subList(0, 6).toArray(String[]::new));
     this.clients = clients;
@@ -59,14 +59,14 @@ final class SetMix {
       case 7 -> several(client, "SMISMEMBER");
       case 8 -> send(client, List.of("SISMEMBER", key(), member("")), List.of());
       case 9 -> send(client, List.of("SCARD", key()), List.of());
-      case 10 -> whole(client, "SMEMBERS", key());
+      case 10 -> compareAll(client, "SMEMBERS", key());
       case 11, 12 -> send(client, List.of("SMOVE", key(), key(), member("")), List.of());
       case 13, 14 -> combine(client, make.anyOf("SINTER", "SUNION", "SDIFF"));
       case 15, 16, 17 -> store(client);
       case 18 -> count(client);
       case 19 -> scan(client);
-      case 20 -> draw(client);
-      case 21 -> about(client);
+      case 20 -> randomMembers(client);
+      case 21 -> introspection(client);
       case 22 -> copies(client);
       default -> {
         if (make.chance(6)) {
@@ -117,7 +117,7 @@ final class SetMix {
   }
 
   /** Compares a reply that lists a whole set. Order matters only for the intset encoding. */
-  private void whole(int client, Object... command) {
+  private void compareAll(int client, Object... command) {
     if (both.ourReply(client, "OBJECT", "ENCODING", command[1]).contains("intset")) {
       both.same(client, command);
     } else {
@@ -147,7 +147,7 @@ final class SetMix {
     if (target.equals("string")) {
       both.same(client, "SET", "string", "value");
     } else {
-      whole(client, "SMEMBERS", target);
+      compareAll(client, "SMEMBERS", target);
     }
   }
 
@@ -178,12 +178,12 @@ final class SetMix {
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     List<Object> command = new ArrayList<>(List.of(make.anyOf("SSCAN"), key, cursor));
     options.forEach(command::addAll);
-    whole(client, command.toArray());
+    compareAll(client, command.toArray());
   }
 
-  private void draw(int client) {
+  private void randomMembers(int client) {
     Object key = key();
-    if (!draws || make.chance(2)) {
+    if (!includeSpop || make.chance(2)) {
       Object count = make.chance(4) ? make.integer() : Integer.toString(make.below(30) - 10);
       if (!count.toString().matches("-\\d{5,19}")) {
         both.sameShape(client, make.command(List.of("SRANDMEMBER", key, count), List.of()));
@@ -211,18 +211,18 @@ final class SetMix {
     both.same(client, again.toArray());
   }
 
-  private void about(int client) {
+  private void introspection(int client) {
     Object key = key();
     switch (make.below(4)) {
       case 0 -> both.same(client, "TYPE", key);
       case 1 -> both.same(client, make.anyOf("GET", "INCR", "APPEND", "STRLEN", "LLEN"), key);
       case 2 -> both.same(client, "EXISTS", key, key());
-      default -> exchange(client, key);
+      default -> dumpAndRestore(client, key);
     }
   }
 
   /** Runs DUMP on both servers, and restores each payload on the other server. */
-  private void exchange(int client, Object key) {
+  private void dumpAndRestore(int client, Object key) {
     String our = both.ourReply(client, "DUMP", key);
     String their = both.theirReply(client, "DUMP", key);
     if (!our.startsWith("$") || our.startsWith("$-1")) {
@@ -235,7 +235,7 @@ final class SetMix {
         new Object[] {"RESTORE", target, "0", CommandMix.payload(our), "REPLACE"});
     both.same(client, "OBJECT", "ENCODING", target);
     if (!key.equals("string")) {
-      whole(client, "SMEMBERS", target);
+      compareAll(client, "SMEMBERS", target);
     }
     both.same(client, "DEL", target);
   }
@@ -254,7 +254,7 @@ final class SetMix {
     for (String key : KEYS) {
       both.same(0, "TYPE", key);
       both.same(0, "OBJECT", "ENCODING", key);
-      whole(0, "SMEMBERS", key);
+      compareAll(0, "SMEMBERS", key);
     }
   }
 }

@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
  */
 public final class SideBySide implements AutoCloseable {
   /** The tolerance when comparing times reported by the two servers. */
-  private static final long CLOCK_MILLIS = 5_000;
+  private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
 
   private static final int HISTORY = 40;
 
@@ -70,7 +70,7 @@ public final class SideBySide implements AutoCloseable {
   public void select(int client, int database) {
     theirs.get(client).call("SELECT", database);
     ours.get(client).select(database);
-    note(client, "SELECT", database);
+    addToHistory(client, "SELECT", database);
   }
 
   /** Replaces the key with a list on both servers. */
@@ -79,7 +79,7 @@ public final class SideBySide implements AutoCloseable {
     theirs.get(client).call("LPUSH", key, "x");
     ours.get(client).wire("DEL", key);
     runner.putList(database, key);
-    note(client, "LPUSH", key);
+    addToHistory(client, "LPUSH", key);
   }
 
   /** Runs a command on both servers and asserts byte-identical replies. */
@@ -98,7 +98,7 @@ public final class SideBySide implements AutoCloseable {
       long difference = number(our) - number(their);
       assertThat(Math.abs(difference))
           .as(() -> describe(command) + our + " beside " + their)
-          .isLessThan(CLOCK_MILLIS);
+          .isLessThan(CLOCK_TOLERANCE_MILLIS);
     } else {
       assertSame(command, our, their);
     }
@@ -156,7 +156,7 @@ public final class SideBySide implements AutoCloseable {
 
   /** Runs a command on Millrace and returns the raw reply. */
   public String ourReply(int client, Object... command) {
-    note(client, command);
+    addToHistory(client, command);
     runner.setMillis(System.currentTimeMillis());
     return ours.get(client).wire(command);
   }
@@ -180,7 +180,7 @@ public final class SideBySide implements AutoCloseable {
     return Long.parseLong(reply.substring(1).trim());
   }
 
-  private void note(int client, Object... command) {
+  private void addToHistory(int client, Object... command) {
     history.add(client + ": " + show(command));
     if (history.size() > HISTORY) {
       history.removeFirst();

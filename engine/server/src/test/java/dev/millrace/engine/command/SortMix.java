@@ -124,7 +124,7 @@ final class SortMix {
       options.add(List.of(make.anyOf("ALPHA")));
     }
     if (limited) {
-      options.add(List.of(make.anyOf("LIMIT"), place(), place()));
+      options.add(List.of(make.anyOf("LIMIT"), limitArgument(), limitArgument()));
     }
     boolean store = make.chance(3);
     if (make.chance(3) && !(alpha && (limited || !ordered || name.equals("zset")))) {
@@ -162,7 +162,7 @@ final class SortMix {
     return lower;
   }
 
-  private Object place() {
+  private Object limitArgument() {
     return make.chance(12) ? make.integer() : make.below(20) - 3;
   }
 }

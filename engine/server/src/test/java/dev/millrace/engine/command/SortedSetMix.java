@@ -79,7 +79,7 @@ final class SortedSetMix {
       case 6 -> remove(client);
       case 7 -> removeRange(client);
       case 8, 9, 10 -> range(client);
-      case 11, 12 -> rangeOfOldForm(client);
+      case 11, 12 -> legacyRange(client);
       case 13 -> rangeStore(client);
       case 14 -> count(client);
       case 15 -> single(client);
@@ -87,7 +87,7 @@ final class SortedSetMix {
       case 17, 18 -> combine(client);
       case 19 -> combineAndStore(client);
       case 20 -> sample(client);
-      default -> about(client);
+      default -> introspection(client);
     }
   }
 
@@ -246,7 +246,7 @@ final class SortedSetMix {
     return make.chance(20) ? make.integer() : make.below(12) - 2;
   }
 
-  private void rangeOfOldForm(int client) {
+  private void legacyRange(int client) {
     List<List<Object>> options = new ArrayList<>();
     if (make.chance(2)) {
       options.add(List.of(make.anyOf("WITHSCORES")));
@@ -364,11 +364,11 @@ final class SortedSetMix {
   private List<List<Object>> combining(boolean weights, int keys, boolean scores) {
     List<List<Object>> options = new ArrayList<>();
     if (weights && make.chance(3)) {
-      List<Object> words = new ArrayList<>(List.of(make.anyOf("WEIGHTS")));
+      List<Object> args = new ArrayList<>(List.of(make.anyOf("WEIGHTS")));
       for (int i = 0; i < keys; i++) {
-        words.add(anyScore());
+        args.add(anyScore());
       }
-      options.add(words);
+      options.add(args);
     }
     if (weights && make.chance(3)) {
       options.add(List.of(make.anyOf("AGGREGATE"), make.anyOf("SUM", "MIN", "MAX", "AVG", "MIN")));
@@ -435,10 +435,10 @@ final class SortedSetMix {
     }
   }
 
-  private void about(int client) {
+  private void introspection(int client) {
     switch (make.below(7)) {
       case 0 -> both.same(client, "OBJECT", "ENCODING", key());
-      case 1, 6 -> exchange(client);
+      case 1, 6 -> dumpAndRestore(client);
       case 2 -> both.same(client, "TYPE", key());
       case 3 -> both.same(client, "COPY", key(), "z" + (1 + make.below(4)), "REPLACE");
       case 4 -> {
@@ -452,7 +452,7 @@ final class SortedSetMix {
   }
 
   /** Runs DUMP on both servers, and restores each payload on the other server. */
-  private void exchange(int client) {
+  private void dumpAndRestore(int client) {
     String key = "z" + (1 + make.below(4));
     String our = both.ourReply(client, "DUMP", key);
     String their = both.theirReply(client, "DUMP", key);

@@ -27,13 +27,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 class StreamBesideRedisTest {
   private static final int COMMANDS = 2_000;
   private static final int CLIENTS = 3;
-  private static final long CLOCK_MILLIS = 5_000;
+  private static final long CLOCK_TOLERANCE_MILLIS = 5_000;
 
   /**
    * The comparison treats any number at least this large as a timestamp in milliseconds. Timestamps
    * need not match exactly, because each server reads its own clock.
    */
-  private static final long MOMENT_MIN = 1_000_000_000_000L;
+  private static final long TIMESTAMP_MIN = 1_000_000_000_000L;
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
@@ -66,20 +66,20 @@ class StreamBesideRedisTest {
       String their = theirs.get(i);
       // Ignore the case of the command name and of PXAT. Redis normalizes the case of some
       // keywords, whereas Millrace propagates them as the client sent them.
-      boolean word = i == 1 || their.equals("PXAT");
-      boolean same = our.equals(their) || (word && our.equalsIgnoreCase(their));
-      if (!same && !isSameMoment(our, their) && !(restore && i == 4)) {
+      boolean keyword = i == 1 || their.equals("PXAT");
+      boolean same = our.equals(their) || (keyword && our.equalsIgnoreCase(their));
+      if (!same && !isSameTimestamp(our, their) && !(restore && i == 4)) {
         return false;
       }
     }
     return true;
   }
 
-  private static boolean isSameMoment(String our, String their) {
+  private static boolean isSameTimestamp(String our, String their) {
     return our.matches("\\d{13,18}")
         && their.matches("\\d{13,18}")
-        && Long.parseLong(our) >= MOMENT_MIN
-        && Math.abs(Long.parseLong(our) - Long.parseLong(their)) < CLOCK_MILLIS;
+        && Long.parseLong(our) >= TIMESTAMP_MIN
+        && Math.abs(Long.parseLong(our) - Long.parseLong(their)) < CLOCK_TOLERANCE_MILLIS;
   }
 
   /**

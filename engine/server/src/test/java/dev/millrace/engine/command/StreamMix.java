@@ -62,7 +62,7 @@ final class StreamMix {
     "-\0",
   };
 
-  private static final Pattern MOMENT = Pattern.compile(":1[0-9]{12}\r\n");
+  private static final Pattern TIMESTAMP = Pattern.compile(":1[0-9]{12}\r\n");
   private static final Pattern IDLE = Pattern.compile("(\\$4\r\nidle\r\n):\\d+\r\n");
   private static final Pattern PENDING_IDLE = Pattern.compile(":\\d+\r\n(:-?\\d+\r\n)");
 
@@ -80,8 +80,8 @@ final class StreamMix {
     this.clients = clients;
   }
 
-  static UnaryOperator<String> withoutMoments() {
-    return reply -> IDLE.matcher(MOMENT.matcher(reply).replaceAll(":T\r\n")).replaceAll("$1:T\r\n");
+  static UnaryOperator<String> withoutTimestamps() {
+    return reply -> IDLE.matcher(TIMESTAMP.matcher(reply).replaceAll(":T\r\n")).replaceAll("$1:T\r\n");
   }
 
   private static UnaryOperator<String> withoutIdleTimes() {
@@ -109,7 +109,7 @@ final class StreamMix {
       case 20 -> autoClaim(client);
       case 21 -> info(client);
       case 22 -> other(client);
-      default -> about(client);
+      default -> introspection(client);
     }
   }
 
@@ -368,13 +368,13 @@ final class StreamMix {
     }
     List<Object> command =
         List.of(make.anyOf("XAUTOCLAIM"), key(), groupName(), consumer(), minIdle(), bound(true));
-    Object[] whole = make.command(command, options);
-    for (Object argument : whole) {
-      if (argument.toString().matches("[0-9]{9,}") && !argument.equals(whole[4])) {
+    Object[] args = make.command(command, options);
+    for (Object argument : args) {
+      if (argument.toString().matches("[0-9]{9,}") && !argument.equals(args[4])) {
         return; // skip a huge COUNT: the largest accepted value depends on the machine's memory
       }
     }
-    both.same(client, whole);
+    both.same(client, args);
   }
 
   private void info(int client) {
@@ -385,7 +385,7 @@ final class StreamMix {
           case 2 -> List.of("XINFO", make.anyOf("CONSUMERS"), key(), groupName());
           default -> List.of("XINFO", make.anyOf("STREAM"), key(), make.anyOf("FULL"));
         };
-    both.sameAfter(withoutMoments(), client, make.command(command, count()));
+    both.sameAfter(withoutTimestamps(), client, make.command(command, count()));
   }
 
   private void other(int client) {
@@ -407,8 +407,8 @@ final class StreamMix {
       }
       case 4 -> both.same(client, make.anyOf("XGROUP", "XINFO"), make.anyOf("HELP"));
       case 5 -> both.same(client, make.anyOf("XGROUP", "XINFO", "XACK", "XREADGROUP"), "x", "y");
-      case 6 -> exchange(client);
-      case 7 -> lastIdSetBack(client);
+      case 6 -> dumpAndRestore(client);
+      case 7 -> lowerLastId(client);
       default -> {
         both.same(client, "SET", "text", "x");
         both.same(client, "COPY", key(), key(), make.anyOf("REPLACE"));
@@ -421,7 +421,7 @@ final class StreamMix {
    * stream still stores the deleted entry as a tombstone, so this tests appending an ID that is
    * lower than the tombstone's ID.
    */
-  private void lastIdSetBack(int client) {
+  private void lowerLastId(int client) {
     String key = key();
     millis += 10;
     both.same(client, "XADD", key, millis + "-1", "f", "v");
@@ -438,7 +438,7 @@ final class StreamMix {
     sequence = 10;
   }
 
-  private void about(int client) {
+  private void introspection(int client) {
     String key = key();
     switch (make.below(make.chance(6) ? 5 : 3)) {
       case 0 -> both.same(client, "TYPE", key);
@@ -450,7 +450,7 @@ final class StreamMix {
   }
 
   /** Runs DUMP on both servers, and restores each payload on the other server. */
-  private void exchange(int client) {
+  private void dumpAndRestore(int client) {
     String key = key();
     String our = both.ourReply(client, "DUMP", key);
     String their = both.theirReply(client, "DUMP", key);
@@ -474,8 +474,8 @@ final class StreamMix {
 
   private void compare(int client, String key) {
     both.same(client, "TYPE", key);
-    both.sameAfter(withoutMoments(), client, "XINFO", "STREAM", key, "FULL", "COUNT", "0");
-    both.sameAfter(withoutMoments(), client, "XINFO", "STREAM", key);
+    both.sameAfter(withoutTimestamps(), client, "XINFO", "STREAM", key, "FULL", "COUNT", "0");
+    both.sameAfter(withoutTimestamps(), client, "XINFO", "STREAM", key);
     both.same(client, "XREVRANGE", key, "+", "-");
   }
 

@@ -44,7 +44,7 @@ class StreamsBesideRedisTest {
       mix.run(COMMANDS);
       mix.compareDatasets();
       List<List<String>> effects = both.runner().takeStreamArguments();
-      compareEffects(seed, claimsAlone(effects), redis);
+      compareEffects(seed, withoutGroupUpdates(effects), redis);
       compareReplica(seed, both.runner(), effects);
     }
   }
@@ -76,20 +76,20 @@ class StreamsBesideRedisTest {
         }
       }
       for (String key : StreamMix.KEYS) {
-        String wanted = contents(master, key);
-        String kept = contents(replica, key);
-        if (wanted.contains(WRAPPED)) {
-          wanted = withoutCounts(wanted);
-          kept = withoutCounts(kept);
+        String expected = contents(master, key);
+        String actual = contents(replica, key);
+        if (expected.contains(WRAPPED)) {
+          expected = withoutCounts(expected);
+          actual = withoutCounts(actual);
         }
-        assertThat(kept).as("seed " + seed).isEqualTo(wanted);
+        assertThat(actual).as("seed " + seed).isEqualTo(expected);
       }
     }
   }
 
   private static String contents(CommandRunner runner, String key) {
     String info = runner.wire("XINFO", "STREAM", key, "FULL", "COUNT", "0");
-    return StreamMix.withoutMoments()
+    return StreamMix.withoutTimestamps()
         .apply(info)
         .replaceAll(":[T0-9]+\r\n:\\d+\r\n", ":T\r\n:N\r\n");
   }
@@ -105,7 +105,7 @@ class StreamsBesideRedisTest {
 
   private static void compareEffects(long seed, List<List<String>> ours, RealRedis redis)
       throws IOException {
-    List<List<String>> theirs = claimsAlone(StreamBesideRedisTest.appendOnlyFile(redis));
+    List<List<String>> theirs = withoutGroupUpdates(StreamBesideRedisTest.appendOnlyFile(redis));
     for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
       assertThat(StreamBesideRedisTest.isSame(ours.get(i), theirs.get(i)))
           .as(
@@ -121,7 +121,7 @@ class StreamsBesideRedisTest {
    * Unlike Redis 7.0, Millrace propagates extra XGROUP commands for XREADGROUP. They update the
    * entries-read counter, or create a consumer that received no entries.
    */
-  private static List<List<String>> claimsAlone(List<List<String>> effects) {
+  private static List<List<String>> withoutGroupUpdates(List<List<String>> effects) {
     return effects.stream()
         .filter(effect -> !effect.get(1).matches("(?i)MULTI|EXEC"))
         .filter(effect ->

@@ -301,18 +301,18 @@ class ConfigAgainstRedisTest {
     List<String> ours = Files.readAllLines(ourFile, StandardCharsets.ISO_8859_1);
     int theirEnd = theirs.indexOf(signature);
     int ourEnd = ours.indexOf(signature);
-    assertThat(settled(ours.subList(0, ourEnd))).isEqualTo(settled(theirs.subList(0, theirEnd)));
+    assertThat(comparableLines(ours.subList(0, ourEnd))).isEqualTo(comparableLines(theirs.subList(0, theirEnd)));
     // Compare the lines that CONFIG REWRITE has appended. Ignore their order, because Redis writes
     // them in hash table order.
-    assertThat(settled(ours.subList(ourEnd, ours.size())))
-        .containsExactlyInAnyOrderElementsOf(settled(theirs.subList(theirEnd, theirs.size())));
+    assertThat(comparableLines(ours.subList(ourEnd, ours.size())))
+        .containsExactlyInAnyOrderElementsOf(comparableLines(theirs.subList(theirEnd, theirs.size())));
   }
 
   /**
    * Removes empty lines, and the {@code user} and {@code appendonly} lines, which differ between
    * the servers by design. For example, Redis appends a line for its default ACL user.
    */
-  private static List<String> settled(List<String> lines) {
+  private static List<String> comparableLines(List<String> lines) {
     return lines.stream()
         .filter(line -> !line.startsWith("user ") && !line.startsWith("appendonly "))
         .filter(line -> !line.isEmpty())

@@ -70,9 +70,9 @@ class ConfigLoaderTest {
 
   @Test
   void shouldExpandGlobsInIncludedDirectoryNames() throws Exception {
-    for (String folder : List.of("b.d", "a.d", ".old.d", "c")) {
-      Files.createDirectory(directory.resolve(folder));
-      Files.writeString(directory.resolve(folder).resolve("r.conf"), "dbfilename " + folder + "\n");
+    for (String subdirectory : List.of("b.d", "a.d", ".old.d", "c")) {
+      Files.createDirectory(directory.resolve(subdirectory));
+      Files.writeString(directory.resolve(subdirectory).resolve("r.conf"), "dbfilename " + subdirectory + "\n");
     }
     Files.writeString(directory.resolve("file.d"), "not a directory");
 

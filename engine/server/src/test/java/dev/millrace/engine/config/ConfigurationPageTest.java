@@ -19,7 +19,7 @@ class ConfigurationPageTest {
       Pattern.compile("(?m)^\\| \\**`([a-z0-9_-]+)`\\**( †)? \\| `([^`]*)` \\| [^|]+ \\|$");
 
   /** One directive's table row in the configuration docs. */
-  private record Row(boolean atStartOnly, String defaultText) {}
+  private record Row(boolean immutable, String defaultText) {}
 
   private static TreeMap<String, Row> rows() throws IOException {
     TreeMap<String, Row> rows = new TreeMap<>();
@@ -51,7 +51,7 @@ class ConfigurationPageTest {
         assertThat(directive.isDefault())
             .as("%s is not %s by default", directive.name(), row.defaultText())
             .isTrue();
-        assertThat(row.atStartOnly())
+        assertThat(row.immutable())
             .as("%s: † when CONFIG SET refuses it", directive.name())
             .isEqualTo(directive.isImmutable());
       }

@@ -61,7 +61,7 @@ class LinesDirectiveTest {
     load(file);
     directive
         .getFirst()
-        .writtenAs(() ->
+        .setLineSupplier(() ->
             List.of(
                 List.of("myid", "f00"),
                 List.of("monitor", "a", "10.0.0.2", "6379", "2"),

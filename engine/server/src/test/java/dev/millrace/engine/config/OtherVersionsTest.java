@@ -27,7 +27,7 @@ class OtherVersionsTest {
         commandlog-request-larger-than 4096
         """);
 
-    assertThat(config.remarks())
+    assertThat(config.notices())
         .containsExactly(
             "Ignoring directives that have no effect in Millrace: locale-collate, lookahead");
     assertThat(config.server.commandlogRequestLargerThan.value()).isEqualTo(4096);
@@ -39,7 +39,7 @@ class OtherVersionsTest {
   void shouldIgnoreDeprecatedDirectivesAsRedisDoes() throws Exception {
     loader.load("lua-replicate-commands yes\nlist-max-ziplist-entries 5\n");
 
-    assertThat(config.remarks()).isEmpty();
+    assertThat(config.notices()).isEmpty();
     assertThatThrownBy(() -> loader.load("lua-replicate-commands\n"))
         .hasMessageContaining("Bad directive");
   }
@@ -47,10 +47,10 @@ class OtherVersionsTest {
   @Test
   void shouldSuggestAnAlternativeToAofTimestampEnabled() throws Exception {
     loader.load("aof-timestamp-enabled no\n");
-    assertThat(config.remarks()).isEmpty();
+    assertThat(config.notices()).isEmpty();
 
     loader.load("aof-timestamp-enabled yes\n");
-    assertThat(config.remarks())
+    assertThat(config.notices())
         .singleElement()
         .asString()
         .contains("aof-timestamp-enabled", "millrace aof truncate DIR --time");
@@ -63,7 +63,7 @@ class OtherVersionsTest {
     assertThat(config.replication.replDisklessLoad.text()).isEqualTo("disabled");
     assertThat(config.memory.maxmemoryPolicy.text()).isEqualTo("allkeys-lrm");
     assertThat(config.replication.masterauth.value()).isEqualTo("secret");
-    assertThat(config.remarks())
+    assertThat(config.notices())
         .containsExactly("repl-diskless-load flushdb is treated as disabled");
   }
 
@@ -80,7 +80,7 @@ class OtherVersionsTest {
       throws Exception {
     Path file = Files.writeString(directory.resolve("r.conf"), "consensus-voters 127.0.0.1:1\n");
     loader.load(Files.readString(file));
-    assertThat(config.consensus.lead(config.replication, config.persistence, config.cluster))
+    assertThat(config.consensus.applyConstraints(config.replication, config.persistence, config.cluster))
         .isNull();
 
     new ConfigRewriter(config, List.of(), false).write(file);

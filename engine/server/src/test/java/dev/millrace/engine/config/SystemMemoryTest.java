@@ -31,7 +31,7 @@ class SystemMemoryTest {
     assertThat(memory.bytes()).isEqualTo(8L << 30);
     file("sys/fs/cgroup/memory.max", "max\n");
     assertThat(memory.bytes()).isEqualTo(8L << 30);
-    assertThat(memory.groupBytes()).isEqualTo(Long.MAX_VALUE);
+    assertThat(memory.cgroupLimitBytes()).isEqualTo(Long.MAX_VALUE);
     assertThat(memory.availableBytes()).isEqualTo(4L << 30);
   }
 
@@ -55,7 +55,7 @@ class SystemMemoryTest {
   void shouldUseTheCgroupLimitOfASystemdService() throws IOException {
     file("proc/self/cgroup", "0::/system.slice/millrace.service\n");
     file("sys/fs/cgroup/system.slice/millrace.service/memory.max", "1073741824\n");
-    assertThat(memory.groupBytes()).isEqualTo(1L << 30);
+    assertThat(memory.cgroupLimitBytes()).isEqualTo(1L << 30);
   }
 
   @Test
@@ -69,7 +69,7 @@ class SystemMemoryTest {
   @Test
   void shouldAcceptMaxmemoryAsAPercentageOfSystemMemory() throws ConfigException {
     Config config = new Config();
-    long all = SystemMemory.HERE.bytes();
+    long all = SystemMemory.CURRENT.bytes();
     config.set(List.of("maxmemory", "50%"), true);
     assertThat(config.memory.maxmemory.value()).isBetween(all / 2 - 100, all / 2);
     assertThat(config.memory.maxmemory.text()).doesNotContain("%");

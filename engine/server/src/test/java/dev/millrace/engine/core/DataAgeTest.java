@@ -34,7 +34,7 @@ class DataAgeTest {
   }
 
   private void receive(long offset) {
-    age.standAt(history, offset, offset);
+    age.updatePosition(history, offset, offset);
   }
 
   private DataAge.Sample sample(StreamPosition position, long askedOffset) {
@@ -45,7 +45,7 @@ class DataAgeTest {
     return sample(new StreamPosition(history.id(), end, 0, UNKNOWN), 0);
   }
 
-  private void beCurrentAt(long offset) {
+  private void catchUpTo(long offset) {
     receive(offset);
     age.sampled(ofStockMaster(offset));
   }
@@ -53,7 +53,7 @@ class DataAgeTest {
   @Test
   void theAgeStaysLowWhileTheMasterIsIdle() {
     for (int second = 0; second < 3600; second++) {
-      beCurrentAt(100);
+      catchUpTo(100);
       nowMillis += 1000;
       assertThat(age.millis()).isEqualTo(1000);
     }
@@ -62,7 +62,7 @@ class DataAgeTest {
 
   @Test
   void theAgeGrowsWhileNothingArrives() {
-    beCurrentAt(100);
+    catchUpTo(100);
 
     nowMillis += 10_000;
     assertThat(age.isStale()).isFalse();
@@ -73,9 +73,9 @@ class DataAgeTest {
 
   @Test
   void reconnectingDoesNotResetTheAge() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
-    age.connecting(ofStockMaster(9000));
+    age.onHandshakeSample(ofStockMaster(9000));
 
     nowMillis += 500;
     receive(8999);
@@ -87,9 +87,9 @@ class DataAgeTest {
 
   @Test
   void aReplicaThatIsCatchingUpUsesTheAgeReportedByItsMaster() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
-    age.connecting(ofStockMaster(9000));
+    age.onHandshakeSample(ofStockMaster(9000));
     receive(4500);
 
     age.sampled(sample(new StreamPosition(ID, 9000, 0, HOUR / 2), 4500));
@@ -102,7 +102,7 @@ class DataAgeTest {
     receive(100);
     assertThat(age.isStale()).isFalse();
 
-    age.connecting(ofStockMaster(9000));
+    age.onHandshakeSample(ofStockMaster(9000));
     assertThat(age.millis()).isEqualTo(UNKNOWN);
     assertThat(age.stalenessMillis()).isEqualTo(UNBOUNDED);
 
@@ -112,8 +112,8 @@ class DataAgeTest {
 
   @Test
   void aFullSyncFromAnOldSnapshotLeavesTheReplicaStale() {
-    beCurrentAt(100);
-    age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    catchUpTo(100);
+    age.onHandshakeSample(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
 
     assertThat(age.isStale()).isFalse();
 
@@ -125,7 +125,7 @@ class DataAgeTest {
 
   @Test
   void offsetsFromAnotherReplicationIdAreIgnored() {
-    beCurrentAt(100);
+    catchUpTo(100);
     age.sampled(ofStockMaster(200));
     nowMillis += HOUR;
 
@@ -137,11 +137,11 @@ class DataAgeTest {
 
   @Test
   void afterAFailoverTheAgeIncludesTimeSpentFollowingAPartitionedMaster() {
-    beCurrentAt(50);
+    catchUpTo(50);
     nowMillis += 1000;
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
-    beCurrentAt(100);
+    catchUpTo(100);
 
     history = history.adopt(SUCCESSOR, 100);
     receive(100);
@@ -151,9 +151,9 @@ class DataAgeTest {
 
   @Test
   void theAgeIsUnknownAfterCatchUpIfTheMasterOffsetCannotBePolled() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
-    age.connecting(ofStockMaster(9000));
+    age.onHandshakeSample(ofStockMaster(9000));
     age.samplingFailed();
 
     receive(8000);
@@ -178,9 +178,9 @@ class DataAgeTest {
 
   @Test
   void anApplyDelayIncreasesTheAgeButDoesNotMakeTheReplicaStale() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
-    age.standAt(history, 9000, 100);
+    age.updatePosition(history, 9000, 100);
     age.sampled(ofStockMaster(9000));
 
     assertThat(age.millis()).isEqualTo(HOUR);
@@ -191,7 +191,7 @@ class DataAgeTest {
   @Test
   void aZeroLimitDisablesTheStalenessCheck() {
     limitSeconds = 0;
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
 
     assertThat(age.millis()).isEqualTo(HOUR);
@@ -201,9 +201,9 @@ class DataAgeTest {
 
   @Test
   void theAgeSurvivesARestartThatLosesUnsyncedWrites() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += 1000;
-    beCurrentAt(200);
+    catchUpTo(200);
     DataAge.Saved saved = Objects.requireNonNull(age.toSave(150));
     nowMillis += HOUR;
 
@@ -217,8 +217,8 @@ class DataAgeTest {
 
   @Test
   void promotionClearsTheAge() {
-    beCurrentAt(100);
-    age.forget();
+    catchUpTo(100);
+    age.reset();
     nowMillis += HOUR;
 
     assertThat(age.isStale()).isFalse();
@@ -228,16 +228,16 @@ class DataAgeTest {
   @Test
   void aChainedReplicaNeverUnderestimatesTheAge() {
     SplittableRandom random = new SplittableRandom(62);
-    DataAge below = newAge();
+    DataAge subReplica = newAge();
     long start = nowMillis;
     // Element i is the time at which byte i of the replication stream was written.
     List<Long> written = new ArrayList<>();
     int middle = 0;
     int last = 0;
     long oldest = 0;
-    beCurrentAt(0);
-    below.standAt(history, 0, 0);
-    below.sampled(sample(age.position(ID, 0, 0), 0));
+    catchUpTo(0);
+    subReplica.updatePosition(history, 0, 0);
+    subReplica.sampled(sample(age.position(ID, 0, 0), 0));
     while (nowMillis < start + 5 * HOUR) {
       nowMillis += random.nextInt(2000);
       for (int bytes = random.nextInt(3); bytes > 0; bytes--) {
@@ -247,26 +247,26 @@ class DataAgeTest {
       middle = Math.min(written.size(), middle + (isOutage ? 0 : random.nextInt(6)));
       last = Math.min(middle, last + random.nextInt(5));
       receive(middle);
-      below.standAt(history, last, last);
+      subReplica.updatePosition(history, last, last);
       if (!isOutage) {
         age.sampled(ofStockMaster(written.size()));
       }
-      below.sampled(sample(age.position(ID, middle, last), last));
+      subReplica.sampled(sample(age.position(ID, middle, last), last));
 
       long trueAge = last == written.size() ? 0 : nowMillis - written.get(last);
-      assertThat(below.millis()).isGreaterThanOrEqualTo(trueAge);
+      assertThat(subReplica.millis()).isGreaterThanOrEqualTo(trueAge);
       oldest = Math.max(oldest, trueAge);
     }
     assertThat(oldest).isGreaterThan(HOUR / 4);
-    assertThat(below.isStale()).isFalse();
+    assertThat(subReplica.isStale()).isFalse();
   }
 
   @Test
   void aHandshakeWithoutAgeInformationKeepsTheKnownAge() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
 
-    age.connecting(sample(new StreamPosition(ID, 100, UNKNOWN, UNKNOWN), 100));
+    age.onHandshakeSample(sample(new StreamPosition(ID, 100, UNKNOWN, UNKNOWN), 100));
     receive(100);
 
     assertThat(age.millis()).isEqualTo(HOUR);
@@ -274,10 +274,10 @@ class DataAgeTest {
 
   @Test
   void theOldDatasetKeepsItsAgeDuringAFullSync() {
-    beCurrentAt(100);
+    catchUpTo(100);
     nowMillis += HOUR;
 
-    age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    age.onHandshakeSample(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
     receive(100);
 
     assertThat(age.stalenessMillis()).isEqualTo(HOUR);
@@ -287,7 +287,7 @@ class DataAgeTest {
   void duringAFullSyncTheOldDatasetIsStaleIfItsAgeIsUnknown() {
     receive(100);
 
-    age.connecting(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
+    age.onHandshakeSample(sample(new StreamPosition(SUCCESSOR, 9000, 0, UNKNOWN), 100));
     receive(100);
 
     assertThat(age.stalenessMillis()).isEqualTo(UNBOUNDED);

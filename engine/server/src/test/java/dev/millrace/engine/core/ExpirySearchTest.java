@@ -43,9 +43,9 @@ class ExpirySearchTest {
 
   @Test
   void shouldNotExpireKeysWhileDisabled() {
-    search.wanted(false);
+    search.enabled(false);
     assertNoKeyDeleted();
-    search.wanted(true);
+    search.enabled(true);
     assertAllKeysDeleted();
   }
 

@@ -12,7 +12,7 @@ class ShutdownProgressTest {
   @Test
   void aShutdownShouldWaitForReplicasBeforeTheExitStage() {
     assertThatThrownBy(() -> shutdown.enter(Stage.EXITING)).hasMessageContaining("replicas");
-    assertThat(shutdown.isUnderWay()).isFalse();
+    assertThat(shutdown.isInProgress()).isFalse();
   }
 
   @Test
@@ -20,11 +20,11 @@ class ShutdownProgressTest {
     shutdown.enter(Stage.AWAITS_REPLICAS);
     assertThat(shutdown.isWaiting()).isTrue();
     shutdown.enter(Stage.SERVING);
-    assertThat(shutdown.isUnderWay()).isFalse();
+    assertThat(shutdown.isInProgress()).isFalse();
 
     shutdown.enter(Stage.AWAITS_REPLICAS);
     shutdown.enter(Stage.EXITING);
-    assertThat(shutdown.isUnderWay()).isTrue();
+    assertThat(shutdown.isInProgress()).isTrue();
     assertThat(shutdown.isWaiting()).isFalse();
     assertThatThrownBy(() -> shutdown.enter(Stage.SERVING)).hasMessageContaining("undone");
   }

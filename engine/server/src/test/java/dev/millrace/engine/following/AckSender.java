@@ -8,8 +8,8 @@ public final class AckSender {
   private final ReplicaProgress progress = new ReplicaProgress(() -> true);
 
   /** Records that the master sent REPLCONF GETACK. */
-  public void asked() {
-    progress.asked();
+  public void getackReceived() {
+    progress.requestAck();
   }
 
   /**
@@ -17,8 +17,8 @@ public final class AckSender {
    * iteration. Returns whether the replica should send an ACK now.
    */
   public boolean advance(long applied, long durable) {
-    boolean wasAsked = progress.applied(applied);
-    return progress.durable(durable) || wasAsked;
+    boolean ackRequested = progress.applied(applied);
+    return progress.durable(durable) || ackRequested;
   }
 
   /** Returns the REPLCONF ACK command that the replica would send now. */

@@ -40,9 +40,9 @@ class AgeFileTest {
       assertThat(file.read()).isNull();
       file.save(saved);
     }
-    String[] words = Files.readString(directory.resolve("aof.age")).split(" ", -1);
-    words[3] = Long.toString(System.currentTimeMillis() + TimeUnit.DAYS.toMillis(1));
-    Files.writeString(directory.resolve("aof.age"), String.join(" ", words));
+    String[] fields = Files.readString(directory.resolve("aof.age")).split(" ", -1);
+    fields[3] = Long.toString(System.currentTimeMillis() + TimeUnit.DAYS.toMillis(1));
+    Files.writeString(directory.resolve("aof.age"), String.join(" ", fields));
 
     assertThat(read()).isEqualTo(saved);
   }

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class ApplyScheduleTest {
   private static final long START = 1_700_000_000_000L;
   private static final long END = 1000;
-  private static final long ALL_HERE = START + 10_000;
+  private static final long ALL_RECEIVED = START + 10_000;
 
   private final Config config = new Config();
   private final ApplySchedule schedule =
@@ -30,7 +30,7 @@ class ApplyScheduleTest {
   }
 
   private long due(long afterStartMillis) {
-    return schedule.due(END, START + afterStartMillis);
+    return schedule.dueOffset(END, START + afterStartMillis);
   }
 
   @Test
@@ -61,36 +61,36 @@ class ApplyScheduleTest {
   void shouldNotApplyBeyondTheStopOffset() {
     schedule.until(250);
     assertThat(due(61_000)).isEqualTo(100);
-    assertThat(schedule.isHeld(100, END, START + 61_000)).isFalse();
+    assertThat(schedule.isAtLimit(100, END, START + 61_000)).isFalse();
     assertThat(due(80_000)).isEqualTo(250);
-    assertThat(schedule.isHeld(250, END, START + 80_000)).isTrue();
+    assertThat(schedule.isAtLimit(250, END, START + 80_000)).isTrue();
     schedule.catchUp();
     assertThat(due(80_000)).isEqualTo(250);
     schedule.resume();
-    assertThat(schedule.isHeld(250, END, START + 80_000)).isFalse();
+    assertThat(schedule.isAtLimit(250, END, START + 80_000)).isFalse();
     assertThat(due(80_000)).isEqualTo(END);
   }
 
   @Test
   void shouldApplyOnlyWritesReceivedBeforeTheStopTime() {
-    assertThat(schedule.untilTime(START + 3_500, 0, ALL_HERE)).isTrue();
+    assertThat(schedule.untilTime(START + 3_500, 0, ALL_RECEIVED)).isTrue();
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(300);
-    assertThat(schedule.isHeld(299, END, ALL_HERE)).isFalse();
-    assertThat(schedule.isHeld(300, END, ALL_HERE)).isTrue();
+    assertThat(schedule.isAtLimit(299, END, ALL_RECEIVED)).isFalse();
+    assertThat(schedule.isAtLimit(300, END, ALL_RECEIVED)).isTrue();
   }
 
   @Test
   void shouldRejectAStopTimeIfLaterWritesAreAlreadyApplied() {
-    assertThat(schedule.untilTime(START + 3_500, 400, ALL_HERE)).isFalse();
+    assertThat(schedule.untilTime(START + 3_500, 400, ALL_RECEIVED)).isFalse();
     schedule.catchUp();
     assertThat(due(10_000)).as("as if nothing had been said").isEqualTo(END);
   }
 
   @Test
   void aFutureStopTimeShouldTakeEffectOnlyWhenReached() {
-    assertThat(schedule.untilTime(ALL_HERE + 1, 0, ALL_HERE)).isTrue();
-    assertThat(schedule.isHeld(END, END, ALL_HERE)).isFalse();
-    assertThat(schedule.isHeld(END, END, ALL_HERE + 1)).isTrue();
+    assertThat(schedule.untilTime(ALL_RECEIVED + 1, 0, ALL_RECEIVED)).isTrue();
+    assertThat(schedule.isAtLimit(END, END, ALL_RECEIVED)).isFalse();
+    assertThat(schedule.isAtLimit(END, END, ALL_RECEIVED + 1)).isTrue();
   }
 }

@@ -17,44 +17,44 @@ class CopyTermsTest {
   private long available = Long.MAX_VALUE;
   private final SecondDatasetRoom room = new SecondDatasetRoom(() -> available);
 
-  private boolean beside(DisklessLoad mode, long keys, long rdbBytes) {
+  private boolean keepsOldDataset(DisklessLoad mode, long keys, long rdbBytes) {
     return new CopyTerms(mode, keys, USED, EvictionPolicy.NOEVICTION, true, null)
-        .beside(rdbBytes, room);
+        .loadsAlongside(rdbBytes, room);
   }
 
   @Test
   void replDisklessLoadShouldDecideWhetherToLoadInPlace() {
-    assertThat(beside(DisklessLoad.DISABLED, 0, 1)).isFalse();
-    assertThat(beside(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
-    assertThat(beside(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();
-    assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isTrue();
+    assertThat(keepsOldDataset(DisklessLoad.DISABLED, 0, 1)).isFalse();
+    assertThat(keepsOldDataset(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
+    assertThat(keepsOldDataset(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 1)).isTrue();
   }
 
   @Test
   void shouldLoadInPlaceWhenTwoDatasetsDoNotFitInMemory() {
     long rdbBytes = 100L << 20;
     available = 3 * rdbBytes + SecondDatasetRoom.RESERVE_BYTES;
-    assertThat(beside(DisklessLoad.SWAPDB, 1, rdbBytes)).isTrue();
-    assertThat(beside(DisklessLoad.SWAPDB, 1, rdbBytes + 1)).isFalse();
-    assertThat(beside(DisklessLoad.SWAPDB, 1, UNKNOWN)).as("as large as ours, then").isFalse();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, rdbBytes)).isTrue();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, rdbBytes + 1)).isFalse();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, UNKNOWN)).as("as large as ours, then").isFalse();
     available = USED + SecondDatasetRoom.RESERVE_BYTES;
-    assertThat(beside(DisklessLoad.SWAPDB, 1, UNKNOWN)).isTrue();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, UNKNOWN)).isTrue();
   }
 
   @Test
   void shouldLoadInPlaceAfterRunningOutOfMemory() {
-    room.lacked();
-    assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isFalse();
-    assertThat(beside(DisklessLoad.SWAPDB, 0, 1)).as("there is no other").isTrue();
-    room.sufficed();
-    assertThat(beside(DisklessLoad.SWAPDB, 1, 1)).isTrue();
+    room.onOutOfMemory();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 1)).isFalse();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 0, 1)).as("there is no other").isTrue();
+    room.onLoadSucceeded();
+    assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 1)).isTrue();
   }
 
   @Test
   void shouldAbortTheLoadWhenOnlyReservedMemoryIsLeft() {
     available = SecondDatasetRoom.RESERVE_BYTES + 1;
-    assertThat(room.isLeft()).isTrue();
+    assertThat(room.hasRoomLeft()).isTrue();
     available--;
-    assertThat(room.isLeft()).isFalse();
+    assertThat(room.hasRoomLeft()).isFalse();
   }
 }

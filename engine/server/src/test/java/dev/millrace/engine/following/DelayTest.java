@@ -20,7 +20,7 @@ class DelayTest {
   private final Delay delay = parts.delay;
 
   @BeforeEach
-  void wish() {
+  void enableDelay() {
     parts.config.persistence.appendonly.value(true);
     parts.config.replication.replApplyDelay.value(DELAY_MILLIS / 1000);
   }
@@ -30,7 +30,7 @@ class DelayTest {
     parts.close();
   }
 
-  private void pass(long millis) {
+  private void advanceMillis(long millis) {
     parts.nowMillis += millis;
     while (delay.run(parts.nowMillis)) {
       // Repeat until no work is due. Each call simulates one executor loop iteration.
@@ -38,48 +38,48 @@ class DelayTest {
   }
 
   private DelayedApply applying() {
-    return Objects.requireNonNull(delay.applying());
+    return Objects.requireNonNull(delay.delayedApply());
   }
 
   @Test
   void shouldApplyEachCommandOnlyAfterTheDelay() throws IOException {
-    delay.adapt(true);
+    delay.reconfigure(true);
     parts.journal("NOTE first", "NOTE second");
     long journaled = parts.stream.offset();
-    pass(1000);
+    advanceMillis(1000);
     parts.journal("NOTE later");
-    pass(DELAY_MILLIS - 1001);
+    advanceMillis(DELAY_MILLIS - 1001);
     assertThat(parts.applied).isEmpty();
     assertThat(applying().state()).isEqualTo("delayed");
-    pass(1);
+    advanceMillis(1);
     assertThat(parts.applied).containsExactly("first", "second");
     assertThat(applying().appliedOffset()).isEqualTo(journaled);
-    pass(1000);
+    advanceMillis(1000);
     assertThat(parts.applied).containsExactly("first", "second", "later");
     assertThat(applying().state()).isEqualTo("level");
   }
 
   @Test
   void shouldNotApplyATransactionThatSpansTheStopOffset() throws IOException {
-    delay.adapt(true);
+    delay.reconfigure(true);
     parts.journal("NOTE before");
     long before = parts.stream.offset();
     parts.journal("MULTI", "NOTE a", "NOTE b", "EXEC");
     applying().until(parts.stream.offset() - 1);
     applying().catchUp();
-    pass(0);
+    advanceMillis(0);
     assertThat(parts.applied).containsExactly("before");
     assertThat(applying().appliedOffset()).isEqualTo(before);
     assertThat(applying().state()).isEqualTo("held");
     applying().until(-1);
-    pass(0);
+    advanceMillis(0);
     assertThat(parts.applied).containsExactly("before", "a", "b");
   }
 
   @Test
   void shouldRefusePromotionBeforeReachingTheStopOffset() throws IOException {
     delay.requireEndReached();
-    delay.adapt(true);
+    delay.reconfigure(true);
     parts.journal("NOTE wanted");
     long wanted = parts.stream.offset();
     parts.journal("NOTE mistake");
@@ -87,7 +87,7 @@ class DelayTest {
     applying().until(wanted);
     assertThatThrownBy(delay::requireEndReached).isInstanceOf(CommandError.class);
     applying().catchUp();
-    pass(0);
+    advanceMillis(0);
     assertThatCode(delay::requireEndReached).doesNotThrowAnyException();
     assertThat(parts.applied).containsExactly("wanted");
     assertThat(delay.isCaughtUp()).isFalse();
@@ -95,20 +95,20 @@ class DelayTest {
 
   @Test
   void delayedApplyShouldStayOnUntilPendingCommandsAreApplied() throws IOException {
-    assertThat(delay.isOutdated(false)).isFalse();
-    delay.adapt(false);
+    assertThat(delay.needsReconfigure(false)).isFalse();
+    delay.reconfigure(false);
     assertThat(delay.isOn()).isFalse();
-    delay.adapt(true);
+    delay.reconfigure(true);
     assertThat(delay.isOn()).isTrue();
     parts.journal("NOTE waits");
     parts.config.replication.replApplyDelay.value(0);
-    delay.adapt(true);
+    delay.reconfigure(true);
     assertThat(delay.isOn()).as("while something waits").isTrue();
-    pass(0);
-    assertThat(delay.isOutdated(true)).isTrue();
-    delay.adapt(true);
+    advanceMillis(0);
+    assertThat(delay.needsReconfigure(true)).isTrue();
+    delay.reconfigure(true);
     assertThat(delay.isOn()).isFalse();
-    assertThat(delay.holdsLogYet()).as("until the thread that reads has ended").isTrue();
+    assertThat(delay.isStillReadingLog()).as("until the thread that reads has ended").isTrue();
     assertThat(parts.applied).containsExactly("waits");
   }
 
@@ -117,22 +117,22 @@ class DelayTest {
     byte[] first = FollowerParts.bytes("NOTE first");
     parts.applier.apply(first, 0, first.length);
     parts.config.replication.replApplyUntil.value(1);
-    delay.adapt(true);
+    delay.reconfigure(true);
     parts.journal("NOTE second");
-    pass(DELAY_MILLIS);
+    advanceMillis(DELAY_MILLIS);
     assertThat(parts.applied).containsExactly("first", "second");
     assertThat(parts.config.replication.replApplyUntil.value()).isEqualTo(-1);
   }
 
   @Test
   void shouldStopApplyingAtACorruptCommandInTheAof() throws IOException {
-    delay.adapt(true);
+    delay.reconfigure(true);
     byte[] sent = FollowerParts.bytes("NOTE lost");
     delay.journal(sent, sent.length);
-    byte[] damaged = sent.clone();
-    damaged[1] = 'x';
-    parts.reread.add(ByteBuffer.wrap(damaged));
-    pass(DELAY_MILLIS);
+    byte[] corrupt = sent.clone();
+    corrupt[1] = 'x';
+    parts.reread.add(ByteBuffer.wrap(corrupt));
+    advanceMillis(DELAY_MILLIS);
     assertThat(applying().state()).isEqualTo("failed");
     assertThat(applying().appliedOffset()).isZero();
     assertThat(parts.applied).isEmpty();

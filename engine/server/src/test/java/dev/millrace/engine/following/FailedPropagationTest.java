@@ -10,19 +10,19 @@ import org.junit.jupiter.api.Test;
 /** Tests propagation-error-behavior: whether a replica exits when a replicated command fails. */
 class FailedPropagationTest {
   private final ReplicationSettings settings = new Config().replication;
-  private int ended;
-  private final FailedPropagation failed = new FailedPropagation(settings, () -> ended++);
+  private int exits;
+  private final FailedPropagation failed = new FailedPropagation(settings, () -> exits++);
 
   @Test
   void shouldExitOnlyIfPanicIsConfiguredAndTheReplicaIsReadOnly() {
     failed.run();
-    assertThat(ended).as("by default").isZero();
+    assertThat(exits).as("by default").isZero();
     settings.propagationErrorBehavior.value(PropagationErrorBehavior.PANIC);
     settings.replicaReadOnly.value(false);
     failed.run();
-    assertThat(ended).as("where clients may write").isZero();
+    assertThat(exits).as("where clients may write").isZero();
     settings.replicaReadOnly.value(true);
     failed.run();
-    assertThat(ended).isOne();
+    assertThat(exits).isOne();
   }
 }

@@ -88,10 +88,10 @@ final class FollowerParts implements AutoCloseable {
             new Statistics(),
             List.of(),
             List.of());
-    dataset.dispatching.serveBy(dispatcher);
+    dataset.dispatching.setServing(dispatcher);
     commands.add(Command.named("note").arity(2).handledBy(call -> applied.add(call.text(1))));
     commands.addAll(new TransactionCommands(dispatcher.transactions()));
-    Client client = dataset.newObeyedClient(1);
+    Client client = dataset.newInternalClient(1);
     applier =
         new MasterStream(
             dispatcher,

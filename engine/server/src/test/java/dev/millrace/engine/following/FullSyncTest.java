@@ -27,14 +27,14 @@ import org.junit.jupiter.api.Timeout;
 /** Tests replacing a replica's dataset in a full sync. The test thread acts as the executor. */
 @Timeout(30)
 class FullSyncTest extends TakeoverFixture {
-  private static final ReplicationId MASTERS = ReplicationId.random(new SplittableRandom(2));
-  private static final long MASTERS_OFFSET = 1_000_000;
+  private static final ReplicationId MASTER_ID = ReplicationId.random(new SplittableRandom(2));
+  private static final long MASTER_OFFSET = 1_000_000;
 
-  private FullSyncStarter copies;
+  private FullSyncStarter starter;
 
   @BeforeEach
-  void makeCopies() {
-    copies =
+  void createStarter() {
+    starter =
         new FullSyncStarter(
             parts.config,
             executor,
@@ -49,11 +49,11 @@ class FullSyncTest extends TakeoverFixture {
 
   /** Receives an empty RDB on a separate thread, as the master link does. */
   private CompletableFuture<Void> receive() {
-    byte[] rdb = parts.storage.bases().ofNoKeys(MASTERS_OFFSET);
+    byte[] rdb = parts.storage.bases().emptyRdb(MASTER_OFFSET);
     return CompletableFuture.runAsync(() -> {
       CopyOffer offer =
-          new CopyOffer(link, MASTERS, MASTERS_OFFSET, rdb.length, JsonDialect.MILLRACE);
-      try (MasterLink.Copy copy = copies.begin(offer)) {
+          new CopyOffer(link, MASTER_ID, MASTER_OFFSET, rdb.length, JsonDialect.MILLRACE);
+      try (MasterLink.Copy copy = starter.begin(offer)) {
         copy.receive(Channels.newChannel(new ByteArrayInputStream(rdb)));
         copy.install();
       } catch (Exception e) {
@@ -65,17 +65,17 @@ class FullSyncTest extends TakeoverFixture {
   @Test
   void aFullSyncShouldResetTheAofAndReplicationStreamToTheMasterOffset() throws IOException {
     SegmentedLog log = openLog();
-    hear("before");
+    replicate("before");
     CompletableFuture<Void> copy = receive();
     finish(copy);
     assertThat(copy).isCompleted();
-    assertThat(history().id()).isEqualTo(MASTERS);
-    assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTERS_OFFSET);
-    assertThat(keeper.isStill(log)).isTrue();
-    assertThat(loading.isUnderWay()).isFalse();
+    assertThat(history().id()).isEqualTo(MASTER_ID);
+    assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTER_OFFSET);
+    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(loading.isInProgress()).isFalse();
 
-    hear("after");
-    assertThat(parts.stream.offset()).isGreaterThan(MASTERS_OFFSET);
+    replicate("after");
+    assertThat(parts.stream.offset()).isGreaterThan(MASTER_OFFSET);
     await().until(() -> log.writtenOffset() == parts.stream.offset());
   }
 
@@ -84,8 +84,8 @@ class FullSyncTest extends TakeoverFixture {
     SegmentedLog log = openLog();
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
-    roundsUntil(() -> looks > 2);
-    assertThat(keeper.isStill(log)).isTrue();
+    roundsUntil(() -> inUseChecks > 2);
+    assertThat(keeper.isCurrent(log)).isTrue();
     assertThat(parts.store.log().state()).isEqualTo(JournalState.RUNNING);
     assertThat(log.bases()).isEmpty();
 
@@ -100,15 +100,15 @@ class FullSyncTest extends TakeoverFixture {
     SegmentedLog log = openLog();
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
-    roundsUntil(() -> looks > 2);
+    roundsUntil(() -> inUseChecks > 2);
     parts.link.set(null);
     link.close();
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(keeper.isStill(log)).isTrue();
+    assertThat(keeper.isCurrent(log)).isTrue();
     assertThat(parts.condition.isDiverged()).isFalse();
 
-    hear("after");
+    replicate("after");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
   }
 
@@ -116,24 +116,24 @@ class FullSyncTest extends TakeoverFixture {
   void anAofStartedDuringTheSyncShouldKeepRunning() throws IOException {
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
-    roundsUntil(() -> looks > 2);
+    roundsUntil(() -> inUseChecks > 2);
     SegmentedLog log = openLog();
     isLogInUse = false;
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(keeper.isStill(log)).isTrue();
+    assertThat(keeper.isCurrent(log)).isTrue();
 
-    hear("after");
+    replicate("after");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
   }
 
   @Test
   void l5_anAbortedAofReplacementShouldKeepTheOldDataset() throws IOException {
     SegmentedLog log = openLog();
-    hear("before");
+    replicate("before");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
-    long here = parts.stream.offset();
-    Pin reader = Objects.requireNonNull(log.pin(here));
+    long offset = parts.stream.offset();
+    Pin reader = Objects.requireNonNull(log.pin(offset));
     CompletableFuture<Void> copy = receive();
     roundsUntil(parts.condition::isDiverged);
     parts.link.set(null);
@@ -141,8 +141,8 @@ class FullSyncTest extends TakeoverFixture {
     reader.close();
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(keeper.isStill(log)).isTrue();
-    assertThat(parts.stream.offset()).isEqualTo(here);
+    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(parts.stream.offset()).isEqualTo(offset);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
     // After the aborted sync, the server treats its dataset as diverged. If it stays a replica, it
     // needs another full sync. If it is promoted, it must write a new AOF.
@@ -154,19 +154,19 @@ class FullSyncTest extends TakeoverFixture {
     CompletableFuture<Void> copy = receive();
     finish(copy);
     assertThat(copy).isCompleted();
-    assertThat(parts.stream.offset()).isEqualTo(MASTERS_OFFSET);
-    assertThat(keeper.isStill(null)).isTrue();
+    assertThat(parts.stream.offset()).isEqualTo(MASTER_OFFSET);
+    assertThat(keeper.isCurrent(null)).isTrue();
     assertThat(directory).isEmptyDirectory();
   }
 
   @Test
   void aFullSyncShouldReplaceAnAofThatHasFailed() throws IOException {
     SegmentedLog log = openLog();
-    hear("before");
+    replicate("before");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
-    roundsUntil(() -> looks > 0);
+    roundsUntil(() -> inUseChecks > 0);
     String next = new SegmentName(parts.stream.offset()).fileName();
     Files.createDirectory(directory.resolve("appendonlydir").resolve(next));
     parts.stream.roll();
@@ -175,7 +175,7 @@ class FullSyncTest extends TakeoverFixture {
     finish(copy);
     assertThat(copy).isCompleted();
     assertThat(keeper.isFailing()).isFalse();
-    assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTERS_OFFSET);
-    assertThat(history().id()).isEqualTo(MASTERS);
+    assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTER_OFFSET);
+    assertThat(history().id()).isEqualTo(MASTER_ID);
   }
 }

@@ -137,7 +137,7 @@ class MasterStreamQueueTest {
   void aDelayedReplicaShouldStoreCommandsWithoutApplyingThem() {
     parts.config.persistence.appendonly.value(true);
     parts.config.replication.replApplyDelay.value(60);
-    parts.position.adaptDelay();
+    parts.position.reconfigureDelay();
     receive("NOTE waits");
     long sent = queue.waitingBytes();
     run();

@@ -9,7 +9,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -33,40 +33,40 @@ class RoleGuardTest {
     return Command.named(name).arity(1).flags(flags).handledBy(call -> {}).build();
   }
 
-  private String answer(Command command) {
-    String refusal = guard.refusal(command, Asked.TO_RUN);
+  private String errorCode(Command command) {
+    String refusal = guard.refusal(command, Context.TO_RUN);
     return refusal == null ? "" : refusal.split(" ", 2)[0];
   }
 
   @Test
   void shouldRefuseWritesOnAReadOnlyReplica() {
-    assertThat(answer(SET)).isEmpty();
+    assertThat(errorCode(SET)).isEmpty();
     link.set(FollowerParts.newLink());
-    assertThat(answer(SET)).isEqualTo("READONLY");
-    assertThat(answer(GET)).isEmpty();
+    assertThat(errorCode(SET)).isEqualTo("READONLY");
+    assertThat(errorCode(GET)).isEmpty();
     config.replication.replicaReadOnly.value(false);
-    assertThat(answer(SET)).isEmpty();
+    assertThat(errorCode(SET)).isEmpty();
   }
 
   @Test
   void shouldRejectStaleReadsWhenServeStaleDataIsOff() {
     config.replication.replicaServeStaleData.value(false);
-    assertThat(answer(GET)).as("a master's").isEmpty();
+    assertThat(errorCode(GET)).as("a master's").isEmpty();
     link.set(FollowerParts.newLink());
-    assertThat(answer(GET)).isEqualTo("MASTERDOWN");
-    assertThat(answer(INFO)).isEmpty();
+    assertThat(errorCode(GET)).isEqualTo("MASTERDOWN");
+    assertThat(errorCode(INFO)).isEmpty();
   }
 
   @Test
   void shouldRejectMostCommandsDuringABlockingLoad() {
     loading.begin(Loading.Kind.BLOCKING, 1, 0);
-    assertThat(answer(GET)).isEqualTo("LOADING");
-    assertThat(answer(INFO)).isEmpty();
+    assertThat(errorCode(GET)).isEqualTo("LOADING");
+    assertThat(errorCode(INFO)).isEmpty();
     loading.begin(Loading.Kind.ASYNC, 1, 0);
-    assertThat(answer(GET)).isEmpty();
-    assertThat(answer(SAVE)).isEqualTo("LOADING");
+    assertThat(errorCode(GET)).isEmpty();
+    assertThat(errorCode(SAVE)).isEqualTo("LOADING");
     loading.end();
-    assertThat(answer(SAVE)).isEmpty();
+    assertThat(errorCode(SAVE)).isEmpty();
   }
 
   @ParameterizedTest
@@ -81,7 +81,7 @@ class RoleGuardTest {
             .build();
     loading.begin(kind, 1, 0);
 
-    assertThat(answer(replicaOf)).isEqualTo(expected);
+    assertThat(errorCode(replicaOf)).isEqualTo(expected);
     assertThat(replicaOf.isRefusedLike(SAVE)).as("EXEC checks each kind once").isFalse();
   }
 }

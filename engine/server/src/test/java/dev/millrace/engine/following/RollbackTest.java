@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class RollbackTest extends TakeoverFixture {
   private static final ReplicationId SHARED = StreamOnDisk.HISTORY.id();
-  private static final ReplicationId MASTERS = ReplicationId.random(new SplittableRandom(2));
+  private static final ReplicationId MASTER_ID = ReplicationId.random(new SplittableRandom(2));
 
   private final RollbackProgress progress = new RollbackProgress(Environment.SYSTEM);
 
@@ -51,7 +51,7 @@ class RollbackTest extends TakeoverFixture {
   /** A plugin that provides the NOTE test command while a rollback replays the AOF. */
   private final class Notes implements ServerPart {
     @Override
-    public List<CommandGroup> commandsOn(SharedParts another) {
+    public List<CommandGroup> commandsOn(SharedParts shared) {
       return List.of(table ->
           table.add(Command.named("note").arity(2).handledBy(call -> replayed.add(call.text(1)))));
     }
@@ -62,7 +62,7 @@ class RollbackTest extends TakeoverFixture {
     rejoin = rejoinWith(new Notes());
   }
 
-  private Rejoin rejoinWith(ServerPart... brought) {
+  private Rejoin rejoinWith(ServerPart... plugins) {
     RollbackStart start =
         new RollbackStart(
             parts.config,
@@ -75,7 +75,7 @@ class RollbackTest extends TakeoverFixture {
     Rollback rollback =
         new Rollback(
             parts.config,
-            new ServerParts(List.of(brought)),
+            new ServerParts(List.of(plugins)),
             executor,
             start,
             takeover,
@@ -86,7 +86,7 @@ class RollbackTest extends TakeoverFixture {
     return new Rejoin(executor, this::history, rollback);
   }
 
-  private Position here() {
+  private Position position() {
     return new Position(SHARED, parts.stream.offset(), false);
   }
 
@@ -95,28 +95,28 @@ class RollbackTest extends TakeoverFixture {
    * the given offset, and diverges there.
    */
   private static MasterHistory successor(long sharedUpTo) {
-    ReplicationHistory past =
-        new ReplicationHistory(MASTERS, List.of(new Earlier(SHARED, sharedUpTo)), false);
-    return new MasterHistory(past, 0, sharedUpTo + 1000, false);
+    ReplicationHistory masterHistory =
+        new ReplicationHistory(MASTER_ID, List.of(new Earlier(SHARED, sharedUpTo)), false);
+    return new MasterHistory(masterHistory, 0, sharedUpTo + 1000, false);
   }
 
-  /** Calls {@link Rejoin#meet} on a separate thread, as the master link does. */
-  private CompletableFuture<Position> meet(MasterHistory master) {
-    return meet(link, master);
+  /** Calls {@link Rejoin#choosePosition} on a separate thread, as the master link does. */
+  private CompletableFuture<Position> rejoinAsync(MasterHistory master) {
+    return rejoinAsync(link, master);
   }
 
-  private CompletableFuture<Position> meet(MasterLink link, MasterHistory master) {
-    Position here = here();
+  private CompletableFuture<Position> rejoinAsync(MasterLink link, MasterHistory master) {
+    Position position = position();
     return CompletableFuture.supplyAsync(() -> {
       try {
-        return rejoin.meet(link, here, master);
+        return rejoin.choosePosition(link, position, master);
       } catch (InterruptedException e) {
         throw new IllegalStateException(e);
       }
     });
   }
 
-  private long cuts() throws IOException {
+  private long cutFiles() throws IOException {
     try (Stream<java.nio.file.Path> files = Files.walk(directory)) {
       return files.filter(file -> file.getFileName().toString().startsWith("cut-")).count();
     }
@@ -125,44 +125,44 @@ class RollbackTest extends TakeoverFixture {
   @Test
   void l5_shouldRollBackToTheDivergencePoint() throws IOException {
     SegmentedLog log = openLog();
-    hear("one");
-    hear("two");
-    long fork = parts.stream.offset();
-    hear("lost");
+    replicate("one");
+    replicate("two");
+    long divergenceOffset = parts.stream.offset();
+    replicate("lost");
     // An offset inside a command is rounded down to the previous command boundary.
-    CompletableFuture<Position> met = meet(successor(fork + 3));
-    finish(met);
-    assertThat(met).isCompletedWithValue(new Position(SHARED, fork, false));
+    CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset + 3));
+    finish(rejoined);
+    assertThat(rejoined).isCompletedWithValue(new Position(SHARED, divergenceOffset, false));
     assertThat(replayed).containsExactly("one", "two");
-    assertThat(parts.stream.offset()).isEqualTo(fork);
-    assertThat(log.writtenOffset()).isEqualTo(fork);
-    assertThat(history().nameOfStream(fork)).isEqualTo(SHARED);
+    assertThat(parts.stream.offset()).isEqualTo(divergenceOffset);
+    assertThat(log.writtenOffset()).isEqualTo(divergenceOffset);
+    assertThat(history().psyncId(divergenceOffset)).isEqualTo(SHARED);
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(keeper.isStill(log)).isTrue();
-    assertThat(loading.isUnderWay()).isFalse();
-    assertThat(cuts()).isEqualTo(1);
+    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(loading.isInProgress()).isFalse();
+    assertThat(cutFiles()).isEqualTo(1);
 
-    hear("after");
+    replicate("after");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
   }
 
   @Test
   void shouldFreeTheOldDatasetFirstWhenMemoryIsShort() throws IOException {
     openLog();
-    hear("one");
-    long fork = parts.stream.offset();
-    hear("lost");
+    replicate("one");
+    long divergenceOffset = parts.stream.offset();
+    replicate("lost");
     Database keys = parts.dataset.keyspace.database(0);
     try (Region name = new Region(Long.BYTES)) {
       long hash = Memory.hash(name.address(), Long.BYTES);
       keys.setLong(name.address(), Long.BYTES, hash, 1, Database.NO_EXPIRY);
     }
     availableBytes = 0;
-    CompletableFuture<Position> met = meet(successor(fork));
+    CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset));
     roundsUntil(() -> keys.size() == 0);
     assertThat(parts.condition.isDiverged()).isTrue();
-    finish(met);
-    assertThat(met).isCompletedWithValue(new Position(SHARED, fork, false));
+    finish(rejoined);
+    assertThat(rejoined).isCompletedWithValue(new Position(SHARED, divergenceOffset, false));
     assertThat(parts.condition.isDiverged()).isFalse();
     assertThat(replayed).containsExactly("one");
   }
@@ -170,102 +170,102 @@ class RollbackTest extends TakeoverFixture {
   @Test
   void closingTheLinkShouldCancelTheRollbackWithoutChanges() throws IOException {
     SegmentedLog log = openLog();
-    hear("one");
-    long fork = parts.stream.offset();
-    hear("lost");
+    replicate("one");
+    long divergenceOffset = parts.stream.offset();
+    replicate("lost");
     isLogInUse = true;
-    CompletableFuture<Position> met = meet(successor(fork));
-    roundsUntil(() -> looks > 2);
+    CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset));
+    roundsUntil(() -> inUseChecks > 2);
     parts.link.set(null);
     link.close();
     isLogInUse = false;
-    finish(met);
-    assertThat(met).isCompletedWithValue(here());
-    assertThat(keeper.isStill(log)).isTrue();
+    finish(rejoined);
+    assertThat(rejoined).isCompletedWithValue(position());
+    assertThat(keeper.isCurrent(log)).isTrue();
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(cuts()).isZero();
-    hear("after");
+    assertThat(cutFiles()).isZero();
+    replicate("after");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
 
     MasterLink next = FollowerParts.newLink();
     parts.link.set(next);
-    CompletableFuture<Position> again = meet(next, successor(fork));
+    CompletableFuture<Position> again = rejoinAsync(next, successor(divergenceOffset));
     finish(again);
-    assertThat(again).isCompletedWithValue(new Position(SHARED, fork, false));
+    assertThat(again).isCompletedWithValue(new Position(SHARED, divergenceOffset, false));
   }
 
   @Test
   void aFailedReplayShouldKeepTheAofAndNotBeRetried() throws IOException {
     SegmentedLog log = openLog();
-    hear("one");
-    long fork = parts.stream.offset();
-    hear("lost");
+    replicate("one");
+    long divergenceOffset = parts.stream.offset();
+    replicate("lost");
     // Wait until the AOF is fully written. Otherwise the rollback would poll the AOF repeatedly,
     // and the assertion below expects exactly one poll.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {
-      CompletableFuture<Position> met = meet(successor(fork));
-      finish(met);
-      assertThat(met).isCompletedWithValue(here());
+      CompletableFuture<Position> rejoined = rejoinAsync(successor(divergenceOffset));
+      finish(rejoined);
+      assertThat(rejoined).isCompletedWithValue(position());
     }
-    assertThat(looks).as("the log was looked at once").isEqualTo(1);
-    assertThat(keeper.isStill(log)).isTrue();
-    assertThat(loading.isUnderWay()).isFalse();
-    assertThat(parts.stream.offset()).isGreaterThan(fork);
+    assertThat(inUseChecks).as("the log was looked at once").isEqualTo(1);
+    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(loading.isInProgress()).isFalse();
+    assertThat(parts.stream.offset()).isGreaterThan(divergenceOffset);
   }
 
   @Test
   void shouldNotRollBackIfPartialResyncIsImpossible() throws IOException {
     SegmentedLog log = openLog();
-    hear("one");
+    replicate("one");
     MasterHistory master = successor(parts.stream.offset());
-    hear("ahead");
-    CompletableFuture<Position> met =
-        meet(new MasterHistory(master.history(), master.offset(), master.offset(), false));
-    finish(met);
-    assertThat(met).isCompletedWithValue(here());
-    assertThat(keeper.isStill(log)).isTrue();
-    assertThat(cuts()).isZero();
+    replicate("ahead");
+    CompletableFuture<Position> rejoined =
+        rejoinAsync(new MasterHistory(master.history(), master.offset(), master.offset(), false));
+    finish(rejoined);
+    assertThat(rejoined).isCompletedWithValue(position());
+    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(cutFiles()).isZero();
   }
 
   @Test
   void shouldNotRollBackWithoutAnAof() throws IOException {
-    hear("one");
-    CompletableFuture<Position> met = meet(successor(10));
-    finish(met);
-    assertThat(met).isCompletedWithValue(here());
-    assertThat(loading.isUnderWay()).isFalse();
+    replicate("one");
+    CompletableFuture<Position> rejoined = rejoinAsync(successor(10));
+    finish(rejoined);
+    assertThat(rejoined).isCompletedWithValue(position());
+    assertThat(loading.isInProgress()).isFalse();
   }
 
   @Test
   void shouldPsyncWithAReplicationIdThatTheMasterKnows() throws IOException {
-    hear("one");
+    replicate("one");
     long end = parts.stream.offset();
     ReplicationId older = ReplicationId.random(new SplittableRandom(3));
     parts.replication.history(
         new ReplicationHistory(SHARED, List.of(new Earlier(older, end)), false));
-    ReplicationHistory past =
-        new ReplicationHistory(MASTERS, List.of(new Earlier(older, end + 50)), false);
-    CompletableFuture<Position> met = meet(new MasterHistory(past, 0, end + 100, false));
-    finish(met);
-    assertThat(met).isCompletedWithValue(new Position(older, end, false));
-    assertThat(rejoin.historyOf(MASTERS)).isEqualTo(past);
+    ReplicationHistory masterHistory =
+        new ReplicationHistory(MASTER_ID, List.of(new Earlier(older, end + 50)), false);
+    CompletableFuture<Position> rejoined = rejoinAsync(new MasterHistory(masterHistory, 0, end + 100, false));
+    finish(rejoined);
+    assertThat(rejoined).isCompletedWithValue(new Position(older, end, false));
+    assertThat(rejoin.historyOf(MASTER_ID)).isEqualTo(masterHistory);
     assertThat(rejoin.historyOf(SHARED)).isEqualTo(ReplicationHistory.ofMaster(SHARED));
   }
 
   @Test
   void shouldRetryLaterIfTheMasterIsItselfALaggingReplica() throws IOException {
     openLog();
-    hear("one");
+    replicate("one");
     long behind = parts.stream.offset() - 5;
     ReplicationHistory same = ReplicationHistory.ofMaster(SHARED);
-    CompletableFuture<Position> replica = meet(new MasterHistory(same, 0, behind, true));
+    CompletableFuture<Position> replica = rejoinAsync(new MasterHistory(same, 0, behind, true));
     finish(replica);
     assertThat(replica).isCompletedWithValue(null);
-    CompletableFuture<Position> master = meet(new MasterHistory(same, 0, behind, false));
+    CompletableFuture<Position> master = rejoinAsync(new MasterHistory(same, 0, behind, false));
     finish(master);
-    assertThat(master).isCompletedWithValue(here());
-    assertThat(cuts()).isZero();
+    assertThat(master).isCompletedWithValue(position());
+    assertThat(cutFiles()).isZero();
   }
 }

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.Test;
  * replication IDs stay valid for PSYNC.
  */
 class StreamOwnershipTest {
-  private static final ReplicationId OURS = ReplicationId.random(new SplittableRandom(1));
-  private static final ReplicationId MASTERS = ReplicationId.random(new SplittableRandom(2));
+  private static final ReplicationId OWN_ID = ReplicationId.random(new SplittableRandom(1));
+  private static final ReplicationId MASTER_ID = ReplicationId.random(new SplittableRandom(2));
   private static final long UNKNOWN = -1;
 
   private final FollowerParts parts = new FollowerParts();
@@ -28,9 +28,9 @@ class StreamOwnershipTest {
 
   @BeforeEach
   void follow() throws IOException {
-    parts.replication.history(ReplicationHistory.startingWith(OURS));
-    stream.handOver();
-    stream.follow(ReplicationHistory.ofMaster(MASTERS));
+    parts.replication.history(ReplicationHistory.startingWith(OWN_ID));
+    stream.becomeReplica();
+    stream.adoptHistory(ReplicationHistory.ofMaster(MASTER_ID));
     byte[] sent = FollowerParts.bytes("NOTE word");
     parts.applier.apply(sent, 0, sent.length);
   }
@@ -43,44 +43,44 @@ class StreamOwnershipTest {
 
   @Test
   void l5_promotionShouldKeepThePreviousReplicationIdValid() {
-    assertThat(stream.wanted(false).id()).isEqualTo(MASTERS);
+    assertThat(stream.psyncPosition(false).id()).isEqualTo(MASTER_ID);
     assertThat(parts.dataset.keyspace.expiryMode()).isEqualTo(ExpiryMode.HIDE);
-    stream.takeOver();
-    assertThat(stream.history().id()).isNotIn(OURS, MASTERS);
-    assertThat(stream.history().validUpTo(MASTERS)).isEqualTo(stream.end()).isPositive();
+    stream.becomeMaster();
+    assertThat(stream.history().id()).isNotIn(OWN_ID, MASTER_ID);
+    assertThat(stream.history().validUpTo(MASTER_ID)).isEqualTo(stream.end()).isPositive();
     assertThat(parts.dataset.keyspace.expiryMode()).isEqualTo(ExpiryMode.DELETE);
   }
 
   @Test
   void l5_aDivergedDatasetShouldPreventPartialResyncs() {
     parts.condition.diverged();
-    assertThat(stream.wanted(true).nothing()).isTrue();
-    stream.takeOver();
-    assertThat(stream.history().validUpTo(MASTERS)).isEqualTo(UNKNOWN);
+    assertThat(stream.psyncPosition(true).wantsFullSync()).isTrue();
+    stream.becomeMaster();
+    assertThat(stream.history().validUpTo(MASTER_ID)).isEqualTo(UNKNOWN);
     assertThat(parts.condition.isDiverged()).as("with no log to renew").isFalse();
   }
 
   @Test
   void disablingReplSyncLessShouldCauseAFullSync() {
     parts.condition.replaced(Origin.NO_KEYS);
-    assertThat(stream.wanted(true).nothing()).isFalse();
-    assertThat(stream.wanted(false).nothing()).isTrue();
-    stream.takeOver();
-    assertThat(stream.history().validUpTo(MASTERS)).isEqualTo(UNKNOWN);
+    assertThat(stream.psyncPosition(true).wantsFullSync()).isFalse();
+    assertThat(stream.psyncPosition(false).wantsFullSync()).isTrue();
+    stream.becomeMaster();
+    assertThat(stream.history().validUpTo(MASTER_ID)).isEqualTo(UNKNOWN);
     assertThat(parts.condition.lacksKeys()).isFalse();
   }
 
   @Test
   void writesBeforeReplicaofInTheSameTransactionShouldNotBePropagated() {
-    stream.takeOver();
-    stream.handOver();
-    assertThat(stream.wanted(false).nothing()).isFalse();
-    stream.takeOver();
+    stream.becomeMaster();
+    stream.becomeReplica();
+    assertThat(stream.psyncPosition(false).wantsFullSync()).isFalse();
+    stream.becomeMaster();
     long end = stream.end();
     parts.dataset.effects.command(0, 1).argument("NOTE");
-    stream.handOver();
+    stream.becomeReplica();
     assertThat(parts.dataset.effects.count()).isZero();
     assertThat(stream.end()).isEqualTo(end);
-    assertThat(stream.wanted(false).nothing()).isTrue();
+    assertThat(stream.psyncPosition(false).wantsFullSync()).isTrue();
   }
 }

@@ -48,14 +48,14 @@ abstract class TakeoverFixture {
   final LogKeeper keeper = parts.storage.keeper();
   final MasterLink link = FollowerParts.newLink();
   boolean isLogInUse;
-  int looks;
+  int inUseChecks;
 
   final ExecutorCalls executor = new ExecutorCalls(parts.requests);
   CopyTakeover takeover;
   DatasetSwitch switching;
 
   private boolean isLogInUse() {
-    looks++;
+    inUseChecks++;
     return isLogInUse;
   }
 
@@ -100,11 +100,11 @@ abstract class TakeoverFixture {
 
   final SegmentedLog openLog() throws IOException {
     SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, parts.config);
-    keeper.goOn(log);
+    keeper.resume(log);
     return log;
   }
 
-  final void hear(String word) throws IOException {
+  final void replicate(String word) throws IOException {
     byte[] sent = FollowerParts.bytes("NOTE " + word);
     parts.applier.apply(sent, 0, sent.length);
     parts.stream.publish();

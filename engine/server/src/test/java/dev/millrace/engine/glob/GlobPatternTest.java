@@ -164,7 +164,7 @@ class GlobPatternTest {
     for (String pattern : List.of("*", "**", "", "a")) {
       byte[] bytes = pattern.getBytes(StandardCharsets.US_ASCII);
       Memory.put(region.address(), bytes, 0, bytes.length);
-      answers.add(GlobPattern.isEverything(region.address(), bytes.length));
+      answers.add(GlobPattern.matchesAll(region.address(), bytes.length));
     }
     assertThat(answers).containsExactly(true, false, false, false);
   }

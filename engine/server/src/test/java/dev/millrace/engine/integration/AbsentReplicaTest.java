@@ -44,7 +44,7 @@ class AbsentReplicaTest {
     }
   }
 
-  private static void takeBase(Peer master) {
+  private static void rewriteAof(Peer master) {
     master.client().text("BGREWRITEAOF");
     await().until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
   }
@@ -56,7 +56,7 @@ class AbsentReplicaTest {
   /**
    * Connects as a replica with the given announced address, does a partial resync and disconnects.
    */
-  private static void visit(Peer master, String ip, int port) {
+  private static void resyncAndDisconnect(Peer master, String ip, int port) {
     try (RespClient replica = RespClient.connect(master.port())) {
       replica.text("REPLCONF", "ip-address", ip, "listening-port", port);
       String id = master.infoField("replication", "master_replid");
@@ -99,7 +99,7 @@ class AbsentReplicaTest {
 
       write(master, 2000);
       await().until(() -> master.log().contains(SOON));
-      takeBase(master);
+      rewriteAof(master);
       assertThat(first(master)).containsEntry("state", "at-risk");
       write(master, 2000);
       await().until(() -> master.log().contains(LOST));
@@ -120,11 +120,11 @@ class AbsentReplicaTest {
   void shouldRememberAbsentReplicasAcrossRestarts() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       write(master, 10);
-      visit(master, "one", 1);
+      resyncAndDisconnect(master, "one", 1);
       write(master, 10);
-      visit(master, "two", 2);
-      visit(master, "two-moved", 2);
-      visit(master, "backup", 0);
+      resyncAndDisconnect(master, "two", 2);
+      resyncAndDisconnect(master, "two-moved", 2);
+      resyncAndDisconnect(master, "backup", 0);
       master.stop();
       master.restart();
       assertThat(count(master)).isEqualTo(2);
@@ -151,14 +151,14 @@ class AbsentReplicaTest {
     try (RealRedis newMaster = RealRedis.start("--repl-diskless-sync-delay", "0");
         InProcessServer server = InProcessServer.start(directory)) {
       write(server, 10);
-      visit(server, "before", 1);
+      resyncAndDisconnect(server, "before", 1);
       assertThat(count(server)).isOne();
       await().until(() -> Files.exists(directory.resolve("appendonlydir.replicas")));
       server.follow(newMaster.port());
       awaitLink(server);
       await().until(() -> count(server) == 0);
 
-      visit(server, "chained", 2);
+      resyncAndDisconnect(server, "chained", 2);
       assertThat(count(server)).isOne();
       server.stop();
       assertThat(directory.resolve("appendonlydir.replicas"))
@@ -166,7 +166,7 @@ class AbsentReplicaTest {
           .startsWith("millrace-replicas 1 replica");
       server.restart("--replicaof", "127.0.0.1", Integer.toString(newMaster.port()));
       awaitLink(server);
-      visit(server, "other", 0);
+      resyncAndDisconnect(server, "other", 0);
       server.client().text("REPLICAOF", "NO", "ONE");
       assertThat(first(server)).containsEntry("ip", "chained").containsEntry("state", "resumable");
     }
@@ -176,7 +176,7 @@ class AbsentReplicaTest {
   void theForgetCommandShouldUpdateTheReplicasFileBeforeReplying() {
     try (InProcessServer master = InProcessServer.start(directory)) {
       Path file = directory.resolve("appendonlydir.replicas");
-      visit(master, "gone", 1);
+      resyncAndDisconnect(master, "gone", 1);
       await().until(() -> Files.exists(file));
       assertThat(master.client().text("MILLRACE", "FORGET", "gone", 1)).isEqualTo("1");
       assertThat(file).doesNotExist();
@@ -186,7 +186,7 @@ class AbsentReplicaTest {
   @Test
   void anAnnouncedAddressShouldNotAddFieldsOrLinesToInfo() {
     try (InProcessServer master = InProcessServer.start(directory, "--appendonly", "no")) {
-      visit(master, "a,port=9\r\nrole:slave <b>", 1);
+      resyncAndDisconnect(master, "a,port=9\r\nrole:slave <b>", 1);
       assertThat(master.infoField("replication", "role")).isEqualTo("master");
       assertThat(first(master))
           .containsEntry("ip", "a?port?9??role:slave?<b>")

@@ -46,10 +46,10 @@ final class AcceptedDifferences {
    */
   private static boolean isEncodingOfSortedSet(List<Object> command, byte[] our, byte[] their) {
     return MAY_RETURN_ENCODINGS.contains(command.getFirst().toString().toUpperCase(Locale.ROOT))
-        && oneName(our).equals(oneName(their));
+        && normalizeEncoding(our).equals(normalizeEncoding(their));
   }
 
-  private static String oneName(byte[] reply) {
+  private static String normalizeEncoding(byte[] reply) {
     return new String(reply, StandardCharsets.ISO_8859_1)
         .replace("$8\r\nskiplist\r\n", "$8\r\nlistpack\r\n");
   }

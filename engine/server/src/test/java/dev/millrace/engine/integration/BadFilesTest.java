@@ -41,7 +41,7 @@ class BadFilesTest {
   @TempDir Path directory;
 
   /** The ways in which an operator or a disk can corrupt the AOF. */
-  enum Harm {
+  enum Fault {
     BASE_DELETED,
     BASE_CORRUPTED,
     SEGMENT_TRUNCATED,
@@ -65,9 +65,9 @@ class BadFilesTest {
     return master;
   }
 
-  private static void harm(Path log, Harm how) throws IOException {
+  private static void inject(Path log, Fault fault) throws IOException {
     List<Path> segments = Segments.of(log);
-    switch (how) {
+    switch (fault) {
       case BASE_DELETED -> Files.delete(base(log));
       case BASE_CORRUPTED -> corrupt(base(log));
       case SEGMENT_TRUNCATED -> Files.write(segments.get(segments.size() - 2), new byte[0]);
@@ -95,12 +95,12 @@ class BadFilesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theBackgroundCheckShouldRepairTheAof(Harm how) throws IOException {
+  void theBackgroundCheckShouldRepairTheAof(Fault fault) throws IOException {
     try (InProcessServer master = master()) {
-      harm(master.logDirectory(), how);
+      inject(master.logDirectory(), fault);
 
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() -> {
             Map<String, String> info = master.info("persistence");
             return !"0".equals(info.get("aof_bad_files"))
@@ -116,11 +116,11 @@ class BadFilesTest {
 
   @ParameterizedTest
   @EnumSource(names = {"BASE_DELETED", "BASE_CORRUPTED", "OPEN_SEGMENT_DELETED", "DIRECTORY_MOVED"})
-  void aShutdownShouldDetectAndRepairMissingOrCorruptAofFiles(Harm how) throws IOException {
+  void aShutdownShouldDetectAndRepairMissingOrCorruptAofFiles(Fault fault) throws IOException {
     try (InProcessServer master = master()) {
       master.client().text("DEBUG", "PAUSE-CRON", 1);
       String digest = master.digest();
-      harm(master.logDirectory(), how);
+      inject(master.logDirectory(), fault);
 
       master.stop();
       master.restart();
@@ -152,8 +152,8 @@ class BadFilesTest {
       Files.delete(Segments.of(master.logDirectory()).get(2));
 
       String id = master.infoField("replication", "master_replid");
-      try (PartialSync link = PartialSync.ask(master.port(), id, 0)) {
-        assertThat(link.answer()).startsWith("+FULLRESYNC");
+      try (PartialSync link = PartialSync.request(master.port(), id, 0)) {
+        assertThat(link.reply()).startsWith("+FULLRESYNC");
       }
       assertThat(master.infoField("replication", "last_resync")).contains("missing or corrupt");
     }

@@ -21,11 +21,11 @@ final class BrokenSync {
    * aborted its sync.
    */
   static void breakAfter(SlowLink link, long bytes, Peer replica) {
-    long end = link.carriedBytes() + bytes;
+    long end = link.forwardedBytes() + bytes;
     link.failAfter(bytes);
-    await().atMost(Followers.PATIENCE).until(() -> link.carriedBytes() >= end);
+    await().atMost(Followers.TIMEOUT).until(() -> link.forwardedBytes() >= end);
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> replica.infoNumber("replication", "master_sync_in_progress") == 0);
   }
 
@@ -53,7 +53,7 @@ final class BrokenSync {
     long before = master.infoNumber("persistence", "aof_rewrites");
     master.client().text("BGREWRITEAOF");
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .until(() ->
             master.infoNumber("persistence", "aof_rewrites") > before

@@ -82,8 +82,8 @@ class ClientListTest {
           7 CLIENT|NO-EVICT|on
           0 SET|k|1
           """);
-      String asked = "SET x 1\r\nCLIENT LIST\r\n";
-      assertThat(flags(talk.ours(0), asked)).isEqualTo(flags(talk.real(0), asked));
+      String afterWrite = "SET x 1\r\nCLIENT LIST\r\n";
+      assertThat(flags(talk.ours(0), afterWrite)).isEqualTo(flags(talk.real(0), afterWrite));
       String unblocks = "RPUSH list a\r\nCLIENT LIST\r\n";
       assertThat(flags(talk.ours(0), unblocks))
           .isEqualTo(flags(talk.real(0), unblocks))

@@ -43,11 +43,11 @@ final class CommandGrammar {
   }
 
   /** A command template. */
-  record Form(String name, Comparison comparison, boolean fragile, boolean waits, Part whole) {
+  record Template(String name, Comparison comparison, boolean fragile, boolean blocking, Part root) {
     /** Generates a random command from this template. */
     List<Object> make(RandomArguments arguments) {
       List<Object> command = new ArrayList<>();
-      whole.append(command, arguments);
+      root.append(command, arguments);
       return command;
     }
   }
@@ -78,11 +78,11 @@ final class CommandGrammar {
     }
   }
 
-  private record Choice(List<Part> among, boolean optional) implements Part {
+  private record Choice(List<Part> alternatives, boolean optional) implements Part {
     @Override
     public void append(List<Object> command, RandomArguments arguments) {
       if (!optional || arguments.chance(2)) {
-        among.get(arguments.below(among.size())).append(command, arguments);
+        alternatives.get(arguments.below(alternatives.size())).append(command, arguments);
       }
     }
   }
@@ -97,48 +97,48 @@ final class CommandGrammar {
     }
   }
 
-  private final List<Form> all = new ArrayList<>();
-  private final List<Form> scriptable = new ArrayList<>();
+  private final List<Template> all = new ArrayList<>();
+  private final List<Template> scriptable = new ArrayList<>();
 
   /**
    * Loads the templates from {@code commands.txt}.
    *
-   * @param has tests whether the server supports the command with the given name
+   * @param isSupported tests whether the server supports the command with the given name
    */
-  CommandGrammar(Predicate<String> has) {
-    this(lines(), has);
+  CommandGrammar(Predicate<String> isSupported) {
+    this(lines(), isSupported);
   }
 
   /** Parses templates in the notation of {@code commands.txt}. */
-  CommandGrammar(List<String> lines, Predicate<String> has) {
+  CommandGrammar(List<String> lines, Predicate<String> isSupported) {
     for (String line : lines) {
       if (!line.isBlank() && !line.startsWith("#")
           || line.length() > 1 && Character.isDigit(line.charAt(1))) {
-        read(line, has);
+        read(line, isSupported);
       }
     }
   }
 
   /** Picks a random template, using the weights in {@code commands.txt}. */
-  Form any(RandomGenerator random) {
+  Template any(RandomGenerator random) {
     while (true) {
-      Form form = all.get(random.nextInt(all.size()));
-      if (!form.waits || random.nextInt(BLOCKING_ONE_IN) == 0) {
-        return form;
+      Template template = all.get(random.nextInt(all.size()));
+      if (!template.blocking || random.nextInt(BLOCKING_ONE_IN) == 0) {
+        return template;
       }
     }
   }
 
   /** Picks a template whose replies are compared exactly and which may run in a transaction. */
-  Form scriptable(RandomGenerator random) {
+  Template scriptable(RandomGenerator random) {
     return scriptable.get(random.nextInt(scriptable.size()));
   }
 
-  private void read(String line, Predicate<String> has) {
+  private void read(String line, Predicate<String> isSupported) {
     int space = line.indexOf(' ');
     boolean changesConnection = line.charAt(space - 1) == '!';
-    boolean waits = line.charAt(space - 1) == '?';
-    boolean fragile = changesConnection || waits;
+    boolean blocking = line.charAt(space - 1) == '?';
+    boolean fragile = changesConnection || blocking;
     int weight = Integer.parseInt(line.substring(1, fragile ? space - 1 : space));
     Comparison comparison =
         switch (line.charAt(0)) {
@@ -149,7 +149,7 @@ final class CommandGrammar {
           default -> throw new IllegalArgumentException(line);
         };
     Parser parser = new Parser(line.substring(space + 1));
-    Part whole = parser.sequence();
+    Part root = parser.sequence();
     if (!parser.atEnd()) {
       throw new IllegalArgumentException("not a form: " + line);
     }
@@ -159,15 +159,15 @@ final class CommandGrammar {
       names.add(words[2]);
     }
     names.remove("NOSUCH");
-    long present = names.stream().filter(has).count();
+    long present = names.stream().filter(isSupported).count();
     if (present < names.size()) {
       return;
     }
-    Form form = new Form(words[0], comparison, fragile, waits, whole);
+    Template template = new Template(words[0], comparison, fragile, blocking, root);
     for (int i = 0; i < weight; i++) {
-      all.add(form);
+      all.add(template);
       if (comparison == Comparison.SAME && !changesConnection) {
-        scriptable.add(form);
+        scriptable.add(template);
       }
     }
   }
@@ -235,15 +235,15 @@ final class CommandGrammar {
 
     private Part choice() {
       boolean optional = text.charAt(at) == '[';
-      List<Part> among = new ArrayList<>();
+      List<Part> alternatives = new ArrayList<>();
       do {
         at++;
-        among.add(sequence());
+        alternatives.add(sequence());
       } while (text.charAt(at) == '|');
       if (text.charAt(at++) != (optional ? ']' : ')')) {
         throw new IllegalArgumentException("unclosed in " + text);
       }
-      return new Choice(among, optional);
+      return new Choice(alternatives, optional);
     }
   }
 }

@@ -180,21 +180,21 @@ class CompatibilityTest {
   @Test
   void commandGetkeysShouldMatchRedis() {
     for (String line : LINES) {
-      String[] words = line.replace("\"\"", "\0").split(" ", -1);
-      for (int i = 0; i < words.length; i++) {
-        words[i] = words[i].equals("\0") ? "" : words[i];
+      String[] args = line.replace("\"\"", "\0").split(" ", -1);
+      for (int i = 0; i < args.length; i++) {
+        args[i] = args[i].equals("\0") ? "" : args[i];
       }
       boolean isKnown =
           line.startsWith("NOSUCH")
-              || info(millrace.client(), words[0].toLowerCase(Locale.ROOT)) != null;
-      for (String question : List.of("GETKEYS", "GETKEYSANDFLAGS")) {
-        Object[] command = new Object[words.length + 2];
+              || info(millrace.client(), args[0].toLowerCase(Locale.ROOT)) != null;
+      for (String subcommand : List.of("GETKEYS", "GETKEYSANDFLAGS")) {
+        Object[] command = new Object[args.length + 2];
         command[0] = "COMMAND";
-        command[1] = question;
-        System.arraycopy(words, 0, command, 2, words.length);
+        command[1] = subcommand;
+        System.arraycopy(args, 0, command, 2, args.length);
         if (isKnown) {
           assertThat(show(millrace.client().call(command)))
-              .as(question + " " + line)
+              .as(subcommand + " " + line)
               .isEqualTo(show(redis.client().call(command)));
         }
       }

@@ -63,9 +63,9 @@ class CompressedLinkTest {
     Certificates certificates = new Certificates(directory.resolve("certificates"));
     String[] arguments = compressing("--tls-replication", "yes");
     int port = ServerProcess.freePort();
-    try (InProcessServer master = InProcessServer.start(certificates.serving(port, arguments));
+    try (InProcessServer master = InProcessServer.start(certificates.serverArguments(port, arguments));
         InProcessServer replica =
-            InProcessServer.start(certificates.serving(ServerProcess.freePort(), arguments))) {
+            InProcessServer.start(certificates.serverArguments(ServerProcess.freePort(), arguments))) {
       replicateAndCatchUp(master, port, replica);
     }
   }
@@ -80,7 +80,7 @@ class CompressedLinkTest {
       assertThat(master.client().text("WAIT", 1, 0)).contains("1");
       link.failAfter(0);
       writeText(master, "missed", 3 * MEGABYTE);
-      link.mend();
+      link.heal();
       Followers.awaitEqual(master, replica);
 
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
@@ -92,7 +92,7 @@ class CompressedLinkTest {
           .isLessThan(MEGABYTE / 2);
       assertThat(master.infoNumber("stats", "total_net_repl_output_bytes"))
           .isLessThan(MEGABYTE / 2);
-      assertThat(link.carriedBytes()).isLessThan(MEGABYTE / 2);
+      assertThat(link.forwardedBytes()).isLessThan(MEGABYTE / 2);
       assertThat(master.infoField("replication", "slave0")).contains(",compression=zstd,");
       assertThat(replica.infoField("replication", "master_link_compression")).isEqualTo("zstd");
     }
@@ -105,25 +105,25 @@ class CompressedLinkTest {
     Certificates certificates = new Certificates(directory.resolve("certificates"));
     String[] arguments = compressing("--aof-compression", "yes", "--tls-replication", tls);
     int tlsPort = ServerProcess.freePort();
-    try (InProcessServer master = InProcessServer.start(certificates.serving(tlsPort, arguments));
+    try (InProcessServer master = InProcessServer.start(certificates.serverArguments(tlsPort, arguments));
         InProcessServer replica =
-            InProcessServer.start(certificates.serving(ServerProcess.freePort(), arguments));
+            InProcessServer.start(certificates.serverArguments(ServerProcess.freePort(), arguments));
         SlowLink link = SlowLink.to(tls.equals("yes") ? tlsPort : master.port(), FAST)) {
       replica.follow(link.port());
       Followers.awaitLink(replica);
       writeText(master, "old", 100_000);
       Followers.awaitEqual(master, replica);
       link.failAfter(0);
-      Followers.cutLinks(master);
+      Followers.killLinks(master);
       writeText(master, "missed", 8 * MEGABYTE);
       master.client().call("BGREWRITEAOF");
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() ->
               master.infoNumber("replication", "log_compressed_segments")
                   == master.infoNumber("replication", "log_segments") - 1);
       master.client().call("CONFIG", "RESETSTAT");
-      link.mend();
+      link.heal();
       Followers.awaitEqual(master, replica);
 
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
@@ -148,7 +148,7 @@ class CompressedLinkTest {
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isZero();
       assertThat(master.infoNumber("replication", "repl_bytes_from_backlog"))
           .isGreaterThan(29 * MEGABYTE);
-      assertThat(link.carriedBytes()).isLessThan(master.offset() * 102 / 100);
+      assertThat(link.forwardedBytes()).isLessThan(master.offset() * 102 / 100);
     }
   }
 
@@ -169,7 +169,7 @@ class CompressedLinkTest {
       Followers.awaitEqual(first, master, replica, stock);
       assertThat(master.infoNumber("replication", "repl_compressed_sent_bytes")).isZero();
 
-      Followers.cutLinks(master);
+      Followers.killLinks(master);
       Traffic.set(first.port(), "m", 100, 1000, 100_000);
       Followers.awaitEqual(first, master, replica, stock);
 
@@ -231,7 +231,7 @@ class CompressedLinkTest {
                   link.send(good);
                   link.send(bad);
                 }),
-                ScriptedMaster.Link::shakeHands);
+                ScriptedMaster.Link::handshake);
         InProcessServer replica = InProcessServer.start(compressing())) {
       replica.follow(master.port());
       await()
@@ -241,9 +241,9 @@ class CompressedLinkTest {
                   .getOrDefault("master_link_down_reason", "")
                   .contains(
                       "the replication stream is corrupt (zstd frame at byte " + good.length));
-      await().until(() -> master.syncsAsked().size() == 2);
+      await().until(() -> master.syncRequests().size() == 2);
 
-      assertThat(master.syncsAsked().getLast())
+      assertThat(master.syncRequests().getLast())
           .isEqualTo("PSYNC " + ID + " " + (set("a", "1").length() + 1));
       assertThat(replica.client().text("GET", "a")).contains("1");
       assertThat(replica.client().call("GET", "b")).isNull();
@@ -268,14 +268,14 @@ class CompressedLinkTest {
                   applied.await();
                   link.send(new byte[] {1, 0, 0, 0, 0, 0, 0});
                 }),
-                ScriptedMaster.Link::shakeHands);
+                ScriptedMaster.Link::handshake);
         InProcessServer replica = InProcessServer.start(compressing())) {
       replica.follow(master.port());
       await().until(() -> replica.offset() == command.length);
       applied.countDown();
-      await().until(() -> master.syncsAsked().size() == 2);
+      await().until(() -> master.syncRequests().size() == 2);
 
-      assertThat(master.syncsAsked().getLast()).isEqualTo("PSYNC ? -1");
+      assertThat(master.syncRequests().getLast()).isEqualTo("PSYNC ? -1");
     }
   }
 
@@ -287,11 +287,11 @@ class CompressedLinkTest {
     byte[] empty = Arrays.copyOf("REDIS0010\377".getBytes(ISO_8859_1), 18);
     byte[] rdb = Zstd.wrap(Files.createTempDirectory(directory, "rdb"), Envelope.RDB, empty);
     return link -> {
-      link.shakeHands();
+      link.handshake();
       link.send("+FULLRESYNC " + ID + " 0\r\n");
       link.sendDataset(rdb);
       stream.serve(link);
-      link.stay();
+      link.readUntilClosed();
     };
   }
 

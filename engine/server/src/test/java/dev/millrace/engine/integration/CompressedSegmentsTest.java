@@ -25,7 +25,7 @@ class CompressedSegmentsTest {
     try (InProcessServer master = InProcessServer.start(COMPRESSING);
         RealRedis replica = Followers.stock(master.port())) {
       write(master, "old", 10);
-      Followers.takeAway(master, replica);
+      Followers.suspendAndDisconnect(master, replica);
       write(master, "missed", 300);
       rewriteAndCompress(master);
       assertThat(master.infoNumber("replication", "log_plain_bytes")).isEqualTo(master.offset());
@@ -115,7 +115,7 @@ class CompressedSegmentsTest {
   private static void rewriteAndCompress(Peer server) {
     server.client().text("BGREWRITEAOF");
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() ->
             server.infoNumber("persistence", "aof_rewrite_in_progress") == 0
                 && server.infoNumber("replication", "log_compressed_segments") > 0

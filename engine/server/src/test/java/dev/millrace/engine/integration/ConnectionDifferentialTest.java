@@ -79,7 +79,7 @@ class ConnectionDifferentialTest {
     ours.addAll(List.of("--appendonly", "no", "--save", "", "--redis-version", "7.4"));
     if (wire != Wire.PLAIN) {
       String[] tls = {"--tls-auth-clients", "no", "--tls-protocols", wire.protocol};
-      ours.addAll(List.of(certificates.serving(ourPort, tls)));
+      ours.addAll(List.of(certificates.serverArguments(ourPort, tls)));
       ours.addAll(List.of("--tls-engine", wire.engine));
     }
     try (RealRedis redis = LaterPeers.REDIS_8.start("--enable-debug-command", "yes");
@@ -135,7 +135,7 @@ class ConnectionDifferentialTest {
     Received received;
     try (Socket socket = side.connect.call()) {
       await().until(() -> side.peer.infoNumber("stats", "total_connections_received") > before);
-      received = pipeline.converse(socket, ending);
+      received = pipeline.run(socket, ending);
     }
     await()
         .atMost(Duration.ofMinutes(1))

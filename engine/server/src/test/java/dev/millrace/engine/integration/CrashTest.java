@@ -82,7 +82,7 @@ class CrashTest {
     private boolean appended = true;
     private long firstOfCycle;
     private @Nullable Thread thread;
-    private volatile @Nullable AssertionError wrong;
+    private volatile @Nullable AssertionError assertionError;
     private CountDownLatch acknowledged = new CountDownLatch(1);
 
     Writer(String name) {
@@ -114,7 +114,7 @@ class CrashTest {
       } catch (UncheckedIOException e) {
         // Expected: the connection breaks when the test kills the server.
       } catch (AssertionError e) {
-        wrong = e;
+        assertionError = e;
       } finally {
         acknowledged.countDown();
       }
@@ -128,19 +128,19 @@ class CrashTest {
       acknowledged.await();
     }
 
-    private void expect(@Nullable Object reply, long wanted) {
+    private void expect(@Nullable Object reply, long expected) {
       if (reply instanceof RespError error) {
         throw new AssertionError(name + " was refused: " + error.text());
       }
-      if (!Long.valueOf(wanted).equals(reply)) {
+      if (!Long.valueOf(expected).equals(reply)) {
         throw new AssertionError(
-            name + " expected " + wanted + " and was told " + RespClient.render(reply));
+            name + " expected " + expected + " and was told " + RespClient.render(reply));
       }
     }
 
     void join() throws InterruptedException {
       java.util.Objects.requireNonNull(thread).join();
-      AssertionError failure = wrong;
+      AssertionError failure = assertionError;
       if (failure != null) {
         throw failure;
       }

@@ -46,17 +46,17 @@ class DelayedReplicaTest {
       follow(replica, master.port());
       assertThat(replica.client().text("GET", "base")).isEqualTo("v");
 
-      long begun = System.nanoTime();
+      long startNanos = System.nanoTime();
       master.client().text("SELECT", "3");
       master.client().text("SET", "later", "v");
       assertThat(master.client().call("WAIT", "1", "2000")).isEqualTo(1L);
       replica.client().text("SELECT", "3");
       assertThat(replica.client().text("EXISTS", "later")).isEqualTo("0");
       assertThat(state(replica)).isEqualTo("delayed");
-      assertThat(Duration.ofNanos(System.nanoTime() - begun)).isLessThan(Duration.ofSeconds(3));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(3));
 
       await().atMost(TIMEOUT).until(() -> replica.client().text("EXISTS", "later").equals("1"));
-      assertThat(Duration.ofNanos(System.nanoTime() - begun))
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
           .isGreaterThanOrEqualTo(Duration.ofSeconds(3));
     }
   }
@@ -67,7 +67,7 @@ class DelayedReplicaTest {
         InProcessServer replica = InProcessServer.start("--repl-apply-delay", LONG)) {
       follow(replica, master.port());
       fill(master.client(), 20261124);
-      String wanted = master.digest();
+      String expected = master.digest();
       long before = master.offset();
       master.client().text("FLUSHALL");
       master.client().text("SET", "after", "v");
@@ -81,7 +81,7 @@ class DelayedReplicaTest {
       assertThat(client.text("MILLRACE", "APPLY", "CATCHUP")).isEqualTo("OK");
       await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));
       assertThat(replica.infoNumber("replication", "repl_applied_offset")).isEqualTo(before);
-      assertThat(replica.digest()).isEqualTo(wanted);
+      assertThat(replica.digest()).isEqualTo(expected);
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "UNTIL", "1")))
           .contains("ERR offset 1 has passed, the dataset is at offset " + before);
 
@@ -90,7 +90,7 @@ class DelayedReplicaTest {
       assertThat(replica.infoField("replication", "master_replid"))
           .isNotEqualTo(master.infoField("replication", "master_replid"));
       assertThat(replica.infoField("replication", "master_replid2")).isEqualTo("0".repeat(40));
-      assertThat(replica.digest()).isEqualTo(wanted);
+      assertThat(replica.digest()).isEqualTo(expected);
       client.text("SET", "own", "v");
       await().atMost(TIMEOUT).until(() -> baseAt(replica.logDirectory()) >= before);
       String own = replica.digest();
@@ -257,7 +257,7 @@ class DelayedReplicaTest {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer replica =
             InProcessServer.start("--repl-apply-delay", LONG, "--aof-segment-size", "65536");
-        RealRedis below = RealRedis.start("--enable-debug-command", "yes")) {
+        RealRedis subReplica = RealRedis.start("--enable-debug-command", "yes")) {
       follow(replica, master.port());
       fill(master.client(), 7);
       awaitJournaled(master, replica);
@@ -275,14 +275,14 @@ class DelayedReplicaTest {
 
       // Sub-replicas receive everything in the delayed replica's AOF, including writes that are not
       // applied yet.
-      below.follow(replica.port());
+      subReplica.follow(replica.port());
       await()
           .atMost(TIMEOUT)
           .untilAsserted(() -> {
-            assertThat(below.infoField("replication", "master_link_status")).isEqualTo("up");
-            assertThat(below.offset()).isEqualTo(master.offset());
+            assertThat(subReplica.infoField("replication", "master_link_status")).isEqualTo("up");
+            assertThat(subReplica.offset()).isEqualTo(master.offset());
           });
-      assertThat(below.digest()).isEqualTo(master.digest());
+      assertThat(subReplica.digest()).isEqualTo(master.digest());
       assertThat(replica.digest()).isNotEqualTo(master.digest());
 
       replica.stop();
@@ -304,10 +304,10 @@ class DelayedReplicaTest {
       follow(replica, master.port());
       fill(master.client(), 11);
       long offset = master.offset();
-      String wanted = digestAt(master, offset);
+      String expected = digestAt(master, offset);
       master.client().text("SET", "more", "v");
       String found = digestAt(replica, offset);
-      assertThat(found).isEqualTo(wanted);
+      assertThat(found).isEqualTo(expected);
       await().atMost(TIMEOUT).until(() -> state(replica).equals("level"));
       master.client().text("SELECT", "0");
       // Disable the delay at runtime, and then enable it again.
@@ -340,10 +340,10 @@ class DelayedReplicaTest {
       String from = "127.0.0.1 " + master.port();
       for (int round = 0; round < rounds; round++) {
         fill(master.client(), random.nextLong());
-        int what = random.nextInt(7);
-        String told = "seed " + seed + ", round " + round + ", " + what;
+        int action = random.nextInt(7);
+        String label = "seed " + seed + ", round " + round + ", " + action;
         RespClient client = replica.client();
-        switch (what) {
+        switch (action) {
           case 0 -> {
             replica.kill();
             replica.restart("--replicaof", from);
@@ -365,7 +365,7 @@ class DelayedReplicaTest {
         awaitJournaled(master, replica);
         if (random.nextBoolean()) {
           replica.client().call("MILLRACE", "APPLY", "RESUME");
-          await().alias(told).atMost(TIMEOUT).until(() -> replica.digest().equals(master.digest()));
+          await().alias(label).atMost(TIMEOUT).until(() -> replica.digest().equals(master.digest()));
         }
       }
       replica.client().call("MILLRACE", "APPLY", "RESUME");
@@ -389,7 +389,7 @@ class DelayedReplicaTest {
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "NEVER")))
           .contains("ERR syntax error");
     }
-    assertThat(LiveServer.refusal(directory, "--appendonly", "no", "--repl-apply-delay", "5"))
+    assertThat(LiveServer.startupFailure(directory, "--appendonly", "no", "--repl-apply-delay", "5"))
         .contains("repl-apply-delay requires the AOF: set appendonly yes");
   }
 

@@ -80,7 +80,7 @@ class DifferentialTest {
         String log = ours.log();
         throw new IOException(log.substring(Math.max(0, log.length() - LOG_SHOWN)), e);
       }
-      sameReplies(ours, theirs);
+      assertSameKeys(ours, theirs);
       Followers.awaitOffset(ours, replica);
       assertSameData("the replica", replica, theirs);
       try (RealRedis late = Followers.stock(ours.port(), SPARSE, SPARSE_BYTES)) {
@@ -95,13 +95,13 @@ class DifferentialTest {
 
   private static void run(LiveServer ours, RealRedis theirs) throws Exception {
     TreeSet<String> missing = new TreeSet<>();
-    CommandGrammar grammar = new CommandGrammar(name -> knows(ours, name, missing));
+    CommandGrammar grammar = new CommandGrammar(name -> supports(ours, name, missing));
     System.out.println("commands that are not there yet: " + missing);
     long started = System.nanoTime();
     SplittableRandom random = new SplittableRandom(SEED);
     try (TwinClients twins =
         new TwinClients(
-            ours.port(), theirs.port(), grammar, random, knows(ours, "EVAL", missing))) {
+            ours.port(), theirs.port(), grammar, random, supports(ours, "EVAL", missing))) {
       for (int step = 0; step < STEPS; step++) {
         configure(ours, theirs, THRESHOLDS.get(step % THRESHOLDS.size()));
         if (step % 3 == 1) {
@@ -118,7 +118,7 @@ class DifferentialTest {
     }
   }
 
-  private static boolean knows(Peer server, String name, TreeSet<String> missing) {
+  private static boolean supports(Peer server, String name, TreeSet<String> missing) {
     List<?> info = (List<?>) Objects.requireNonNull(server.client().call("COMMAND", "INFO", name));
     if (info.get(0) == null) {
       missing.add(name);
@@ -137,7 +137,7 @@ class DifferentialTest {
    * Compares the digest, encoding and TTL of each key on both servers. Also restores each server's
    * DUMP on the other server.
    */
-  private static void sameReplies(Peer ours, Peer theirs) {
+  private static void assertSameKeys(Peer ours, Peer theirs) {
     RespClient our = ours.client();
     RespClient their = theirs.client();
     for (int database = 0; database < RandomArguments.DATABASES; database++) {
@@ -147,20 +147,20 @@ class DifferentialTest {
       assertThat(keys).as("keys of database %d", database).isEqualTo(keys(their));
       for (String key : keys) {
         String context = "key %s of database %d, seed %d".formatted(key, database, SEED);
-        for (List<Object> question :
+        for (List<Object> command :
             List.<List<Object>>of(
                 List.of("TYPE", key),
                 List.of("DEBUG", "DIGEST-VALUE", key),
                 List.of("OBJECT", "ENCODING", key))) {
-          byte[] ourReply = bytes(our.wire(question.toArray()));
-          byte[] theirReply = bytes(their.wire(question.toArray()));
-          if (!AcceptedDifferences.covers(question, ourReply, theirReply)) {
-            assertThat(ourReply).as("%s: %s", context, question.getFirst()).isEqualTo(theirReply);
+          byte[] ourReply = bytes(our.wire(command.toArray()));
+          byte[] theirReply = bytes(their.wire(command.toArray()));
+          if (!AcceptedDifferences.covers(command, ourReply, theirReply)) {
+            assertThat(ourReply).as("%s: %s", context, command.getFirst()).isEqualTo(theirReply);
           }
         }
-        byte[] ourLife = bytes(our.wire("PEXPIRETIME", key));
-        byte[] theirLife = bytes(their.wire("PEXPIRETIME", key));
-        assertThat(Replies.same(ourLife, theirLife, Comparison.BUT_FOR_TIMES)).as(context).isTrue();
+        byte[] ourExpiry = bytes(our.wire("PEXPIRETIME", key));
+        byte[] theirExpiry = bytes(their.wire("PEXPIRETIME", key));
+        assertThat(Replies.same(ourExpiry, theirExpiry, Comparison.BUT_FOR_TIMES)).as(context).isTrue();
         Object ourDump = Objects.requireNonNull(our.call("DUMP", key));
         Object theirDump = Objects.requireNonNull(their.call("DUMP", key));
         assertThat(our.text("RESTORE", "exchanged", "0", theirDump)).as(context).isEqualTo("OK");

@@ -36,10 +36,10 @@ class DualChannelTest {
     try (InProcessServer master = InProcessServer.start();
         RespClient first = RespClient.connect(master.port())) {
       master.client().text("SET", "before", "v");
-      introduce(first);
+      handshake(first);
       assertThat(first.text("PSYNC", "?", "-1")).isEqualTo("DUALCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
-        String[] stands = requestRdb(second);
+        String[] endOffFields = requestRdb(second);
         // The master has taken its snapshot, but the replica has not requested the replication
         // stream yet. The master must keep the writes made in this gap in its AOF, and send them
         // after the second PSYNC.
@@ -47,10 +47,10 @@ class DualChannelTest {
         master.client().text("SET", "during", "sync");
         assertThat(first.call("REPLCONF", "set-rdb-client-id", "999999"))
             .isEqualTo(new RespError("ERR Unrecognized RDB client id 999999"));
-        assertThat(first.text("REPLCONF", "set-rdb-client-id", stands[3])).isEqualTo("OK");
-        long offset = Long.parseLong(stands[0]);
-        assertThat(first.text("PSYNC", stands[1], Long.toString(offset + 1)))
-            .isEqualTo("CONTINUE " + stands[1]);
+        assertThat(first.text("REPLCONF", "set-rdb-client-id", endOffFields[3])).isEqualTo("OK");
+        long offset = Long.parseLong(endOffFields[0]);
+        assertThat(first.text("PSYNC", endOffFields[1], Long.toString(offset + 1)))
+            .isEqualTo("CONTINUE " + endOffFields[1]);
         assertThat(master.info("replication").toString()).contains("state=send_bulk_and_stream");
         String stream =
             "*2\r\n$6\r\nSELECT\r\n$1\r\n3\r\n*3\r\n$3\r\nSET\r\n$6\r\nduring\r\n$4\r\nsync\r\n";
@@ -94,7 +94,7 @@ class DualChannelTest {
   void shouldUseOneConnectionWhenTheRdbChannelIsDisabled() {
     try (InProcessServer master = InProcessServer.start("--repl-rdb-channel", "no");
         RespClient first = RespClient.connect(master.port())) {
-      introduce(first);
+      handshake(first);
       assertThat(first.text("PSYNC", "?", "-1")).startsWith("FULLRESYNC ");
     }
   }
@@ -181,23 +181,23 @@ class DualChannelTest {
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 link -> {
-                  assertThat(link.shakeHands()).isEqualTo("PSYNC ? -1");
+                  assertThat(link.handshake()).isEqualTo("PSYNC ? -1");
                   link.send("+DUALCHANNELSYNC\r\n");
-                  assertThat(link.shakeHands()).isEqualTo("PSYNC " + ID + " " + (OFFSET + 1));
+                  assertThat(link.handshake()).isEqualTo("PSYNC " + ID + " " + (OFFSET + 1));
                   // No SELECT: the selected database comes from the RDB.
                   link.send("+CONTINUE " + ID + "\r\n" + set);
                   hold.countDown();
-                  link.stay();
+                  link.readUntilClosed();
                 },
                 link -> {
-                  assertThat(link.shakeHands()).isEqualTo("SYNC");
+                  assertThat(link.handshake()).isEqualTo("SYNC");
                   link.send("\n$ENDOFF:" + OFFSET + " " + ID + " 4 78\r\n");
                   hold.await();
                   String mark = "m".repeat(40);
                   link.send("$EOF:" + mark + "\r\n");
                   link.send(rdb);
                   link.send(mark);
-                  link.stay();
+                  link.readUntilClosed();
                 });
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
@@ -206,11 +206,11 @@ class DualChannelTest {
       replica.client().text("SELECT", "4");
       assertThat(replica.client().text("GET", "base")).isEqualTo("0");
       assertThat(replica.client().text("GET", "during")).isEqualTo("sync");
-      assertThat(master.asked())
+      assertThat(master.received())
           .contains(
               "REPLCONF capa eof rdb-only 1 rdb-channel 1 listening-port " + replica.port(),
               "REPLCONF set-rdb-client-id 78");
-      assertThat(master.syncsAsked()).hasSize(3);
+      assertThat(master.syncRequests()).hasSize(3);
     }
   }
 
@@ -220,16 +220,16 @@ class DualChannelTest {
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("+DUALCHANNELSYNC\r\n");
                   link.command();
                   link.send("-ERR Unrecognized RDB client id 78\r\n");
-                  link.stay();
+                  link.readUntilClosed();
                 },
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("$ENDOFF:" + OFFSET + " " + ID + " 0 78\r\n");
-                  link.stay();
+                  link.readUntilClosed();
                 },
                 ScriptedMaster.fullSync(ID, OFFSET, rdb));
         InProcessServer replica = InProcessServer.start(directory)) {
@@ -239,7 +239,7 @@ class DualChannelTest {
     }
   }
 
-  private static void introduce(RespClient first) {
+  private static void handshake(RespClient first) {
     assertThat(first.text("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "dual-channel"))
         .isEqualTo("OK");
     assertThat(first.text("REPLCONF", "version", "8.0.1")).isEqualTo("OK");
@@ -276,14 +276,14 @@ class DualChannelTest {
 
   private byte[] datasetInDatabase(int database) {
     try (InProcessServer source = InProcessServer.start();
-        InProcessServer below = InProcessServer.start();
-        RespClient dump = RespClient.connect(below.port())) {
+        InProcessServer replica = InProcessServer.start();
+        RespClient dump = RespClient.connect(replica.port())) {
       source.client().text("SELECT", Integer.toString(database));
       source.client().text("SET", "base", "0");
-      below.follow(source.port());
-      await().atMost(TIMEOUT).until(() -> below.offset() == source.offset());
+      replica.follow(source.port());
+      await().atMost(TIMEOUT).until(() -> replica.offset() == source.offset());
       source.client().text("SET", "base", "0");
-      await().atMost(TIMEOUT).until(() -> below.offset() == source.offset());
+      await().atMost(TIMEOUT).until(() -> replica.offset() == source.offset());
       dump.text("REPLCONF", "rdb-only", "1");
       dump.send("SYNC");
       return dataset(dump);

@@ -14,7 +14,7 @@ import java.util.Map;
 
 /** Helpers for starting replicas, disconnecting them and waiting for them to catch up. */
 public final class Followers {
-  static final Duration PATIENCE = Duration.ofSeconds(90);
+  static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   private Followers() {}
 
@@ -41,7 +41,7 @@ public final class Followers {
   /** Waits until the replica's link is up and its offset equals the master's. */
   public static void awaitOffset(Peer master, Peer replica) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .untilAsserted(() -> {
           Map<String, String> seen = replica.info("replication");
@@ -55,19 +55,19 @@ public final class Followers {
   /** Waits until the replica reports its link as up. */
   public static void awaitLink(Peer replica) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> replica.infoField("replication", "master_link_status").equals("up"));
   }
 
   /** Makes the master close all replica connections, to simulate a network failure. */
-  static void cutLinks(Peer master) {
+  static void killLinks(Peer master) {
     master.client().text("CLIENT", "KILL", "TYPE", "replica");
   }
 
   /** Waits until the master has this many replicas attached. */
   static void awaitAttached(Peer master, int replicas) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> master.infoNumber("replication", "connected_slaves") == replicas);
   }
 
@@ -75,10 +75,10 @@ public final class Followers {
    * Suspends the replica's process and makes the master disconnect it. The replica misses all
    * writes until the process is resumed.
    */
-  static void takeAway(Peer master, RealRedis replica) {
+  static void suspendAndDisconnect(Peer master, RealRedis replica) {
     awaitOffset(master, replica);
     Signals.freeze(replica.processId());
-    cutLinks(master);
+    killLinks(master);
     awaitAttached(master, 0);
   }
 }

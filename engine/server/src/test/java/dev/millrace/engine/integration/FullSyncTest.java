@@ -48,7 +48,7 @@ class FullSyncTest {
   @TempDir Path directory;
 
   @BeforeAll
-  static void takeADataset(@TempDir Path directory) {
+  static void createRdb(@TempDir Path directory) {
     try (InProcessServer source = InProcessServer.start(directory, "--rdbcompression", "no")) {
       RespClient client = source.client();
       for (int i = 0; i < KEYS; i++) {
@@ -128,7 +128,7 @@ class FullSyncTest {
       CountDownLatch hold = new CountDownLatch(1);
       master.then(link -> sendValidRdbAfter(hold, link));
       replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
       // The second sync has not delivered its RDB yet. No data from the corrupt RDB may be visible.
       boolean kept = mode.equals("swapdb");
       assertThat(client.text("DBSIZE")).isEqualTo(kept ? "1" : "0");
@@ -147,7 +147,7 @@ class FullSyncTest {
     byte[] half = Arrays.copyOf(validRdb, validRdb.length / 2);
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
               link.send(half);
             });
@@ -158,7 +158,7 @@ class FullSyncTest {
       CountDownLatch hold = new CountDownLatch(1);
       master.then(link -> sendValidRdbAfter(hold, link));
       replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
       assertThat(replica.client().text("GET", "old")).isEqualTo("data");
       assertThat(replica.client().text("DBSIZE")).isEqualTo("1");
       hold.countDown();
@@ -170,7 +170,7 @@ class FullSyncTest {
   @Tag("long")
   void aCorruptRdbShouldBeDiscardedBeforeTheTransferEnds() {
     byte[] start = Arrays.copyOf(corrupted("an unknown type"), 2000);
-    try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndStay(start, link));
+    try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndHang(start, link));
         InProcessServer replica =
             InProcessServer.start(directory, "--repl-timeout", "600", EVENTS_INTERVAL, "1024")) {
       master.then(ScriptedMaster.fullSync(ID, 2000, validRdb));
@@ -183,7 +183,7 @@ class FullSyncTest {
   @Tag("long")
   void aShutdownDuringAFullSyncShouldStopTheRdbReaderThread() {
     byte[] half = Arrays.copyOf(validRdb, validRdb.length / 2);
-    try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndStay(half, link))) {
+    try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndHang(half, link))) {
       try (InProcessServer replica =
           InProcessServer.start(directory, "--repl-timeout", "600", EVENTS_INTERVAL, "1024")) {
         replica.follow(master.port());
@@ -202,11 +202,11 @@ class FullSyncTest {
    * Starts a full sync that hangs: announces the whole RDB's length, sends only the given bytes,
    * and keeps the link open.
    */
-  private static void sendAndStay(byte[] part, ScriptedMaster.Link link) throws IOException {
-    link.shakeHands();
+  private static void sendAndHang(byte[] part, ScriptedMaster.Link link) throws IOException {
+    link.handshake();
     link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
     link.send(part);
-    link.stay();
+    link.readUntilClosed();
   }
 
   @Test
@@ -214,13 +214,13 @@ class FullSyncTest {
     String mark = "m".repeat(40);
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$EOF:" + mark + "\r\n");
               for (int at = 0; at < validRdb.length; at += 997) {
                 link.send(Arrays.copyOfRange(validRdb, at, Math.min(validRdb.length, at + 997)));
               }
               link.send(mark);
-              link.stay();
+              link.readUntilClosed();
             });
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
@@ -253,10 +253,10 @@ class FullSyncTest {
       assertThat(replica.client().text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 2));
       // This master does not support PSYNC. After it closes the link, the replica must therefore do
       // another full sync.
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 4);
-      assertThat(master.asked()).noneMatch(each -> each.startsWith("REPLCONF ACK"));
-      assertThat(master.syncsAsked().get(1)).isEqualTo("SYNC");
-      assertThat(master.syncsAsked().get(3)).isEqualTo("SYNC");
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 4);
+      assertThat(master.received()).noneMatch(each -> each.startsWith("REPLCONF ACK"));
+      assertThat(master.syncRequests().get(1)).isEqualTo("SYNC");
+      assertThat(master.syncRequests().get(3)).isEqualTo("SYNC");
     }
   }
 
@@ -269,18 +269,18 @@ class FullSyncTest {
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("+FULLRESYNC " + ID + " 1000\r\n");
                   link.sendDataset(validRdb);
                   second.await();
                 },
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("+FULLRESYNC " + ID + " 9000\r\n$" + validRdb.length + "\r\n");
                   link.send(Arrays.copyOf(validRdb, half));
                   rest.await();
                   link.send(Arrays.copyOfRange(validRdb, half, validRdb.length));
-                  link.stay();
+                  link.readUntilClosed();
                 });
         InProcessServer replica =
             InProcessServer.start(
@@ -331,12 +331,12 @@ class FullSyncTest {
     int half = validRdb.length / 2;
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
               link.send(Arrays.copyOf(validRdb, half));
               rest.await();
               link.send(Arrays.copyOfRange(validRdb, half, validRdb.length));
-              link.stay();
+              link.readUntilClosed();
             });
         InProcessServer replica = InProcessServer.start(directory, EVENTS_INTERVAL, "1024")) {
       RespClient client = replica.client();
@@ -361,14 +361,14 @@ class FullSyncTest {
       replica.client().text("SET", "old", "data");
       String before = replica.infoField("replication", "master_replid");
       master.then(link -> {
-        link.shakeHands();
-        link.stay();
+        link.handshake();
+        link.readUntilClosed();
       });
       replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
       // The failed load has already discarded the old dataset. The replica must therefore request a
       // full sync instead of resuming from its old offset.
-      assertThat(master.syncsAsked().get(1)).isEqualTo("PSYNC ? -1");
+      assertThat(master.syncRequests().get(1)).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(replica.client().text("BGREWRITEAOF")).contains("scheduled");
       assertThat(replica.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
@@ -404,11 +404,11 @@ class FullSyncTest {
           .atMost(TIMEOUT)
           .until(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
       master.then(link -> {
-        link.shakeHands();
-        link.stay();
+        link.handshake();
+        link.readUntilClosed();
       });
       replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
       assertThat(replica.log().toLowerCase(Locale.ROOT))
           .contains("discarding the master's dataset");
       replica.kill();
@@ -422,19 +422,19 @@ class FullSyncTest {
   void aFullSyncAtOffsetZeroShouldAllowALaterPartialResync() {
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+FULLRESYNC " + ID + " 0\r\n");
               link.sendDataset(validRdb);
             });
         InProcessServer replica = InProcessServer.start(directory)) {
       master.then(link -> {
-        link.shakeHands();
+        link.handshake();
         link.send("+CONTINUE\r\n");
-        link.stay();
+        link.readUntilClosed();
       });
       replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
-      assertThat(master.syncsAsked().get(1)).isEqualTo("PSYNC " + ID + " 1");
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+      assertThat(master.syncRequests().get(1)).isEqualTo("PSYNC " + ID + " 1");
       awaitLoaded(replica, 0);
     }
   }
@@ -504,10 +504,10 @@ class FullSyncTest {
   void clientsShouldGetNoLoadingErrorWhileASmallRdbLoads(String mode) {
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n");
               link.sendDataset(validRdb);
-              link.stay();
+              link.readUntilClosed();
             });
         InProcessServer replica = InProcessServer.start(directory, "--repl-diskless-load", mode)) {
       replica.follow(master.port());
@@ -526,11 +526,11 @@ class FullSyncTest {
 
   private void sendValidRdbAfter(CountDownLatch hold, ScriptedMaster.Link link)
       throws IOException, InterruptedException {
-    link.shakeHands();
+    link.handshake();
     hold.await();
     link.send("+FULLRESYNC " + ID + " 2000\r\n");
     link.sendDataset(validRdb);
-    link.stay();
+    link.readUntilClosed();
   }
 
   private static void awaitLoaded(Peer replica, long offset) {

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("server")
 class FunctionsKeptTest {
-  private static final String[] LOGGED = {"--auto-aof-rewrite-percentage", "0"};
+  private static final String[] NO_AUTO_REWRITE = {"--auto-aof-rewrite-percentage", "0"};
 
   private static void load(RespClient client, String library) {
     String source =
@@ -36,7 +36,7 @@ class FunctionsKeptTest {
     assertThat(client.text("FUNCTION", "STATS")).contains(Integer.toString(functions.length));
   }
 
-  private static void takeBase(LiveServer server) {
+  private static void rewriteAof(LiveServer server) {
     assertThat(server.client().text("BGREWRITEAOF")).startsWith("Background");
     await()
         .until(() ->
@@ -46,10 +46,10 @@ class FunctionsKeptTest {
 
   @Test
   void librariesShouldBeRecoveredFromTheAof() throws Exception {
-    try (LiveServer server = LiveServer.start(LOGGED)) {
+    try (LiveServer server = LiveServer.start(NO_AUTO_REWRITE)) {
       load(server.client(), "gone");
       load(server.client(), "before");
-      takeBase(server);
+      rewriteAof(server);
       load(server.client(), "after");
       server.client().text("FUNCTION", "DELETE", "gone");
       server.client().text("FLUSHALL");
@@ -64,7 +64,7 @@ class FunctionsKeptTest {
       assertHas(server.client(), "before", "after");
       assertThat(server.client().text("DEBUG", "RELOAD")).isEqualTo("OK");
       assertHas(server.client(), "before", "after");
-      takeBase(server);
+      rewriteAof(server);
       server.client().text("FUNCTION", "FLUSH");
       assertThat(server.client().text("DEBUG", "LOADAOF")).isEqualTo("OK");
       assertHas(server.client());

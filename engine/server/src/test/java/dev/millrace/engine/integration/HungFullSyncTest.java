@@ -48,9 +48,9 @@ class HungFullSyncTest {
   private void hangWhile(String loadingField) {
     replica.follow(link.port());
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> replica.infoNumber("persistence", loadingField) == 1);
-    link.fallSilent();
+    link.blackhole();
   }
 
   @Test
@@ -71,7 +71,7 @@ class HungFullSyncTest {
     assertThat(client.text("SET", "after", "promotion")).isEqualTo("OK");
     assertThat(replica.info("persistence")).containsEntry("async_loading", "0");
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> BrokenSync.partialBases(replica.logDirectory()).isEmpty());
     replica.stop();
     replica.restart();
@@ -95,11 +95,11 @@ class HungFullSyncTest {
   @Test
   void anEmptyReplicaIsUnavailableDuringAResumedSync() {
     BrokenSync.beginAndBreak(link, BASE_BYTES / 20, replica);
-    link.mend();
+    link.heal();
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> replica.infoNumber("persistence", "loading") == 1);
-    link.fallSilent();
+    link.blackhole();
 
     assertThat(master.infoNumber("replication", "repl_resumed_bases")).isEqualTo(1);
     assertThat(replica.client().wire("GET", "new:1")).startsWith("-LOADING");

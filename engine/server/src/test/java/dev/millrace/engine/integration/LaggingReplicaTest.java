@@ -58,7 +58,7 @@ class LaggingReplicaTest {
     ServerPart spy =
         new ServerPart() {
           @Override
-          public void settle(PartContext server) {
+          public void initialize(PartContext server) {
             context.set(server);
           }
         };
@@ -69,7 +69,7 @@ class LaggingReplicaTest {
    * Simulates a full disk, by starting a base snapshot that reserves more space than the volume
    * has. AOF writes stall until the caller closes the returned snapshot.
    */
-  private BaseDraft claimTheVolume() throws IOException {
+  private BaseDraft simulateFullDisk() throws IOException {
     SegmentedLog log = Objects.requireNonNull(context.get()).replication().log().require();
     return log.drafts().newBase(log.writtenOffset(), Long.MAX_VALUE / 2);
   }
@@ -77,7 +77,7 @@ class LaggingReplicaTest {
   private static void fallBehind(Peer master, SlowLink link) {
     master.client().text("SET", "first", "v");
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> master.client().text("WAIT", 1, 1000).equals("1"));
     link.speed(10_000);
     Traffic.set(master.port(), "key", 100, 5000, 20 * MEGABYTE);
@@ -85,7 +85,7 @@ class LaggingReplicaTest {
     await().until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
   }
 
-  private static long figure(Peer master, String line, String name) {
+  private static long infoValue(Peer master, String line, String name) {
     String fields = master.infoField("replication", line);
     return Long.parseLong(fields.replaceFirst(".*," + name + "=(-?\\d+).*", "$1"));
   }
@@ -96,9 +96,9 @@ class LaggingReplicaTest {
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis replica = Followers.stock(link.port())) {
       fallBehind(master, link);
-      assertThat(figure(master, "slave0", "lag_bytes")).isGreaterThan(10 * MEGABYTE);
-      assertThat(figure(master, "slave0", "left_bytes")).isPositive();
-      await().until(() -> figure(master, "slave0", "lag_seconds") > 0);
+      assertThat(infoValue(master, "slave0", "lag_bytes")).isGreaterThan(10 * MEGABYTE);
+      assertThat(infoValue(master, "slave0", "left_bytes")).isPositive();
+      await().until(() -> infoValue(master, "slave0", "lag_seconds") > 0);
 
       link.failAfter(0);
       Followers.awaitAttached(master, 0);
@@ -106,12 +106,12 @@ class LaggingReplicaTest {
       master.client().text("BGREWRITEAOF");
       await().until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
       assertThat(master.infoField("replication", "absent_replica0")).contains("state=resumable");
-      assertThat(figure(master, "absent_replica0", "left_seconds")).isBetween(0L, 600L);
+      assertThat(infoValue(master, "absent_replica0", "left_seconds")).isBetween(0L, 600L);
 
       master.stop();
       master.restart();
       link.speed(FAST);
-      link.mend();
+      link.heal();
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       await()
@@ -145,24 +145,24 @@ class LaggingReplicaTest {
       fallBehind(master, link);
       if (source.equals("log")) {
         // Force a reconnect, so that the replica is served from segment files.
-        link.cut();
+        link.closeConnections();
         await()
-            .atMost(Followers.PATIENCE)
+            .atMost(Followers.TIMEOUT)
             .until(() -> master.infoNumber("stats", "sync_partial_ok") == 1);
       }
-      claimTheVolume().close();
+      simulateFullDisk().close();
 
       assertThat(master.infoNumber("replication", "log_first_byte_offset"))
           .isGreaterThan(20 * MEGABYTE);
       // Wait until the master has disconnected the replica. The replica may reconnect before the
       // test notices, so a second full sync also ends the wait.
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() ->
               master.infoNumber("replication", "connected_slaves") == 0
                   || master.infoNumber("stats", "sync_full") > 1);
       link.speed(FAST);
-      link.cut();
+      link.closeConnections();
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isGreaterThan(1);
     }
@@ -180,7 +180,7 @@ class LaggingReplicaTest {
       client.text("DEBUG", "PAUSE-CRON", 1);
       client.text("WAITAOF", 1, 0, 0);
 
-      try (BaseDraft _ = claimTheVolume()) {
+      try (BaseDraft _ = simulateFullDisk()) {
         client.text("SET", "unwritten", "v");
         assertThat(client.text("WAIT", 1, 300)).isEqualTo("0");
 

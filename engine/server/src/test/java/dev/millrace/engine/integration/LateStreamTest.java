@@ -85,20 +85,20 @@ class LateStreamTest {
       }
       long soon = System.currentTimeMillis() + SOON_MILLIS;
       write(master.client(), soon);
-      await().atMost(Followers.PATIENCE).until(() -> System.currentTimeMillis() > soon);
-      Map<String, String> wanted = data(master);
-      assertThat(wanted).hasSizeGreaterThan(KEYS);
+      await().atMost(Followers.TIMEOUT).until(() -> System.currentTimeMillis() > soon);
+      Map<String, String> expected = data(master);
+      assertThat(expected).hasSizeGreaterThan(KEYS);
 
       for (ProcessPeer replica : replicas) {
         Signals.thaw(replica.processId());
         Followers.awaitOffset(master, replica);
-        assertThat(data(replica)).isEqualTo(wanted);
+        assertThat(data(replica)).isEqualTo(expected);
       }
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(replicas.size());
 
       master.stop();
       try (RealRedis loaded = peer.startIn(master.directory(), "--appendonly", "yes")) {
-        assertThat(data(loaded)).isEqualTo(wanted);
+        assertThat(data(loaded)).isEqualTo(expected);
       }
     }
   }
@@ -106,10 +106,10 @@ class LateStreamTest {
   private static void write(RespClient client, long soon) {
     SplittableRandom random = new SplittableRandom(20261226);
     for (int i = 0; i < COMMANDS; i++) {
-      String[] words = WRITES.get(random.nextInt(WRITES.size())).split(" ", -1);
-      for (int w = 1; w < words.length; w++) {
-        words[w] =
-            switch (words[w]) {
+      String[] args = WRITES.get(random.nextInt(WRITES.size())).split(" ", -1);
+      for (int w = 1; w < args.length; w++) {
+        args[w] =
+            switch (args[w]) {
               case "H", "I" -> "h" + random.nextInt(KEYS);
               case "S", "T" -> "s" + random.nextInt(KEYS);
               case "F" -> "f" + random.nextInt(3);
@@ -117,10 +117,10 @@ class LateStreamTest {
               case "LONG" -> "x".repeat(100);
               case "SOON" -> Long.toString(soon);
               case "LATER" -> Long.toString(soon + 3_600_000);
-              default -> words[w];
+              default -> args[w];
             };
       }
-      client.wire((Object[]) words);
+      client.wire((Object[]) args);
     }
   }
 

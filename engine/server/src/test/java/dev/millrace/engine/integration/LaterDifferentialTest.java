@@ -129,11 +129,11 @@ class LaterDifferentialTest {
           our.text("HELLO", 3);
           their.text("HELLO", 3);
         }
-        CommandGrammar.Form form = grammar.any(random);
-        List<Object> command = form.make(arguments);
+        CommandGrammar.Template template = grammar.any(random);
+        List<Object> command = template.make(arguments);
         String ourReply = our.wire(command.toArray());
         String theirReply = their.wire(command.toArray());
-        if (!Replies.same(bytes(ourReply), bytes(theirReply), form.comparison())) {
+        if (!Replies.same(bytes(ourReply), bytes(theirReply), template.comparison())) {
           assertThat(ourReply)
               .as("command %d: %s", i, RespClient.render(command))
               .isEqualTo(theirReply);

@@ -183,21 +183,21 @@ class LaterServerCommandsTest {
   @Test
   void redis70ModeShouldHideNewerCommandsAndFields() {
     try (InProcessServer old = InProcessServer.start()) {
-      RespClient asking = old.client();
-      assertThat(asking.text("CLIENT", "INFO")).doesNotContain("watch=", "tot-cmds=");
-      assertThat(asking.text("INFO", "everything"))
+      RespClient oldClient = old.client();
+      assertThat(oldClient.text("CLIENT", "INFO")).doesNotContain("watch=", "tot-cmds=");
+      assertThat(oldClient.text("INFO", "everything"))
           .doesNotContain(
               "listener0",
               "eventloop_",
               "peak_time",
               "rdb_saves_consecutive",
               "expired_keys_active");
-      assertThat(asking.wire("CONFIG", "SET", "notify-keyspace-events", "hS"))
+      assertThat(oldClient.wire("CONFIG", "SET", "notify-keyspace-events", "hS"))
           .contains("Invalid event class");
-      assertThat(asking.wire("BGSAVE", "CANCEL")).contains("syntax error");
-      assertThat(asking.wire("SHUTDOWN", "SAFE")).contains("syntax error");
-      assertThat(asking.wire("COMMANDLOG", "LEN", "slow")).contains("unknown command");
-      assertThat(asking.text("EVAL", "return type(cjson.decode_array_with_array_mt)", 0))
+      assertThat(oldClient.wire("BGSAVE", "CANCEL")).contains("syntax error");
+      assertThat(oldClient.wire("SHUTDOWN", "SAFE")).contains("syntax error");
+      assertThat(oldClient.wire("COMMANDLOG", "LEN", "slow")).contains("unknown command");
+      assertThat(oldClient.text("EVAL", "return type(cjson.decode_array_with_array_mt)", 0))
           .isEqualTo("nil");
     }
   }

@@ -36,7 +36,7 @@ public final class LaterWrites {
    * Command templates in the notation of {@code differential/commands.txt}. A template is skipped
    * if the plugin for its command is not installed.
    */
-  private static final String FORMS =
+  private static final String TEMPLATES =
       """
       =9 HSETEX {hash} [FNX|FXX] [EX {sec}|PX {ms}|PX {soon}|EXAT {secat}|PXAT {msat}|KEEPTTL] {pairs}
       =3 HGETEX {hash} [EX {sec}|PX {ms}|PX {soon}|EXAT {secat}|PXAT {msat}|PXAT 1|PERSIST] {fields}
@@ -93,20 +93,20 @@ public final class LaterWrites {
       Set<String> writes = writeCommands(master);
       CommandGrammar later =
           new CommandGrammar(
-              FORMS.lines().toList(), name -> writes.contains(name.toLowerCase(Locale.ROOT)));
+              TEMPLATES.lines().toList(), name -> writes.contains(name.toLowerCase(Locale.ROOT)));
       CommandGrammar common = mixed ? new CommandGrammar(_ -> true) : later;
       for (int step = 0; step < steps; step++) {
         write(master.client(), later, common);
         if (step == steps / 2) {
           master.client().call("BGREWRITEAOF");
         }
-        Map<String, String> expected = settled(master);
+        Map<String, String> expected = contentsAfterExpiry(master);
         Followers.awaitOffset(master, replica);
         requireSame("the replica in step " + step, replica, expected);
       }
       requireAllSent(writes);
 
-      Map<String, String> expected = settled(master);
+      Map<String, String> expected = contentsAfterExpiry(master);
       Followers.awaitOffset(master, delayed);
       delayed.client().call("MILLRACE", "APPLY", "CATCHUP");
       await()
@@ -162,7 +162,7 @@ public final class LaterWrites {
           sent.add(ONCE);
           wrapped(client, List.of("MILLRACE", "ONCE", session, ++sequence), later);
         }
-        case 5 -> copyInParts(client);
+        case 5 -> dumpAndRestore(client);
         default -> client.call(next(random.nextBoolean() ? later : common).toArray());
       }
     }
@@ -184,7 +184,7 @@ public final class LaterWrites {
    * Copies a hash with DUMP and RESTORE, and a Bloom filter with BF.SCANDUMP and BF.LOADCHUNK. A
    * command template cannot express this, because the second command needs the reply to the first.
    */
-  private void copyInParts(RespClient client) {
+  private void dumpAndRestore(RespClient client) {
     if (client.call("DUMP", "hash:" + random.nextInt(5)) instanceof byte[] payload) {
       client.call("RESTORE", "hash:" + random.nextInt(5), 0, payload, "REPLACE");
     }
@@ -200,7 +200,7 @@ public final class LaterWrites {
   }
 
   /** Waits until all short TTLs have expired, then returns the master's data. */
-  private static Map<String, String> settled(Peer master) throws InterruptedException {
+  private static Map<String, String> contentsAfterExpiry(Peer master) throws InterruptedException {
     Thread.sleep(2L * RandomArguments.SOON_MILLIS);
     // Wait for active expiry to delete the expired hash fields. Reads hide those fields, but the
     // digest still includes them.

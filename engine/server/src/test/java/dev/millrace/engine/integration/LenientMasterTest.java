@@ -35,40 +35,40 @@ class LenientMasterTest {
    *
    * @param writes commands separated by semicolons
    */
-  private record Form(LaterPeers master, String writes, String read, String expected) {}
+  private record Case(LaterPeers master, String writes, String read, String expected) {}
 
   private static final String HASH = "HSET K a 1 b 2;HPEXPIREAT K " + SOON + " FIELDS 1 a;";
   private static final String TIMES = "HPEXPIRETIME K FIELDS 2 a b";
-  private static final List<Form> FORMS =
+  private static final List<Case> CASES =
       List.of(
-          new Form(VALKEY_9, HASH + "HGETDEL K FIELD 1 a", "HKEYS K", "[b]"),
-          new Form(VALKEY_9, HASH + "HPERSIST K FIELD 1 a", TIMES, "[-1, -1]"),
+          new Case(VALKEY_9, HASH + "HGETDEL K FIELD 1 a", "HKEYS K", "[b]"),
+          new Case(VALKEY_9, HASH + "HPERSIST K FIELD 1 a", TIMES, "[-1, -1]"),
           hash("HPEXPIREAT K " + LATE + " XX GT FIELDS 2 a b", LATE),
           hash("HPEXPIREAT K " + LATE + " LT XX FIELDS 2 a b", SOON),
           hash("HSETEX K KEEPTTL KEEPTTL FIELDS 1 a 3", SOON),
           hash("HSETEX K PXAT " + SOON + " PXAT " + LATE + " FIELDS 1 a 3", LATE),
           hash("HSETEX K PXAT never PXAT " + LATE + " FIELDS 1 a 3", LATE),
           hash("HSETEX K PXAT\0x " + LATE + " FIELDS\0x 1 a 3", LATE),
-          new Form(REDIS_8, "MSETEX 1 K v EXAT 1 EXAT 4000000000", "PEXPIRETIME K", SOON),
-          new Form(REDIS_8, "MSETEX 1 K v PXAT\0x " + SOON, "PEXPIRETIME K", SOON),
-          new Form(REDIS_8, "RPUSH K a b;LSET K 4294967297 c", "LRANGE K 0 -1", "[a, c]"),
-          new Form(REDIS_8, "RPUSH K a;LINSERT K BEFORE\0x a b", "LRANGE K 0 -1", "[b, a]"),
-          new Form(REDIS_8, "ZADD K 1 a;ZADD K GT\0x 2 a", "ZSCORE K a", "2"),
-          new Form(REDIS_8, "SET K v NX\0x", "GET K", "v"));
+          new Case(REDIS_8, "MSETEX 1 K v EXAT 1 EXAT 4000000000", "PEXPIRETIME K", SOON),
+          new Case(REDIS_8, "MSETEX 1 K v PXAT\0x " + SOON, "PEXPIRETIME K", SOON),
+          new Case(REDIS_8, "RPUSH K a b;LSET K 4294967297 c", "LRANGE K 0 -1", "[a, c]"),
+          new Case(REDIS_8, "RPUSH K a;LINSERT K BEFORE\0x a b", "LRANGE K 0 -1", "[b, a]"),
+          new Case(REDIS_8, "ZADD K 1 a;ZADD K GT\0x 2 a", "ZSCORE K a", "2"),
+          new Case(REDIS_8, "SET K v NX\0x", "GET K", "v"));
 
-  private static Form hash(String write, String expiry) {
-    return new Form(VALKEY_9, HASH + write, TIMES, "[" + expiry + ", -1]");
+  private static Case hash(String write, String expiry) {
+    return new Case(VALKEY_9, HASH + write, TIMES, "[" + expiry + ", -1]");
   }
 
-  private static Object[] words(String command, Form form) {
-    return command.replaceAll("\\bK\\b", "key" + FORMS.indexOf(form)).split(" ", -1);
+  private static Object[] args(String command, Case testCase) {
+    return command.replaceAll("\\bK\\b", "key" + CASES.indexOf(testCase)).split(" ", -1);
   }
 
-  private static List<Object[]> writes(List<Form> forms) {
+  private static List<Object[]> writes(List<Case> cases) {
     List<Object[]> writes = new ArrayList<>();
-    for (Form form : forms) {
-      for (String command : form.writes.split(";", -1)) {
-        writes.add(words(command, form));
+    for (Case testCase : cases) {
+      for (String command : testCase.writes.split(";", -1)) {
+        writes.add(args(command, testCase));
       }
     }
     writes.add(new Object[] {"SET", "end", "1"});
@@ -83,9 +83,9 @@ class LenientMasterTest {
     assertThat(replica.info("replication")).doesNotContainKey("repl_stuck_reason");
   }
 
-  private static void assertApplied(RespClient client, List<Form> forms) {
-    for (Form form : forms) {
-      assertThat(client.text(words(form.read, form))).as(form.writes).isEqualTo(form.expected);
+  private static void assertApplied(RespClient client, List<Case> cases) {
+    for (Case testCase : cases) {
+      assertThat(client.text(args(testCase.read, testCase))).as(testCase.writes).isEqualTo(testCase.expected);
     }
   }
 
@@ -99,23 +99,23 @@ class LenientMasterTest {
     }
     try (ScriptedMaster master =
             ScriptedMaster.start(link -> {
-              link.shakeHands();
+              link.handshake();
               link.send("+FULLRESYNC " + "a".repeat(40) + " 0\r\n");
               link.sendDataset(emptyRdb);
               link.send(CommandRunner.encode("SELECT", "0"));
-              for (Object[] command : writes(FORMS)) {
+              for (Object[] command : writes(CASES)) {
                 link.send(CommandRunner.encode(propagated(command)));
               }
-              link.stay();
+              link.readUntilClosed();
             });
         InProcessServer replica = InProcessServer.start("--redis-version", version)) {
       replica.follow(master.port());
       awaitEnd(replica);
-      assertApplied(replica.client(), FORMS);
+      assertApplied(replica.client(), CASES);
 
       replica.stop();
       replica.restart();
-      assertApplied(replica.client(), FORMS);
+      assertApplied(replica.client(), CASES);
     }
   }
 
@@ -134,9 +134,9 @@ class LenientMasterTest {
   @Test
   void clientsShouldGetAnErrorForSyntaxThatOnlyAMasterMaySend() {
     try (InProcessServer server = InProcessServer.start("--redis-version", "7.4")) {
-      for (Form form : FORMS.stream().filter(each -> each.master == VALKEY_9).toList()) {
-        Object[] call = words(form.writes.substring(HASH.length()), form);
-        assertThat(server.client().wire(call)).as(form.writes).startsWith("-ERR");
+      for (Case testCase : CASES.stream().filter(each -> each.master == VALKEY_9).toList()) {
+        Object[] call = args(testCase.writes.substring(HASH.length()), testCase);
+        assertThat(server.client().wire(call)).as(testCase.writes).startsWith("-ERR");
       }
     }
   }
@@ -145,16 +145,16 @@ class LenientMasterTest {
   @ParameterizedTest
   @EnumSource(LaterPeers.class)
   void l5_aReplicaShouldEndUpWithTheSameDataAsItsStockMaster(LaterPeers peer) {
-    List<Form> forms = FORMS.stream().filter(form -> form.master == peer).toList();
+    List<Case> cases = CASES.stream().filter(testCase -> testCase.master == peer).toList();
     try (RealRedis master = peer.start("--repl-diskless-sync-delay", "0");
         InProcessServer replica = InProcessServer.start("--redis-version", "7.4")) {
       replica.follow(master.port());
       Followers.awaitLink(replica);
-      writes(forms).forEach(master.client()::text);
+      writes(cases).forEach(master.client()::text);
 
       awaitEnd(replica);
-      assertApplied(master.client(), forms);
-      assertApplied(replica.client(), forms);
+      assertApplied(master.client(), cases);
+      assertApplied(replica.client(), cases);
     }
   }
 }

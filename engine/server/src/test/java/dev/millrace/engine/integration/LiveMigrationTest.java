@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Timeout;
 class LiveMigrationTest {
   private static final int WRITES = 1500;
   private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};
-  private static final List<String> FORMS =
+  private static final List<String> TEMPLATES =
       """
       =3 HSETEX {hash} [FNX|FXX] [EX {sec}|PXAT {msat}|KEEPTTL] {pairs}
       =1 HGETEX {hash} (EX {sec}|PERSIST) {fields}
@@ -51,7 +51,7 @@ class LiveMigrationTest {
 
   private final SplittableRandom random = new SplittableRandom(1);
   private final RandomArguments arguments = new RandomArguments(random);
-  private final CommandGrammar grammar = new CommandGrammar(FORMS, _ -> true);
+  private final CommandGrammar grammar = new CommandGrammar(TEMPLATES, _ -> true);
   private final StreamLoad streams = new StreamLoad(1);
 
   @Test

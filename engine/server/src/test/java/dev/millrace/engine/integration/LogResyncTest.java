@@ -45,14 +45,14 @@ class LogResyncTest {
       try (SteadyWriter writer = SteadyWriter.start(master.port(), "counter", 300)) {
         long fullSyncs = master.infoNumber("stats", "sync_full");
         Signals.freeze(replica.processId());
-        Followers.cutLinks(master);
+        Followers.killLinks(master);
         Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
         // Wait, because AOF writes lag slightly behind the replies to clients.
         await().until(() -> master.infoNumber("replication", "log_segments") > 5);
         Signals.thaw(replica.processId());
         long atReturn = writer.acknowledged();
         await()
-            .atMost(Followers.PATIENCE)
+            .atMost(Followers.TIMEOUT)
             .until(() -> "up".equals(replica.infoField("replication", "master_link_status")));
         await().until(() -> writer.acknowledged() > atReturn + 100);
         assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(fullSyncs);
@@ -70,7 +70,7 @@ class LogResyncTest {
     try (InProcessServer master = InProcessServer.start(SMALL);
         RealRedis replica = Followers.stock(master.port())) {
       Traffic.set(master.port(), "old", 500, 1000, MEGABYTE);
-      Followers.takeAway(master, replica);
+      Followers.suspendAndDisconnect(master, replica);
       Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
       String id = master.infoField("replication", "master_replid");
       long offset = master.offset();
@@ -98,7 +98,7 @@ class LogResyncTest {
     try (LiveServer master = LiveServer.start(SMALL);
         RealRedis replica = Followers.stock(master.port())) {
       Traffic.set(master.port(), "old", 500, 1000, MEGABYTE);
-      Followers.takeAway(master, replica);
+      Followers.suspendAndDisconnect(master, replica);
       Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
       String id = master.infoField("replication", "master_replid");
       // Wait for the AOF write only. The page cache survives a kill of the process, so no fsync is
@@ -140,7 +140,7 @@ class LogResyncTest {
       Followers.awaitEqual(master, ahead, behind);
       long seen = master.offset();
       Signals.freeze(behind.processId());
-      Followers.cutLinks(master);
+      Followers.killLinks(master);
       Followers.awaitAttached(master, 1);
       Traffic.set(master.port(), "kept", 200, 1000, 200_000);
       master.client().text("SET", "lost", "on the master only");
@@ -200,7 +200,7 @@ class LogResyncTest {
                   .as(() -> master.info("replication").toString())
                   .isGreaterThan(demotions));
       assertThat(master.infoField("replication", "slave0")).contains("source=log");
-      assertThat(master.offset() - link.carriedBytes()).isGreaterThan(2 * burst);
+      assertThat(master.offset() - link.forwardedBytes()).isGreaterThan(2 * burst);
       link.speed(FAST);
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(fullSyncs);

@@ -34,9 +34,9 @@ class LongAbsenceTest {
 
   @Test
   void shouldSendAHundredMegabytesFromTheAofWithoutStallingWriters() throws Exception {
-    String processors = Signals.processors();
-    List<String> ends = List.of(processors.split("[-,]"));
-    long here = ProcessHandle.current().pid();
+    String cores = Signals.cpuList();
+    List<String> ends = List.of(cores.split("[-,]"));
+    long ownPid = ProcessHandle.current().pid();
     try (LiveServer master =
             LiveServer.startFast(
                 "--repl-backlog-size",
@@ -51,27 +51,27 @@ class LongAbsenceTest {
         Followers.awaitLink(replica);
         // Run the replica on its own core, as if it were on a separate host. Its CPU use then
         // cannot affect the latency measured on the master.
-        Signals.confine(replica.processId(), ends.getLast());
-        Signals.confine(master.processId(), ends.getFirst());
-        Signals.confine(here, ends.getFirst());
+        Signals.pinToCpus(replica.processId(), ends.getLast());
+        Signals.pinToCpus(master.processId(), ends.getFirst());
+        Signals.pinToCpus(ownPid, ends.getFirst());
         List<String> measured = new ArrayList<>();
         boolean unstalled = false;
         for (int round = 1; round <= ROUNDS && !unstalled; round++) {
           // Other load on the machine may spoil a latency measurement, so only one round has to
           // meet the latency limit. The resync must be correct in every round.
-          Round result = missAndReturn(master, replica, writer, round);
+          Round result = disconnectAndResync(master, replica, writer, round);
           measured.add(result.toString());
           unstalled = result.isUnstalled();
         }
         System.out.println(measured);
         assertThat(unstalled).as("p99 of the writers in %s", measured).isTrue();
-        writer.end();
+        writer.stop();
         Followers.awaitEqual(master, replica);
         assertThat(master.client().text("GET", "counter"))
             .isEqualTo(Long.toString(writer.acknowledged()));
       }
     } finally {
-      Signals.confine(here, processors);
+      Signals.pinToCpus(ownPid, cores);
     }
   }
 
@@ -82,11 +82,11 @@ class LongAbsenceTest {
       Traffic.set(master.port(), "key", KEYS, VALUE_BYTES, DATASET_BYTES);
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitLink(replica);
-        Followers.takeAway(master, replica);
+        Followers.suspendAndDisconnect(master, replica);
         // While the replica is away, restart the master twice: once cleanly and once after a crash.
         // A single resync then tests both cases.
-        missARestart(master, master::stop);
-        missARestart(master, master::kill);
+        writeAndRestart(master, master::stop);
+        writeAndRestart(master, master::kill);
 
         Signals.thaw(replica.processId());
         Followers.awaitEqual(master, replica);
@@ -99,28 +99,28 @@ class LongAbsenceTest {
     }
   }
 
-  private static void missARestart(LiveServer master, Runnable ending) {
+  private static void writeAndRestart(LiveServer master, Runnable stop) {
     Traffic.set(master.port(), "key", KEYS, VALUE_BYTES, MISSED_BYTES / 2);
     awaitQuiet(master);
-    ending.run();
+    stop.run();
     master.restart();
   }
 
-  private static Round missAndReturn(
+  private static Round disconnectAndResync(
       LiveServer master, RealRedis replica, SteadyWriter writer, int round)
       throws InterruptedException {
     long fullSyncs = master.infoNumber("stats", "sync_full");
     long partial = master.infoNumber("stats", "sync_partial_ok");
     long fromLog = master.infoNumber("replication", "repl_bytes_from_log");
     Signals.freeze(replica.processId());
-    Followers.cutLinks(master);
+    Followers.killLinks(master);
     Followers.awaitAttached(master, 0);
     Traffic.set(master.port(), "key", KEYS, VALUE_BYTES, MISSED_BYTES);
     awaitQuiet(master);
     List<Long> before = writer.percentiles(WINDOW_MILLIS, 10, () -> true);
 
     Signals.thaw(replica.processId());
-    List<Long> during = writer.percentiles(WINDOW_MILLIS, 3, () -> isFollowing(master));
+    List<Long> during = writer.percentiles(WINDOW_MILLIS, 3, () -> isServedFromBacklog(master));
 
     assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(fullSyncs);
     assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(partial + 1);
@@ -132,14 +132,14 @@ class LongAbsenceTest {
   /** Waits until fsyncs have nearly caught up and no AOF rewrite is running. */
   private static void awaitQuiet(LiveServer master) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() ->
             master.infoNumber("persistence", "aof_rewrite_in_progress") == 0
                 && master.offset() - master.infoNumber("replication", "log_durable_offset")
                     < MEGABYTE);
   }
 
-  private static boolean isFollowing(LiveServer master) {
+  private static boolean isServedFromBacklog(LiveServer master) {
     return master.info("replication").getOrDefault("slave0", "").contains("source=backlog");
   }
 

@@ -50,7 +50,7 @@ class LostMasterTest {
   void withoutSentinelTheReplicaShouldBecomeEmptyLikeItsMaster() {
     loseData();
 
-    await().atMost(Followers.PATIENCE).until(() -> keys().equals("0"));
+    await().atMost(Followers.TIMEOUT).until(() -> keys().equals("0"));
   }
 
   @Test
@@ -59,7 +59,7 @@ class LostMasterTest {
       sentinel.text("MILLRACE", "GUARD", "60000");
       loseData();
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .untilAsserted(() ->
               assertThat(replica.info("replication").get("master_link_down_reason"))
                   .contains("the master restarted without its data", "waiting for a Sentinel"));
@@ -67,7 +67,7 @@ class LostMasterTest {
 
       replica.client().text("REPLICAOF", "NO", "ONE");
       replica.client().text("REPLICAOF", "127.0.0.1", Integer.toString(master.port()));
-      await().atMost(Followers.PATIENCE).until(() -> keys().equals("0"));
+      await().atMost(Followers.TIMEOUT).until(() -> keys().equals("0"));
     }
   }
 

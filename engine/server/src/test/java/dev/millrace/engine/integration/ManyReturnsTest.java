@@ -31,7 +31,7 @@ class ManyReturnsTest {
    * Connects as a replica and starts a partial resync. The replication stream stays unread until
    * the caller reads it.
    */
-  private static RespClient returning(int port, String id) {
+  private static RespClient startResync(int port, String id) {
     // Use a small receive buffer, so that the master's transfer blocks until the test starts
     // reading.
     RespClient replica = RespClient.connect(port, RECEIVE_BUFFER_BYTES);
@@ -63,7 +63,7 @@ class ManyReturnsTest {
       String id = master.infoField("replication", "master_replid");
       try {
         for (int i = 0; i < REPLICAS; i++) {
-          replicas.add(returning(master.port(), id));
+          replicas.add(startResync(master.port(), id));
         }
         await()
             .atMost(Duration.ofSeconds(30))
@@ -78,9 +78,9 @@ class ManyReturnsTest {
         assertThat(master.client().text("SET", "meanwhile", "v")).isEqualTo("OK");
         assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(REPLICAS);
         // Drain the active transfers first, to free their threads for the queued replicas.
-        List<RespClient> inTurn = new ArrayList<>(replicas);
-        inTurn.sort((a, b) -> Boolean.compare(b.hasInput(), a.hasInput()));
-        List<Long> sums = inTurn.stream().map(replica -> read(replica, end)).toList();
+        List<RespClient> activeFirst = new ArrayList<>(replicas);
+        activeFirst.sort((a, b) -> Boolean.compare(b.hasInput(), a.hasInput()));
+        List<Long> sums = activeFirst.stream().map(replica -> read(replica, end)).toList();
         assertThat(sums.stream().distinct().count()).isEqualTo(1);
         assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(REPLICAS);
         assertThat(master.infoNumber("stats", "sync_full")).isZero();

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("server")
 class MasterRestartTest {
-  private static final String[] FOLLOWS = {"--replicaof", "127.0.0.1 " + ServerProcess.freePort()};
+  private static final String[] REPLICAOF_ARGS = {"--replicaof", "127.0.0.1 " + ServerProcess.freePort()};
 
   @TempDir private Path parent = Path.of("");
 
@@ -31,14 +31,14 @@ class MasterRestartTest {
   }
 
   /**
-   * Starts the master. It always uses the same port, which the replicas get from {@link #FOLLOWS}.
+   * Starts the master. It always uses the same port, which the replicas get from {@link #REPLICAOF_ARGS}.
    */
   private InProcessServer master() throws IOException {
-    return start("master", "--port", FOLLOWS[1].split(" ")[1]);
+    return start("master", "--port", REPLICAOF_ARGS[1].split(" ")[1]);
   }
 
   private static RealRedis stock() {
-    return RealRedis.start("--enable-debug-command", "yes", FOLLOWS[0], FOLLOWS[1]);
+    return RealRedis.start("--enable-debug-command", "yes", REPLICAOF_ARGS[0], REPLICAOF_ARGS[1]);
   }
 
   @Test
@@ -46,7 +46,7 @@ class MasterRestartTest {
   void l5_aReplicaShouldPartiallyResyncAfterMissingSeveralCleanRestarts() throws IOException {
     try (RealRedis stock = stock()) {
       try (InProcessServer master = master();
-          InProcessServer away = start("away", FOLLOWS)) {
+          InProcessServer away = start("away", REPLICAOF_ARGS)) {
         master.client().text("SET", "k", "0");
         Followers.awaitEqual(master, stock, away);
       }
@@ -60,7 +60,7 @@ class MasterRestartTest {
         }
       }
       try (InProcessServer master = master();
-          InProcessServer away = start("away", FOLLOWS)) {
+          InProcessServer away = start("away", REPLICAOF_ARGS)) {
         Followers.awaitEqual(master, stock, away);
         assertThat(master.infoNumber("stats", "sync_full")).isZero();
       }
@@ -78,7 +78,7 @@ class MasterRestartTest {
       }
       copy(log, backup);
       try (InProcessServer master = master();
-          InProcessServer ours = start("ours", FOLLOWS)) {
+          InProcessServer ours = start("ours", REPLICAOF_ARGS)) {
         Traffic.set(master.port(), "key", 20, 20, 2000);
         Followers.awaitEqual(master, stock, ours);
         Signals.freeze(stock.processId());
@@ -90,7 +90,7 @@ class MasterRestartTest {
         // then cannot reject their PSYNC just because the offset is too high.
         Traffic.set(master.port(), "other", 20, 20, 20_000);
         Signals.thaw(stock.processId());
-        try (InProcessServer ours = start("ours", FOLLOWS)) {
+        try (InProcessServer ours = start("ours", REPLICAOF_ARGS)) {
           Followers.awaitEqual(master, stock, ours);
           assertThat(master.infoNumber("stats", "sync_partial_ok")).isZero();
         }
@@ -101,7 +101,7 @@ class MasterRestartTest {
   @Test
   void l5_aRejoiningReplicaShouldDiscardWritesItAcceptedWhileStandalone() throws IOException {
     try (InProcessServer master = master()) {
-      try (InProcessServer replica = start("replica", FOLLOWS)) {
+      try (InProcessServer replica = start("replica", REPLICAOF_ARGS)) {
         master.client().text("SET", "k", "v");
         Followers.awaitEqual(master, replica);
       }
@@ -110,7 +110,7 @@ class MasterRestartTest {
       }
       master.client().text("SET", "k", "x");
       master.client().text("SET", "more", "than there");
-      try (InProcessServer replica = start("replica", FOLLOWS)) {
+      try (InProcessServer replica = start("replica", REPLICAOF_ARGS)) {
         Followers.awaitEqual(master, replica);
       }
     }

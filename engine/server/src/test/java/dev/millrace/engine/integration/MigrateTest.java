@@ -62,14 +62,14 @@ class MigrateTest {
     System.arraycopy(KEYS.toArray(), 0, command, head.length, KEYS.size());
     assertThat(client.wire(command)).isEqualTo("+OK\r\n");
     assertThat(client.call("DBSIZE")).isEqualTo(0L);
-    RespClient there = redis.client();
-    there.call("SELECT", "3");
-    assertThat(there.text("GET", "string")).isEqualTo("value");
-    assertThat((Long) there.call("PTTL", "string")).isBetween(4_000_000L, 5_000_000L);
-    assertThat(there.wire("LRANGE", "list", "0", "-1")).isEqualTo("*2\r\n$1\r\na\r\n$1\r\nb\r\n");
-    assertThat(there.text("HGET", "hash", "f")).isEqualTo("v");
-    assertThat(there.call("SCARD", "set")).isEqualTo(2L);
-    assertThat(there.text("ZSCORE", "zset", "m")).isEqualTo("1.5");
+    RespClient target = redis.client();
+    target.call("SELECT", "3");
+    assertThat(target.text("GET", "string")).isEqualTo("value");
+    assertThat((Long) target.call("PTTL", "string")).isBetween(4_000_000L, 5_000_000L);
+    assertThat(target.wire("LRANGE", "list", "0", "-1")).isEqualTo("*2\r\n$1\r\na\r\n$1\r\nb\r\n");
+    assertThat(target.text("HGET", "hash", "f")).isEqualTo("v");
+    assertThat(target.call("SCARD", "set")).isEqualTo(2L);
+    assertThat(target.text("ZSCORE", "zset", "m")).isEqualTo("1.5");
     assertThat(client.wire(command)).isEqualTo("+NOKEY\r\n");
   }
 
@@ -88,8 +88,8 @@ class MigrateTest {
 
   @Test
   void shouldKeepTheKeyWhenMigrationFails() {
-    String nobody = "1"; // a port nobody listens on
-    assertThat(client.wire("MIGRATE", "127.0.0.1", nobody, "string", "0", "500"))
+    String closedPort = "1"; // a port nobody listens on
+    assertThat(client.wire("MIGRATE", "127.0.0.1", closedPort, "string", "0", "500"))
         .isEqualTo("-IOERR error or timeout writing to target instance\r\n");
     assertThat(client.wire("MIGRATE", "127.0.0.1", port, "string", "99", "500"))
         .isEqualTo("-ERR Target instance replied with error: ERR DB index is out of range\r\n");
@@ -116,12 +116,12 @@ class MigrateTest {
 
   @Test
   void shouldReuseTheConnectionUntilTheTargetClosesIt() {
-    RespClient there = redis.client();
+    RespClient target = redis.client();
     long before = redis.infoNumber("stats", "total_connections_received");
     assertThat(client.text("MIGRATE", "127.0.0.1", port, "string", "0", "5000")).isEqualTo("OK");
     assertThat(client.text("MIGRATE", "127.0.0.1", port, "list", "0", "5000")).isEqualTo("OK");
     assertThat(redis.infoNumber("stats", "total_connections_received")).isEqualTo(before + 1);
-    there.call("CLIENT", "KILL", "TYPE", "normal");
+    target.call("CLIENT", "KILL", "TYPE", "normal");
     assertThat(client.text("MIGRATE", "127.0.0.1", port, "hash", "0", "5000")).isEqualTo("OK");
     assertThat(client.text("INFO", "stats")).contains("migrate_cached_sockets:1\r\n");
   }
@@ -163,13 +163,13 @@ class MigrateTest {
   void shouldTimeOutAndUnlockTheKeyWhenTheTargetStopsReading() throws Exception {
     client.call("CONFIG", "SET", "rdbcompression", "no");
     client.call("SETRANGE", "large", "30000000", "x");
-    try (ServerSocket deaf = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
+    try (ServerSocket stalledTarget = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
         ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
       Future<String> migration =
           send(
               threads,
-              List.of("MIGRATE", "127.0.0.1", "" + deaf.getLocalPort(), "large", "0", "300"));
-      try (Socket accepted = deaf.accept()) {
+              List.of("MIGRATE", "127.0.0.1", "" + stalledTarget.getLocalPort(), "large", "0", "300"));
+      try (Socket accepted = stalledTarget.accept()) {
         accepted.getOutputStream().write(new byte[] {'+', 'O', 'K', '\r', '\n'});
         assertThat(migration.get()).startsWith("-IOERR");
       }

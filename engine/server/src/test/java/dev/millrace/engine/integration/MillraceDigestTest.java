@@ -62,8 +62,8 @@ class MillraceDigestTest {
         ours.client().text("SADD", "large", "member:" + i);
         redis.client().text("SADD", "large", "member:" + i);
       }
-      Map<String, Object> told = digest(ours.client());
-      assertThat(told)
+      Map<String, Object> result = digest(ours.client());
+      assertThat(result)
           .containsEntry("digest", redis.digest())
           .containsEntry("digest", ours.digest())
           .containsEntry("keys", 13L)
@@ -149,20 +149,20 @@ class MillraceDigestTest {
         "XADD k 1-1 f v | XSETID k 5-0 | XSETID k 6-0"
       })
   void digestWithPartsShouldDetectDifferentTtlsAndStreamMetadata(
-      String first, String here, String there) throws Exception {
+      String first, String oneCommand, String otherCommand) throws Exception {
     try (InProcessServer one = InProcessServer.start(Files.createDirectory(in("one")));
         InProcessServer other = InProcessServer.start(Files.createDirectory(in("other")))) {
-      List.of(first, here).forEach(command -> one.client().text((Object[]) command.split(" ")));
-      List.of(first, there).forEach(command -> other.client().text((Object[]) command.split(" ")));
+      List.of(first, oneCommand).forEach(command -> one.client().text((Object[]) command.split(" ")));
+      List.of(first, otherCommand).forEach(command -> other.client().text((Object[]) command.split(" ")));
 
       Map<String, Object> ofOne = digest(one.client(), "PARTS");
       Map<String, Object> ofOther = digest(other.client(), "PARTS");
       assertThat(ofOne.get("digest")).isEqualTo(ofOther.get("digest"));
       assertThat(pairs(ofOne.get("parts"))).isNotEqualTo(pairs(ofOther.get("parts")));
 
-      String again = there.replace("XGROUP CREATE k g", "XGROUP SETID k g");
+      String again = otherCommand.replace("XGROUP CREATE k g", "XGROUP SETID k g");
       one.client().text((Object[]) again.split(" "));
-      boolean same = !there.contains("CREATE k h");
+      boolean same = !otherCommand.contains("CREATE k h");
       assertThat(
               pairs(digest(one.client(), "PARTS").get("parts")).equals(pairs(ofOther.get("parts"))))
           .isEqualTo(same);

@@ -39,7 +39,7 @@ class PromptWaitTest {
       RespClient client = master.client();
       // Retry, to tolerate temporary slowness of the machine.
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .untilAsserted(() ->
               assertThat(medianNanos(client, "v".repeat(10_000)))
                   .isLessThan(medianNanos(client, "v") + DELAY_NANOS));

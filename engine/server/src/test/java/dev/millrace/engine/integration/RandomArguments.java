@@ -34,14 +34,14 @@ final class RandomArguments {
    * lists. Some commands need exactly such a value. On any other value their replies would be
    * unordered or random, and could not be compared.
    */
-  private static final List<String> ALWAYS_OF_A_KIND = List.of("lex", "seq");
+  private static final List<String> FIXED_TYPE_PREFIXES = List.of("lex", "seq");
 
   /**
-   * Returns whether the argument is a key with one of the prefixes in {@link #ALWAYS_OF_A_KIND}.
+   * Returns whether the argument is a key with one of the prefixes in {@link #FIXED_TYPE_PREFIXES}.
    * The caller must not replace such a key with a random argument.
    */
-  static boolean isAlwaysOfAKind(Object argument) {
-    return ALWAYS_OF_A_KIND.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));
+  static boolean isFixedTypeKey(Object argument) {
+    return FIXED_TYPE_PREFIXES.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));
   }
 
   private static final String[] EDGES = {
@@ -88,7 +88,7 @@ final class RandomArguments {
   private final RandomGenerator random;
   private int lastKeys;
   private long streamMillis = 1;
-  private int moments;
+  private int ttlCount;
 
   RandomArguments(RandomGenerator random) {
     this.random = random;
@@ -181,7 +181,7 @@ final class RandomArguments {
   }
 
   private String key(String kind) {
-    boolean wrong = !ALWAYS_OF_A_KIND.contains(kind) && chance(WRONG_KIND);
+    boolean wrong = !FIXED_TYPE_PREFIXES.contains(kind) && chance(WRONG_KIND);
     String of = wrong ? KINDS[random.nextInt(KINDS.length)] : kind;
     return of + ":" + random.nextInt(KEYS_PER_KIND);
   }
@@ -246,7 +246,7 @@ final class RandomArguments {
    * negative TTL.
    */
   private long secondsToLive() {
-    return chance(40) ? -random.nextInt(3) : 100_000 + 100_000L * (moments++ % 5000);
+    return chance(40) ? -random.nextInt(3) : 100_000 + 100_000L * (ttlCount++ % 5000);
   }
 
   private byte[] bytes(int length) {

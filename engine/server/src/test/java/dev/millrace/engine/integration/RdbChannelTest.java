@@ -38,7 +38,7 @@ class RdbChannelTest {
   @TempDir Path directory;
 
   @BeforeAll
-  static void takeADataset(@TempDir Path directory) {
+  static void createRdb(@TempDir Path directory) {
     try (InProcessServer source = InProcessServer.start(directory)) {
       source.client().text("SET", "base", "0");
       source.client().text("SET", "counter", "100");
@@ -75,7 +75,7 @@ class RdbChannelTest {
         await().atMost(TIMEOUT).until(() -> isUp(replica));
         long atSync = writer.acknowledged();
         await().atMost(TIMEOUT).until(() -> writer.acknowledged() > atSync + 100);
-        writer.end();
+        writer.stop();
       }
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
@@ -116,12 +116,12 @@ class RdbChannelTest {
       assertThat(
               first.text("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "rdb-channel-repl"))
           .isEqualTo("OK");
-      String[] invitation = first.text("PSYNC", "?", "-1").split(" ");
-      assertThat(invitation[0]).isEqualTo("RDBCHANNELSYNC");
+      String[] channelReply = first.text("PSYNC", "?", "-1").split(" ");
+      assertThat(channelReply[0]).isEqualTo("RDBCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
         assertThat(second.call("REPLCONF", "rdb-channel", "1", "main-ch-client-id", "999999"))
             .isEqualTo(new RespError("ERR Unrecognized RDB client id: 999999"));
-        assertThat(second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", invitation[1]))
+        assertThat(second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", channelReply[1]))
             .isEqualTo("OK");
         String[] answer = second.text("PSYNC", "?", "-1").split(" ");
         assertThat(answer).hasSize(3);
@@ -195,11 +195,11 @@ class RdbChannelTest {
       assertThat(replica.client().text("GET", "base")).isEqualTo("0");
       assertThat(isUp(replica)).isTrue();
       assertThat(directory.toFile().list()).noneMatch(name -> name.startsWith("temp-"));
-      assertThat(master.asked())
+      assertThat(master.received())
           .contains(
               "REPLCONF capa eof capa psync2 capa rdb-channel-repl capa dual-channel capa resume-base")
           .contains("REPLCONF capa eof", "REPLCONF rdb-channel 1 main-ch-client-id 77");
-      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
+      assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
     }
   }
 
@@ -209,23 +209,23 @@ class RdbChannelTest {
     try (ScriptedMaster master =
             ScriptedMaster.start(
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("+RDBCHANNELSYNC 77\r\n");
                   link.send("\n*2\r\n$4\r\nINCR\r\n$7\r\ncounter\r\n");
                   hold.await();
                 },
                 base(hold),
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("+CONTINUE\r\n");
-                  link.stay();
+                  link.readUntilClosed();
                 });
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 2);
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
       hold.countDown();
-      await().atMost(TIMEOUT).until(() -> master.syncsAsked().size() == 3);
-      assertThat(master.syncsAsked().get(2)).isEqualTo("PSYNC " + ID + " " + (OFFSET + 27 + 1));
+      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 3);
+      assertThat(master.syncRequests().get(2)).isEqualTo("PSYNC " + ID + " " + (OFFSET + 27 + 1));
       await().atMost(TIMEOUT).until(() -> isUp(replica));
       assertThat(replica.client().text("GET", "counter")).isEqualTo("101");
       assertThat(replica.offset()).isEqualTo(OFFSET + 27);
@@ -240,7 +240,7 @@ class RdbChannelTest {
             ScriptedMaster.start(
                 streaming(new AtomicLong(), 10),
                 link -> {
-                  link.shakeHands();
+                  link.handshake();
                   link.send("+FULLRESYNC " + ID + " " + OFFSET + "\r\n$1000\r\nREDIS");
                 },
                 streaming(sent, 10),
@@ -260,7 +260,7 @@ class RdbChannelTest {
    */
   private static ScriptedMaster.Script streaming(AtomicLong sent, int increments) {
     return link -> {
-      link.shakeHands();
+      link.handshake();
       link.send("+RDBCHANNELSYNC 77\r\n");
       byte[] increment =
           "*2\r\n$4\r\nINCR\r\n$7\r\ncounter\r\n".getBytes(StandardCharsets.US_ASCII);
@@ -270,7 +270,7 @@ class RdbChannelTest {
       }
       sent.set(batch.size());
       link.send(batch.toByteArray());
-      link.stay();
+      link.readUntilClosed();
     };
   }
 
@@ -281,13 +281,13 @@ class RdbChannelTest {
   private static ScriptedMaster.Script base(CountDownLatch hold) {
     return link -> {
       String mark = "m".repeat(40);
-      link.shakeHands();
+      link.handshake();
       link.send("+FULLRESYNC " + ID + " " + OFFSET + "\r\n");
       hold.await();
       link.send("$EOF:" + mark + "\r\n");
       link.send(dataset);
       link.send(mark);
-      link.stay();
+      link.readUntilClosed();
     };
   }
 

@@ -88,10 +88,10 @@ class RedissonTest {
     RAtomicLong inside = one.getAtomicLong("inside");
     RAtomicLong done = one.getAtomicLong("done");
     try (ExecutorService threads = Executors.newFixedThreadPool(THREADS)) {
-      List<Future<Long>> most = new ArrayList<>();
+      List<Future<Long>> maxima = new ArrayList<>();
       for (int i = 0; i < THREADS; i++) {
         RLock lock = (i % 2 == 0 ? one : other).getLock("lock");
-        most.add(
+        maxima.add(
             threads.submit(() -> {
               long highest = 0;
               for (int round = 0; round < ROUNDS; round++) {
@@ -107,7 +107,7 @@ class RedissonTest {
               return highest;
             }));
       }
-      for (Future<Long> highest : most) {
+      for (Future<Long> highest : maxima) {
         assertThat(highest.get(120, TimeUnit.SECONDS)).isEqualTo(1);
       }
     }
@@ -191,9 +191,9 @@ class RedissonTest {
         });
     queue.offer("job");
     assertThat(waiting.get(20, TimeUnit.SECONDS)).isEqualTo("job");
-    LinkedBlockingQueue<String> heard = new LinkedBlockingQueue<>();
-    redisson.getTopic("news").addListener(String.class, (channel, text) -> heard.add(text));
+    LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
+    redisson.getTopic("news").addListener(String.class, (channel, text) -> received.add(text));
     assertThat(redisson.getTopic("news").publish("hello")).isEqualTo(1);
-    assertThat(heard.poll(10, TimeUnit.SECONDS)).isEqualTo("hello");
+    assertThat(received.poll(10, TimeUnit.SECONDS)).isEqualTo("hello");
   }
 }

@@ -116,7 +116,7 @@ class RejoinTest {
    * Simulates a failover that loses writes. Syncs the replica, breaks its link, runs the given
    * writes on the old master, and then promotes the replica.
    */
-  private static void promoteWithout(Peer old, SlowLink link, Peer next, Runnable missed) {
+  private static void failOverLosingWrites(Peer old, SlowLink link, Peer next, Runnable missed) {
     next.follow(link.port());
     Followers.awaitOffset(old, next);
     link.failAfter(0);
@@ -146,7 +146,7 @@ class RejoinTest {
       client.text("HINCRBY", "hash", "f", "4");
       client.text("EXEC");
       client.text("FUNCTION", "LOAD", "REPLACE", LIBRARY.formatted("'shared'"));
-      promoteWithout(
+      failOverLosingWrites(
           old,
           link,
           next,
@@ -183,7 +183,7 @@ class RejoinTest {
       chained.follow(first.port());
       third.follow(first.port());
       Followers.awaitEqual(first, chained, third);
-      promoteWithout(first, link, second, () -> write(first, "lost", 5));
+      failOverLosingWrites(first, link, second, () -> write(first, "lost", 5));
       Followers.awaitEqual(first, chained, third);
       // The third server is ahead of the promoted replica.
       third.follow(second.port());
@@ -196,17 +196,17 @@ class RejoinTest {
         other.follow(next.port());
         Followers.awaitEqual(next, other);
       }
-      long copies = third.infoNumber("stats", "sync_full");
-      long copiesOfFirst = first.infoNumber("stats", "sync_full");
+      long fullSyncs = third.infoNumber("stats", "sync_full");
+      long firstFullSyncs = first.infoNumber("stats", "sync_full");
 
       // The first server has writes that the new master lacks, and so does the replica chained to
       // it. The first server and its replica must therefore both roll back.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
-      assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(copies);
+      assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(fullSyncs);
       assertThat(first.infoNumber("stats", "sync_full"))
           .as(() -> resyncs(first))
-          .isEqualTo(copiesOfFirst);
+          .isEqualTo(firstFullSyncs);
       assertThat(chained.infoNumber("replication", "last_rollback_bytes_given_up")).isPositive();
     }
   }
@@ -219,13 +219,13 @@ class RejoinTest {
   @CsvSource({"1gb,0,", "0,1,no base from before the divergence point is retained"})
   @Tag("long")
   void aRewriteAfterDivergenceShouldNotPreventRollback(
-      String retention, long copies, String reason) {
+      String retention, long fullSyncs, String reason) {
     try (LiveServer old =
             LiveServer.start("--appendonly", "yes", "--aof-retention-size", retention);
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer next = InProcessServer.start()) {
       write(old, "before", KEYS);
-      promoteWithout(
+      failOverLosingWrites(
           old,
           link,
           next,
@@ -237,7 +237,7 @@ class RejoinTest {
           });
       old.follow(next.port());
       Followers.awaitEqual(next, old);
-      assertThat(next.infoNumber("stats", "sync_full")).as(old::log).isEqualTo(copies);
+      assertThat(next.infoNumber("stats", "sync_full")).as(old::log).isEqualTo(fullSyncs);
       if (reason != null) {
         assertThat(old.log()).contains(reason);
       }
@@ -252,7 +252,7 @@ class RejoinTest {
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer next = InProcessServer.start()) {
       write(old, "before", KEYS);
-      promoteWithout(old, link, next, () -> write(old, "lost", 5));
+      failOverLosingWrites(old, link, next, () -> write(old, "lost", 5));
       next.client()
           .text("ACL", "SETUSER", "replica", "on", ">secret", "+ping", "+psync", "+replconf");
       old.follow(next.port());
@@ -272,7 +272,7 @@ class RejoinTest {
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer next = InProcessServer.start()) {
       write(old, "before", KEYS);
-      promoteWithout(old, link, next, () -> write(old, "lost", 5));
+      failOverLosingWrites(old, link, next, () -> write(old, "lost", 5));
       old.client().text("CONFIG", "SET", "key-load-delay", "10000");
       old.follow(next.port());
       await().until(() -> old.infoNumber("replication", "master_rollback_in_progress") == 1);
@@ -290,7 +290,7 @@ class RejoinTest {
         SlowLink link = SlowLink.to(old.port(), FAST);
         InProcessServer next = InProcessServer.start()) {
       write(old, "before", KEYS);
-      promoteWithout(old, link, next, () -> write(old, "lost", 5));
+      failOverLosingWrites(old, link, next, () -> write(old, "lost", 5));
       old.client().text("CONFIG", "SET", "key-load-delay", "10000");
       old.follow(next.port());
       await().until(() -> old.infoNumber("replication", "master_rollback_in_progress") == 1);

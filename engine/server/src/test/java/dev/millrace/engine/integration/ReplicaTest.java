@@ -165,16 +165,16 @@ class ReplicaTest {
       assertThat(client.call("WAIT", "1", "10000")).isEqualTo(1L);
       assertThat(replica.infoNumber("stats", "unexpected_error_replies")).isEqualTo(3);
       assertThat(replica.infoNumber("stats", "total_net_repl_input_bytes")).isGreaterThan(200);
-      String beginning = "== CRITICAL == This replica is sending an error to its master: ";
+      String prefix = "== CRITICAL == This replica is sending an error to its master: ";
       assertThat(replica.log())
           .contains(
-              beginning
+              prefix
                   + "'-WRONGTYPE Operation against a key holding the wrong kind of value' after"
                   + " processing the command 'lpush'",
-              beginning
+              prefix
                   + "'wrong number of arguments for 'client|kill' command' after processing the"
                   + " command 'client|kill'",
-              beginning
+              prefix
                   + "'value is not an integer or out of range' after processing the command"
                   + " 'incr'");
 
@@ -192,33 +192,33 @@ class ReplicaTest {
   @ValueSource(strings = {"0", "60"})
   @Tag("long")
   void shouldStopReplicatingAtAnUnknownCommand(String delay, @TempDir Path directory) {
-    String passedOver =
+    String ignored =
         "*6\r\n$7\r\nCLUSTER\r\n$7\r\nSETSLOT\r\n$1\r\n1\r\n$4\r\nNODE\r\n$1\r\nx\r\n$1\r\ny\r\n";
-    String known = passedOver + "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
+    String known = ignored + "*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
     String stream = known + "*2\r\n$7\r\nFROMNOW\r\n$1\r\nn\r\n*2\r\n$4\r\nINCR\r\n$1\r\nn\r\n";
-    ScriptedMaster.Script goesOn =
+    ScriptedMaster.Script partialResync =
         link -> {
-          link.shakeHands();
+          link.handshake();
           link.send("+CONTINUE\r\n" + stream.substring(known.length()));
-          link.stay();
+          link.readUntilClosed();
         };
     try (InProcessServer replica =
         InProcessServer.start(directory, "--appendonly", "yes", "--repl-apply-delay", delay)) {
-      byte[] nothing = datasetOf(replica);
+      byte[] emptyRdb = datasetOf(replica);
       try (ScriptedMaster master =
           ScriptedMaster.start(
               link -> {
-                link.shakeHands();
+                link.handshake();
                 link.send("+FULLRESYNC " + "a".repeat(40) + " 1000\r\n");
-                link.sendDataset(nothing);
+                link.sendDataset(emptyRdb);
                 link.send(stream);
-                link.stay();
+                link.readUntilClosed();
               },
-              goesOn,
-              goesOn)) {
+              partialResync,
+              partialResync)) {
         replica.follow(master.port());
-        await().atMost(Followers.PATIENCE).until(() -> master.syncsAsked().size() >= 3);
-        assertThat(master.syncsAsked().get(2)).endsWith(" " + (1000 + known.length() + 1));
+        await().atMost(Followers.TIMEOUT).until(() -> master.syncRequests().size() >= 3);
+        assertThat(master.syncRequests().get(2)).endsWith(" " + (1000 + known.length() + 1));
         assertThat(replica.info("replication"))
             .containsEntry(
                 "master_link_down_reason",
@@ -432,7 +432,7 @@ class ReplicaTest {
           master.client().text("SET", "k" + i, "v".repeat(1000 + cut));
         }
         master.client().text("EXEC");
-        Followers.cutLinks(master);
+        Followers.killLinks(master);
       }
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(fullSyncs);

@@ -40,10 +40,10 @@ final class ReplicationChain implements AutoCloseable {
       return fullSyncsBeforeRestart + server.infoNumber("stats", "sync_full");
     }
 
-    private void restart(boolean inOrder, String... more) {
+    private void restart(boolean graceful, String... more) {
       LiveServer millrace = (LiveServer) server;
       fullSyncsBeforeRestart = fullSyncs();
-      if (inOrder) {
+      if (graceful) {
         millrace.stop();
       } else {
         millrace.kill();
@@ -102,13 +102,13 @@ final class ReplicationChain implements AutoCloseable {
   }
 
   /** Shuts down or kills a Millrace server, then restarts it in the same role. */
-  void restart(Node node, boolean inOrder) {
-    int place = nodes.indexOf(node);
-    if (place == 0) {
-      node.restart(inOrder);
+  void restart(Node node, boolean graceful) {
+    int index = nodes.indexOf(node);
+    if (index == 0) {
+      node.restart(graceful);
     } else {
-      int port = nodes.get(place - 1).link.port();
-      node.restart(inOrder, "--replicaof", "127.0.0.1", Integer.toString(port));
+      int port = nodes.get(index - 1).link.port();
+      node.restart(graceful, "--replicaof", "127.0.0.1", Integer.toString(port));
     }
   }
 
@@ -154,15 +154,15 @@ final class ReplicationChain implements AutoCloseable {
 
   /** Returns the server log lines about resyncs. */
   String resyncs() {
-    StringBuilder said = new StringBuilder();
+    StringBuilder lines = new StringBuilder();
     for (Node node : nodes) {
       String log = node.server.log();
-      said.append("\n").append(node.server.port()).append(":\n");
+      lines.append("\n").append(node.server.port()).append(":\n");
       log.lines()
           .filter(line -> line.matches("(?i).*(resync|psync|full sync|history|following).*"))
-          .forEach(line -> said.append(line).append('\n'));
+          .forEach(line -> lines.append(line).append('\n'));
     }
-    return said.toString();
+    return lines.toString();
   }
 
   /** Waits until all servers reach the same offset, then compares their datasets. */
@@ -186,7 +186,7 @@ final class ReplicationChain implements AutoCloseable {
       }
       long offset = millrace.offset();
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() -> millrace.infoNumber("replication", "log_written_offset") >= offset);
       Path log = millrace.logDirectory();
       // The AOF may have grown since the offset was read, because an expiring key appends a DEL.

@@ -44,15 +44,15 @@ class ReplicationRoundsTest {
   void shouldRecoverFromFaultsWithoutFullSyncs(String kinds) throws Exception {
     try (ReplicationChain chain = new ReplicationChain(kinds, AMPLE_BACKLOG)) {
       for (int round = 1; round <= ROUNDS; round++) {
-        String what =
+        String label =
             kinds + ", seed " + SEED + ", round " + round + ": " + playRound(chain, round);
         try {
           chain.awaitEqual();
         } catch (RuntimeException | AssertionError e) {
-          throw new AssertionError(what + chain.resyncs(), e);
+          throw new AssertionError(label + chain.resyncs(), e);
         }
         assertThat(chain.fullSyncs())
-            .as(() -> what + chain.resyncs())
+            .as(() -> label + chain.resyncs())
             .isEqualTo(INITIAL_FULL_SYNCS);
       }
       chain.compareLogs();
@@ -89,7 +89,7 @@ class ReplicationRoundsTest {
         master.link.failAfter(after);
         int missed = random.nextInt(BYTES_MAX);
         write(chain, round, after + missed);
-        master.link.mend();
+        master.link.heal();
         yield "the link failed after " + after + " bytes";
       }
       case 3 -> {

@@ -62,7 +62,7 @@ class ReplicationTest {
         try (RawReplica replica = RawReplica.psync(master.port())) {
           Followers.awaitAttached(master, 1);
           replica.acknowledge();
-          replica.say(command);
+          replica.sendInline(command);
           await().until(() -> master.infoField("replication", "connected_slaves").equals("0"));
           assertThat(replica.stream()).as(command).isEmpty();
         }
@@ -83,7 +83,7 @@ class ReplicationTest {
       long fullSyncs = master.infoNumber("stats", "sync_full");
       long fromLog = master.infoNumber("replication", "repl_bytes_from_log");
       for (int cut = 1; cut <= 3; cut++) {
-        Followers.cutLinks(master);
+        Followers.killLinks(master);
         Traffic.set(master.port(), "cut" + cut, 50, 500, 50 * 500);
         Followers.awaitEqual(master, replica);
         assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(cut);
@@ -96,15 +96,15 @@ class ReplicationTest {
   @Test
   void replconfAloneShouldNotTurnAClientIntoAReplica(@TempDir Path directory) {
     try (Conversation talk = new Conversation(directory, 1)) {
-      talk.say(0, "REPLCONF", "listening-port", "1234", "capa", "eof", "capa", "psync2");
-      talk.say(0, "REPLCONF", "rdb-only", "1");
-      talk.say(0, "SET", "k", "v");
-      assertThat(talk.say(0, "GET", "k")).contains("v");
-      talk.say(0, "CLIENT", "KILL", "TYPE", "replica");
-      talk.say(0, "SUBSCRIBE", "news");
-      talk.say(0, "PUBLISH", "news", "1");
-      talk.say(0, "RESET");
-      talk.say(0, "GET", "k");
+      talk.call(0, "REPLCONF", "listening-port", "1234", "capa", "eof", "capa", "psync2");
+      talk.call(0, "REPLCONF", "rdb-only", "1");
+      talk.call(0, "SET", "k", "v");
+      assertThat(talk.call(0, "GET", "k")).contains("v");
+      talk.call(0, "CLIENT", "KILL", "TYPE", "replica");
+      talk.call(0, "SUBSCRIBE", "news");
+      talk.call(0, "PUBLISH", "news", "1");
+      talk.call(0, "RESET");
+      talk.call(0, "GET", "k");
     }
   }
 
@@ -153,7 +153,7 @@ class ReplicationTest {
           SteadyWriter writer = SteadyWriter.start(master.port(), "counter", 200)) {
         Followers.awaitAttached(master, 3);
         await()
-            .atMost(Followers.PATIENCE)
+            .atMost(Followers.TIMEOUT)
             .until(() -> master.info("replication").toString().split("state=online").length == 4);
         assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(3);
         assertThat(master.log()).containsOnlyOnce("AOF base at offset");
@@ -162,7 +162,7 @@ class ReplicationTest {
             .untilAsserted(() ->
                 assertThat(master.infoNumber("replication", "repl_bytes_from_base"))
                     .isEqualTo(3 * base));
-        writer.end();
+        writer.stop();
         Followers.awaitEqual(master, first, second, third);
       }
     }

@@ -12,7 +12,7 @@ import java.util.List;
  */
 final class Replies {
   /** Tolerance when comparing timestamps from two servers. */
-  private static final long CLOCK_MILLIS = 60_000;
+  private static final long CLOCK_TOLERANCE_MILLIS = 60_000;
 
   /**
    * XINFO fields to ignore in comparisons. They describe a stream's internal tree, which differs
@@ -36,7 +36,7 @@ final class Replies {
       case SAME -> false;
       case ANY_ORDER -> new Replies(our).sorted().equals(new Replies(their).sorted());
       case SHAPE -> shape(our).equals(shape(their));
-      case BUT_FOR_TIMES -> alike(new Replies(our).flat(), new Replies(their).flat());
+      case BUT_FOR_TIMES -> sameButForTimes(new Replies(our).flat(), new Replies(their).flat());
     };
   }
 
@@ -47,21 +47,21 @@ final class Replies {
         : text.substring(0, text.indexOf('\r'));
   }
 
-  private static boolean alike(List<String> our, List<String> their) {
+  private static boolean sameButForTimes(List<String> our, List<String> their) {
     if (our.size() != their.size()) {
       return false;
     }
     for (int i = 0; i < our.size(); i++) {
       String a = our.get(i);
       String b = their.get(i);
-      if (a.equals(b) || i > 0 && IMPLEMENTATION_FIELDS.contains(a(our.get(i - 1)))) {
+      if (a.equals(b) || i > 0 && IMPLEMENTATION_FIELDS.contains(withoutBulkPrefix(our.get(i - 1)))) {
         continue;
       }
       boolean times =
           a.startsWith(":")
               && b.startsWith(":")
               && Math.abs(Long.parseLong(a.substring(1)) - Long.parseLong(b.substring(1)))
-                  < CLOCK_MILLIS;
+                  < CLOCK_TOLERANCE_MILLIS;
       if (!times) {
         return false;
       }
@@ -69,7 +69,7 @@ final class Replies {
     return true;
   }
 
-  private static String a(String item) {
+  private static String withoutBulkPrefix(String item) {
     return item.startsWith("$") ? item.substring(1) : item;
   }
 

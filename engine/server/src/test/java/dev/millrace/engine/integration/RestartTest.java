@@ -305,15 +305,15 @@ class RestartTest {
     }
     byte[] before = Files.readAllBytes(segment);
     overwrite(segment, before.length / 2, "garbage!");
-    byte[] damaged = Files.readAllBytes(segment);
+    byte[] corrupt = Files.readAllBytes(segment);
 
-    String said = LiveServer.refusal(directory, SMALL);
+    String error = LiveServer.startupFailure(directory, SMALL);
 
-    assertThat(said).contains("The AOF is corrupt", segment.getFileName().toString(), "offset");
-    assertThat(Files.readAllBytes(segment)).as("nothing is changed").isEqualTo(damaged);
+    assertThat(error).contains("The AOF is corrupt", segment.getFileName().toString(), "offset");
+    assertThat(Files.readAllBytes(segment)).as("nothing is changed").isEqualTo(corrupt);
     Files.write(segment, before);
-    try (InProcessServer mended = InProcessServer.start(directory, SMALL)) {
-      assertThat(mended.client().text("GET", "counter")).isEqualTo("1");
+    try (InProcessServer repaired = InProcessServer.start(directory, SMALL)) {
+      assertThat(repaired.client().text("GET", "counter")).isEqualTo("1");
     }
   }
 
@@ -363,7 +363,7 @@ class RestartTest {
   private static void rewriteAof(Peer server) {
     server.client().text("BGREWRITEAOF");
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
     assertThat(server.infoField("persistence", "aof_last_bgrewrite_status")).isEqualTo("ok");
   }

@@ -55,7 +55,7 @@ class ResumedFullSyncTest {
     return own(InProcessServer.start(Files.createDirectory(root.resolve(name)), arguments));
   }
 
-  private static String[] words(String text) {
+  private static String[] args(String text) {
     return text.isEmpty() ? new String[0] : text.split(" ", -1);
   }
 
@@ -87,12 +87,12 @@ class ResumedFullSyncTest {
     master.client().text("INCR", "breaks");
     breakAfter(link, BASE_BYTES / 3, replica);
     master.client().text("INCR", "breaks");
-    link.mend();
+    link.heal();
 
     Followers.awaitEqual(master, replica);
     assertThat(fullSyncs(master)).isEqualTo(1);
     assertThat(resumptions(master)).isEqualTo(2);
-    assertThat(link.carriedBytes()).isLessThan(BASE_BYTES * 4L / 3);
+    assertThat(link.forwardedBytes()).isLessThan(BASE_BYTES * 4L / 3);
   }
 
   @Test
@@ -125,9 +125,9 @@ class ResumedFullSyncTest {
     "--repl-compression zstd,--repl-compression zstd --repl-rdb-channel no",
     "'',--repl-apply-delay 1"
   })
-  void aFullSyncResumesInEveryConfiguration(String ofMaster, String ofReplica) throws IOException {
-    InProcessServer master = start("master", words(ofMaster));
-    InProcessServer replica = start("replica", words(ofReplica));
+  void aFullSyncResumesInEveryConfiguration(String masterOptions, String replicaOptions) throws IOException {
+    InProcessServer master = start("master", args(masterOptions));
+    InProcessServer replica = start("replica", args(replicaOptions));
     replica.client().text("SET", "old", "data");
 
     syncThroughTwoBreaks(master, fill(master), replica);
@@ -139,10 +139,10 @@ class ResumedFullSyncTest {
     Certificates certificates = new Certificates(root.resolve("certificates"));
     int port = ServerProcess.freePort();
     InProcessServer master =
-        start("master", certificates.serving(port, "--tls-replication", "yes"));
+        start("master", certificates.serverArguments(port, "--tls-replication", "yes"));
     InProcessServer replica =
         start(
-            "replica", certificates.serving(ServerProcess.freePort(), "--tls-replication", "yes"));
+            "replica", certificates.serverArguments(ServerProcess.freePort(), "--tls-replication", "yes"));
     Traffic.set(master.port(), "key", Integer.MAX_VALUE, 1000, BASE_BYTES);
 
     syncThroughTwoBreaks(master, own(SlowLink.to(port, FAST)), replica);
@@ -161,7 +161,7 @@ class ResumedFullSyncTest {
     beginAndBreak(link, BASE_BYTES / 2, last);
     master.client().text("SELECT", "3");
     master.client().text("INCR", "breaks");
-    link.mend();
+    link.heal();
 
     Followers.awaitEqual(master, middle, last);
     assertThat(fullSyncs(middle)).isEqualTo(1);
@@ -187,12 +187,12 @@ class ResumedFullSyncTest {
     replica.stop();
     master.restart();
     writePeak(master);
-    link.mend();
+    link.heal();
     replica.restart("--replicaof", "127.0.0.1", Integer.toString(link.port()));
 
     Followers.awaitEqual(master, replica);
     assertThat(fullSyncs(master)).isZero();
-    assertThat(link.carriedBytes()).isLessThan(BASE_BYTES * 3L / 2);
+    assertThat(link.forwardedBytes()).isLessThan(BASE_BYTES * 3L / 2);
     await().until(() -> BrokenSync.files(master.logDirectory(), "base-").size() == 2);
   }
 
@@ -210,7 +210,7 @@ class ResumedFullSyncTest {
     master.restart();
     breakAfter(link, BASE_BYTES / 3, replica);
     replica.kill();
-    link.mend();
+    link.heal();
     replica.restart("--replicaof", "127.0.0.1", Integer.toString(link.port()));
 
     Followers.awaitEqual(master, replica);
@@ -231,12 +231,12 @@ class ResumedFullSyncTest {
     // only the timestamp in the RDB header can differ. That timestamp is in seconds, so several
     // rewrites may be needed.
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> {
           BrokenSync.rewrite(master);
           return !Arrays.equals(before, Files.readAllBytes(base));
         });
-    link.mend();
+    link.heal();
 
     Followers.awaitEqual(master, replica);
     assertThat(resyncs(master)).contains("holds a different base at that offset");
@@ -284,7 +284,7 @@ class ResumedFullSyncTest {
     assertThat(resumptions(master)).isEqualTo(1);
     assertThat(replica.offset()).isEqualTo(offset);
     assertThat(replica.client().text("GET", "old")).isEqualTo("data");
-    link.mend();
+    link.heal();
     Followers.awaitEqual(master, replica);
   }
 
@@ -358,7 +358,7 @@ class ResumedFullSyncTest {
       master.client().text("INCR", "breaks");
       breakAfter(link, bytes / 10, replica);
     }
-    link.mend();
+    link.heal();
 
     Followers.awaitOffset(master, replica);
     assertThat(replica.digest()).isEqualTo(master.digest());
@@ -366,7 +366,7 @@ class ResumedFullSyncTest {
     long sentBytes = master.infoNumber("replication", "repl_bytes_from_base");
     System.out.printf(
         "A base of %d bytes, resumed %d times: %d bytes sent, %d carried%n",
-        baseBytes, resumptions(master), sentBytes, link.carriedBytes());
+        baseBytes, resumptions(master), sentBytes, link.forwardedBytes());
     assertThat(master.log()).containsOnlyOnce("wrote an AOF base");
     assertThat(resumptions(master)).isEqualTo(10);
     assertThat(sentBytes).isBetween(baseBytes, baseBytes * 11 / 10);

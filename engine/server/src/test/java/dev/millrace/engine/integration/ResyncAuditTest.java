@@ -55,20 +55,20 @@ class ResyncAuditTest {
   @Test
   void theHistoryCommandShouldListCurrentAndPreviousReplicationIds() {
     String before;
-    long left;
+    long previousEnd;
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "yes")) {
       server.client().text("SET", "k", "v");
       before = server.infoField("replication", "master_replid");
-      left = server.offset();
+      previousEnd = server.offset();
     }
     try (InProcessServer again = InProcessServer.start(directory, "--appendonly", "yes")) {
       again.client().text("SET", "k", "w");
-      Map<String, String> told = fields((List<?>) again.client().call("MILLRACE", "HISTORY"));
-      assertThat(told)
+      Map<String, String> history = fields((List<?>) again.client().call("MILLRACE", "HISTORY"));
+      assertThat(history)
           .containsExactly(
               Map.entry(
                   again.infoField("replication", "master_replid"), Long.toString(again.offset())),
-              Map.entry(before, Long.toString(left)));
+              Map.entry(before, Long.toString(previousEnd)));
       assertThat(again.infoNumber("replication", "master_replids_known")).isEqualTo(2);
       assertThat(RespClient.render(again.client().call("MILLRACE", "HISTORY", "more")))
           .contains("ERR");
@@ -120,7 +120,7 @@ class ResyncAuditTest {
       assertThat((List<?>) client.call("MILLRACE", "RESYNCS")).isEmpty();
       client.text("SET", "k", "v".repeat(1000));
       client.text("WAITAOF", 1, 0, 5000);
-      long asked = master.offset();
+      long syncOffset = master.offset();
       try (RawReplica replica = RawReplica.psync(master.port())) {
         await().until(() -> master.infoField("replication", "slave0").contains("state=online"));
         assertThat(newest(client))
@@ -128,8 +128,8 @@ class ResyncAuditTest {
             .containsEntry("rule", "first-sync")
             .containsEntry("asked-id", "?")
             .containsEntry("asked-offset", "-1")
-            .containsEntry("memory", "[0, " + asked + "]")
-            .containsEntry("log", "[0, " + asked + "]")
+            .containsEntry("memory", "[0, " + syncOffset + "]")
+            .containsEntry("log", "[0, " + syncOffset + "]")
             .containsEntry("setting", "")
             .containsEntry("state", "under-way")
             .containsEntry("bytes", "-1");

@@ -88,7 +88,7 @@ record SeededPipeline(long seed, int index, int writesMax) {
    * Sends the pipeline, and reads replies until the server closes the connection. With {@link
    * Ending#RESET}, returns without reading any reply.
    */
-  Received converse(Socket socket, Ending ending) throws Exception {
+  Received run(Socket socket, Ending ending) throws Exception {
     socket.setSoTimeout(TIMEOUT_MILLIS);
     SplittableRandom random = new SplittableRandom(seed + index);
     // For the largest pipeline size, usually send all requests before reading any reply, as
@@ -117,9 +117,9 @@ record SeededPipeline(long seed, int index, int writesMax) {
 
   private static Received read(InputStream in, boolean slowly) throws IOException {
     Received received = new Received(0, 0);
-    byte[] some = new byte[64 * 1024];
-    for (int reads = 0, length = in.read(some); length >= 0; reads++, length = in.read(some)) {
-      received = received.followedBy(some, length);
+    byte[] buffer = new byte[64 * 1024];
+    for (int reads = 0, length = in.read(buffer); length >= 0; reads++, length = in.read(buffer)) {
+      received = received.followedBy(buffer, length);
       if (slowly && reads < 100) {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(5));
       }

@@ -56,13 +56,13 @@ class SilentLinkTest {
       Followers.awaitEqual(master, replica);
       long descriptors = descriptors(master);
 
-      link.fallSilent();
+      link.blackhole();
 
       awaitWithin(() -> master.infoNumber("replication", "connected_slaves") == 0);
       awaitWithin(() -> "down".equals(replica.infoField("replication", "master_link_status")));
       await().atMost(Duration.ofSeconds(5)).until(() -> descriptors(master) < descriptors);
       Traffic.set(master.port(), "missed", 200, 1000, 300_000);
-      link.mend();
+      link.heal();
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
@@ -74,11 +74,11 @@ class SilentLinkTest {
 
   @Test
   void aReplicaShouldLogAHandshakeTimeout() {
-    try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::stay);
+    try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::readUntilClosed);
         LiveServer replica =
             LiveServer.start("--repl-timeout", "1", "--replicaof", "127.0.0.1 " + master.port())) {
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() -> replica.log().contains("Timeout connecting to the MASTER..."));
     }
   }
@@ -92,22 +92,22 @@ class SilentLinkTest {
         LiveServer replica = LiveServer.start(TIMEOUT)) {
       replica.follow(link.port());
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() -> "up".equals(replica.infoField("replication", "master_link_status")));
       // The replica opens a second connection to the master, to measure how old its data is. Wait
       // for that connection before counting file descriptors.
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() -> replica.infoNumber("replication", "master_data_age_ms") >= 0);
       long descriptors = descriptors(replica);
 
-      link.fallSilent();
+      link.blackhole();
 
       awaitWithin(() -> "down".equals(replica.infoField("replication", "master_link_status")));
       Traffic.set(master.port(), "missed", 20, 1000, 20_000);
-      link.mend();
+      link.heal();
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .untilAsserted(() ->
               assertThat(replica.info("replication"))
                   .containsEntry("master_link_status", "up")
@@ -189,15 +189,15 @@ class SilentLinkTest {
   @Test
   @Tag("long")
   void changingReplTimeoutShouldAffectAHandshakeInProgress(@TempDir Path directory) {
-    try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::stay);
+    try (ScriptedMaster master = ScriptedMaster.start(ScriptedMaster.Link::readUntilClosed);
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.client().text("REPLICAOF", "127.0.0.1", master.port());
-      await().atMost(Followers.PATIENCE).until(() -> master.asked().contains("PING"));
-      master.then(ScriptedMaster.Link::stay);
+      await().atMost(Followers.TIMEOUT).until(() -> master.received().contains("PING"));
+      master.then(ScriptedMaster.Link::readUntilClosed);
       replica.client().text("CONFIG", "SET", "repl-timeout", "1");
       // Each handshake starts with PING, so a second PING shows that the replica has timed out and
       // reconnected. If the replica ignored the new timeout, it would wait 60 seconds.
-      awaitWithin(() -> master.asked().stream().filter("PING"::equals).count() == 2);
+      awaitWithin(() -> master.received().stream().filter("PING"::equals).count() == 2);
     }
   }
 

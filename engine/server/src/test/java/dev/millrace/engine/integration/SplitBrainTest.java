@@ -102,11 +102,11 @@ class SplitBrainTest {
       other.follow(old.port());
       Followers.awaitAttached(old, 1);
       await()
-          .atMost(Followers.PATIENCE)
+          .atMost(Followers.TIMEOUT)
           .until(() -> "OK".equals(old.client().call("SET", "first", "1")));
       List<Long> acknowledged = new ArrayList<>();
-      AtomicBoolean ending = new AtomicBoolean();
-      Thread writer = Thread.ofPlatform().start(() -> writeUntil(old.port(), ending, acknowledged));
+      AtomicBoolean stop = new AtomicBoolean();
+      Thread writer = Thread.ofPlatform().start(() -> writeUntil(old.port(), stop, acknowledged));
 
       Signals.freeze(old.processId());
       Thread.sleep(TimeUnit.SECONDS.toMillis(PAUSE_SECONDS));
@@ -114,7 +114,7 @@ class SplitBrainTest {
       long resumed = System.nanoTime();
       Signals.thaw(old.processId());
       Thread.sleep(TimeUnit.SECONDS.toMillis(2L * LAG_SECONDS));
-      ending.set(true);
+      stop.set(true);
       writer.join();
 
       long limit = resumed + TimeUnit.SECONDS.toNanos(LAG_SECONDS + 1);
@@ -129,9 +129,9 @@ class SplitBrainTest {
   }
 
   /** Writes sequentially and records the time of each acknowledgement. */
-  private static void writeUntil(int port, AtomicBoolean ending, List<Long> acknowledged) {
+  private static void writeUntil(int port, AtomicBoolean stop, List<Long> acknowledged) {
     try (RespClient client = RespClient.connect(port)) {
-      while (!ending.get()) {
+      while (!stop.get()) {
         if ("OK".equals(client.call("SET", "counted", "1"))) {
           acknowledged.add(System.nanoTime());
         }
@@ -159,7 +159,7 @@ class SplitBrainTest {
 
   private static void awaitCaughtUp(Peer replica, Peer master) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .pollInterval(Duration.ofMillis(50))
         .untilAsserted(() ->
             assertThat(replica.info("replication"))

@@ -32,11 +32,11 @@ class StaleReplicaTest {
     return InProcessServer.start(all.toArray(String[]::new));
   }
 
-  private static void awaitField(Peer server, String field, LongPredicate wanted) {
+  private static void awaitField(Peer server, String field, LongPredicate condition) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
-        .until(() -> wanted.test(server.infoNumber("replication", field)));
+        .until(() -> condition.test(server.infoNumber("replication", field)));
   }
 
   private static void awaitCurrent(Peer master, Peer replica) {
@@ -46,7 +46,7 @@ class StaleReplicaTest {
 
   private static void awaitReply(Peer server, String prefix, Object... command) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> server.client().wire(command).startsWith(prefix));
   }
 
@@ -56,16 +56,16 @@ class StaleReplicaTest {
             InProcessServer.start("--replica-max-staleness", "2", "--min-replicas-max-lag", "2");
         SlowLink link = SlowLink.to(master.port(), FAST);
         InProcessServer replica = replicaOf(link.port());
-        InProcessServer below = replicaOf(replica.port())) {
+        InProcessServer subReplica = replicaOf(replica.port())) {
       awaitCurrent(master, replica);
-      awaitCurrent(master, below);
+      awaitCurrent(master, subReplica);
 
       link.speed(SLOW);
       Traffic.set(master.port(), "key", 4000, 1000, GAP_BYTES);
       master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
       awaitReply(master, "-NOREPLICAS", "SET", "a", 1);
 
-      for (Peer stale : List.of(replica, below)) {
+      for (Peer stale : List.of(replica, subReplica)) {
         awaitField(stale, AGE, age -> age > 3000);
         assertThat(stale.client().wire("GET", "a")).startsWith("-MASTERDOWN");
         assertThat(stale.info("replication"))
@@ -83,7 +83,7 @@ class StaleReplicaTest {
 
       link.speed(FAST);
       awaitReply(master, "+OK", "SET", "a", 2);
-      awaitReply(below, "$1\r\n2", "GET", "a");
+      awaitReply(subReplica, "$1\r\n2", "GET", "a");
       awaitField(replica, "master_catch_up_seconds", seconds -> seconds == 0);
     }
   }
@@ -104,7 +104,7 @@ class StaleReplicaTest {
       replica.restart();
       awaitField(replica, "master_link_down_since_seconds", seconds -> seconds > 0);
       link.speed(SLOW);
-      link.mend();
+      link.heal();
       Followers.awaitLink(replica);
       assertThat(replica.infoNumber("replication", AGE)).isGreaterThan(2000);
       assertThat(replica.client().wire("GET", "price")).startsWith("-MASTERDOWN");
@@ -120,7 +120,7 @@ class StaleReplicaTest {
     try (InProcessServer master = InProcessServer.start("--repl-backlog-size", "16kb");
         InProcessServer replica = replicaOf(master.port(), "--appendonly", "yes")) {
       awaitCurrent(master, replica);
-      long left = replica.offset();
+      long stopOffset = replica.offset();
       replica.stop();
       Traffic.set(master.port(), "key", 4000, 1000, 4 * GAP_BYTES);
       // Set a very low transfer rate. The master reads and verifies a segment before sending it. If
@@ -130,7 +130,7 @@ class StaleReplicaTest {
 
       replica.restart();
 
-      awaitField(replica, "slave_repl_offset", offset -> offset > left + 1000);
+      awaitField(replica, "slave_repl_offset", offset -> offset > stopOffset + 1000);
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
     }
   }
@@ -194,8 +194,8 @@ class StaleReplicaTest {
       assertThat(small.client().wire("PSYNC", id, master.offset() + 1, "FAILOVER"))
           .contains("cannot accept writes");
 
-      try (InProcessServer fit = replicaOf(master.port())) {
-        awaitCurrent(master, fit);
+      try (InProcessServer eligible = replicaOf(master.port())) {
+        awaitCurrent(master, eligible);
         awaitReply(
             master,
             "-ERR FAILOVER target replica is not ready",
@@ -205,7 +205,7 @@ class StaleReplicaTest {
             small.port());
         assertThat(master.client().text("FAILOVER")).isEqualTo("OK");
 
-        awaitReply(fit, "+OK", "SET", "a", 2);
+        awaitReply(eligible, "+OK", "SET", "a", 2);
         assertThat(small.infoField("replication", "role")).isEqualTo("slave");
       }
     }

@@ -139,7 +139,7 @@ class StreamTest {
 
   private static void awaitPing(RawReplica replica) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() ->
             new String(replica.stream(), StandardCharsets.ISO_8859_1).contains("\r\nPING\r\n"));
   }

@@ -44,7 +44,7 @@ class TlsReplicationTest {
   private InProcessServer start(Path at, int port, String... more) throws Exception {
     String[] all = Arrays.copyOf(SMALL_BACKLOG, SMALL_BACKLOG.length + more.length);
     System.arraycopy(more, 0, all, SMALL_BACKLOG.length, more.length);
-    return InProcessServer.start(at, certificates.serving(port, all));
+    return InProcessServer.start(at, certificates.serverArguments(port, all));
   }
 
   @Test
@@ -63,7 +63,7 @@ class TlsReplicationTest {
       // Overflow the backlog while the replica is disconnected, so that it resyncs from disk.
       link.failAfter(0);
       Traffic.set(master.port(), "SECRET-KEY", 300, 10_000, 6_000_000);
-      link.mend();
+      link.heal();
       Followers.awaitEqual(master, replica);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       assertThat(master.infoNumber("replication", "repl_bytes_from_log")).isGreaterThan(3_000_000);
@@ -74,18 +74,18 @@ class TlsReplicationTest {
   }
 
   private void assertSameBytes(long end) throws IOException {
-    Path masters = directory.resolve("appendonlydir");
-    Path replicas = replicaDirectory.resolve("appendonlydir");
-    await().atMost(TIMEOUT).until(() -> Segments.end(replicas) >= end);
-    await().atMost(TIMEOUT).until(() -> Segments.end(masters) >= end);
+    Path masterAof = directory.resolve("appendonlydir");
+    Path replicaAof = replicaDirectory.resolve("appendonlydir");
+    await().atMost(TIMEOUT).until(() -> Segments.end(replicaAof) >= end);
+    await().atMost(TIMEOUT).until(() -> Segments.end(masterAof) >= end);
     long start =
         Math.max(
-            Segments.start(Segments.of(replicas).getFirst()),
-            Segments.start(Segments.of(masters).getFirst()));
+            Segments.start(Segments.of(replicaAof).getFirst()),
+            Segments.start(Segments.of(masterAof).getFirst()));
     int bytes = Math.toIntExact(end - start);
     assertThat(bytes).isGreaterThan(5_000_000);
-    assertThat(Segments.from(start, replicas).readNBytes(bytes))
-        .isEqualTo(Segments.from(start, masters).readNBytes(bytes));
+    assertThat(Segments.from(start, replicaAof).readNBytes(bytes))
+        .isEqualTo(Segments.from(start, masterAof).readNBytes(bytes));
   }
 
   @Test
@@ -96,7 +96,7 @@ class TlsReplicationTest {
     String[] stock = {"--tls-replication", "yes", "--enable-debug-command", "yes"};
     try (RealRedis master =
             RealRedis.start(
-                certificates.serving(
+                certificates.serverArguments(
                     first,
                     "--tls-replication",
                     "yes",
@@ -105,7 +105,7 @@ class TlsReplicationTest {
                     "--repl-diskless-sync-delay",
                     "0"));
         InProcessServer server = start(directory, middle);
-        RealRedis replica = RealRedis.start(certificates.serving(last, stock))) {
+        RealRedis replica = RealRedis.start(certificates.serverArguments(last, stock))) {
       Traffic.set(master.port(), "k", 200, 10_000, 2_000_000);
       server.follow(first);
       Followers.awaitEqual(master, server);
@@ -126,7 +126,7 @@ class TlsReplicationTest {
     String[] cluster = {
       "--tls-replication", "yes", "--tls-cluster", "yes", "--enable-debug-command", "yes"
     };
-    try (RealRedis master = RealRedis.start(certificates.serving(port, cluster));
+    try (RealRedis master = RealRedis.start(certificates.serverArguments(port, cluster));
         InProcessServer server = start(directory, ServerProcess.freePort(), cluster);
         SlowLink link = SlowLink.to(port, 1L << 30)) {
       link.record();
@@ -139,10 +139,10 @@ class TlsReplicationTest {
       server.follow(port);
       Followers.awaitEqual(master, server);
       Signals.freeze(master.processId());
-      long began = System.nanoTime();
+      long startNanos = System.nanoTime();
       assertThat(server.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
       assertThat(server.client().text("SET", "k", "v")).isEqualTo("OK");
-      assertThat(Duration.ofNanos(System.nanoTime() - began)).isLessThan(Duration.ofSeconds(5));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(5));
     }
   }
 }

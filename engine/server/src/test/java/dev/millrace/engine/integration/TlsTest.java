@@ -69,7 +69,7 @@ class TlsTest {
   }
 
   private InProcessServer serve(String... more) throws Exception {
-    return InProcessServer.start(directory.resolve("data"), certificates.serving(port, more));
+    return InProcessServer.start(directory.resolve("data"), certificates.serverArguments(port, more));
   }
 
   private RespClient connect() throws Exception {
@@ -87,7 +87,7 @@ class TlsTest {
       String[] identity = {
         "--tls",
         "--cacert",
-        certificates.authorityFile().toString(),
+        certificates.caFile().toString(),
         "--cert",
         certificates.certificateFile("client").toString(),
         "--key",
@@ -167,7 +167,7 @@ class TlsTest {
     certificates.write("client", client);
     SslOptions identity =
         SslOptions.builder()
-            .trustManager(certificates.authorityFile().toFile())
+            .trustManager(certificates.caFile().toFile())
             .keyManager(
                 certificates.certificateFile("client").toFile(),
                 certificates.keyFile("client").toFile(),
@@ -284,8 +284,8 @@ class TlsTest {
    * Connects with the given client certificate, sends PING and reads the reply. The read is needed
    * because a TLS 1.3 client learns of a rejection only when it first reads.
    */
-  private String ping(@Nullable X509Bundle shown) throws Exception {
-    try (SSLSocket socket = certificates.connect(port, shown)) {
+  private String ping(@Nullable X509Bundle certificate) throws Exception {
+    try (SSLSocket socket = certificates.connect(port, certificate)) {
       socket.getOutputStream().write("PING\r\n".getBytes(StandardCharsets.US_ASCII));
       byte[] answer = socket.getInputStream().readNBytes(5);
       if (answer.length < 5) {
@@ -352,7 +352,7 @@ class TlsTest {
 
   @Test
   void shouldReportCertificateExpiryAndRejectAnExpiredReplacement() throws Exception {
-    String[] arguments = certificates.serving(port);
+    String[] arguments = certificates.serverArguments(port);
     certificates.write("server", certificates.issue("old", -2));
     try (InProcessServer server = InProcessServer.start(directory.resolve("data"), arguments)) {
       String file = certificates.certificateFile("server").toString();
@@ -390,8 +390,8 @@ class TlsTest {
 
   private String serverCertificateName() throws Exception {
     try (SSLSocket socket = certificates.connect(port, client)) {
-      X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
-      return shown.getSubjectX500Principal().getName();
+      X509Certificate certificate = (X509Certificate) socket.getSession().getPeerCertificates()[0];
+      return certificate.getSubjectX500Principal().getName();
     }
   }
 
@@ -414,25 +414,25 @@ class TlsTest {
   @Tag("long")
   void l7_stalledHandshakesShouldUseLittleMemory() throws Exception {
     byte[] hello = clientHello();
-    List<byte[]> beginnings =
+    List<byte[]> prefixes =
         List.of(
             largestIncompleteHello(), hello, Arrays.copyOf(hello, hello.length / 2), new byte[0]);
     List<Socket> stalled = new ArrayList<>();
     try (InProcessServer server = serve()) {
       assertThat(ping(client)).isEqualTo("+PONG");
-      for (byte[] beginning : beginnings) {
+      for (byte[] prefix : prefixes) {
         long before = usedHeapBytes();
-        for (int i = 0; i < STALLED / beginnings.size(); i++) {
+        for (int i = 0; i < STALLED / prefixes.size(); i++) {
           Socket socket = new Socket(InetAddress.getLoopbackAddress(), port);
           socket.setSoTimeout(20_000);
           stalled.add(socket);
-          socket.getOutputStream().write(beginning);
+          socket.getOutputStream().write(prefix);
         }
         // The server must still serve a new client. This PING also gives the server time to read
         // the input of the stalled clients, before the test measures their memory.
         assertThat(ping(client)).isEqualTo("+PONG");
-        assertThat((usedHeapBytes() - before) / (STALLED / beginnings.size()))
-            .as("held for each that sent %d bytes", beginning.length)
+        assertThat((usedHeapBytes() - before) / (STALLED / prefixes.size()))
+            .as("held for each that sent %d bytes", prefix.length)
             .isLessThan(STALLED_BYTES_MAX);
       }
       assertThat(server.infoNumber("clients", "connected_clients")).isEqualTo(1);

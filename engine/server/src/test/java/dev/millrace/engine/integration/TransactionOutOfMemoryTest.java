@@ -52,15 +52,15 @@ class TransactionOutOfMemoryTest {
   void shouldRefuseToQueueCommandsWhenOutOfMemoryAsRedisDoes() {
     try (RealRedis redis = RealRedis.start("--maxmemory", "1");
         InProcessServer ours = InProcessServer.start("--maxmemory", "1")) {
-      assertThat(answers(ours.client())).isEqualTo(answers(redis.client()));
+      assertThat(replies(ours.client())).isEqualTo(replies(redis.client()));
     }
   }
 
-  private static List<String> answers(RespClient client) {
-    List<String> answers = new ArrayList<>();
+  private static List<String> replies(RespClient client) {
+    List<String> replies = new ArrayList<>();
     for (String line : LINES) {
-      answers.add(line + " => " + RespClient.render(client.call((Object[]) line.split(" ", -1))));
+      replies.add(line + " => " + RespClient.render(client.call((Object[]) line.split(" ", -1))));
     }
-    return answers;
+    return replies;
   }
 }

@@ -22,20 +22,20 @@ class TransactionStateTest {
   void execShouldAbortIfQueuedCommandsAreNoLongerAllowed() {
     try (Conversation talk = new Conversation(directory, 2)) {
       queue(talk, "SET", "k", "1");
-      talk.say(1, "CONFIG", "SET", "min-replicas-to-write", "2");
-      assertThat(talk.say(0, "EXEC")).contains("EXECABORT", "NOREPLICAS");
+      talk.call(1, "CONFIG", "SET", "min-replicas-to-write", "2");
+      assertThat(talk.call(0, "EXEC")).contains("EXECABORT", "NOREPLICAS");
       queue(talk, "GET", "k");
-      talk.say(0, "EXEC");
-      talk.say(1, "CONFIG", "SET", "min-replicas-to-write", "0");
+      talk.call(0, "EXEC");
+      talk.call(1, "CONFIG", "SET", "min-replicas-to-write", "0");
 
       queue(talk, "SET", "k", "1");
-      talk.say(1, "CONFIG", "SET", "maxmemory", "1");
-      assertThat(talk.say(0, "EXEC")).contains("EXECABORT", "OOM");
-      talk.say(1, "CONFIG", "SET", "maxmemory", "0");
+      talk.call(1, "CONFIG", "SET", "maxmemory", "1");
+      assertThat(talk.call(0, "EXEC")).contains("EXECABORT", "OOM");
+      talk.call(1, "CONFIG", "SET", "maxmemory", "0");
       queue(talk, "GET", "k");
-      talk.say(1, "CONFIG", "SET", "maxmemory", "1");
-      talk.say(0, "EXEC");
-      talk.say(1, "CONFIG", "SET", "maxmemory", "0");
+      talk.call(1, "CONFIG", "SET", "maxmemory", "1");
+      talk.call(0, "EXEC");
+      talk.call(1, "CONFIG", "SET", "maxmemory", "0");
     }
   }
 
@@ -63,17 +63,17 @@ class TransactionStateTest {
   @Test
   void multiShouldQueueLatencyResetAndSlowlogReset() {
     try (Conversation talk = new Conversation(directory, 1)) {
-      talk.say(0, "MULTI");
-      assertThat(talk.say(0, "LATENCY", "RESET")).contains("QUEUED");
-      assertThat(talk.say(0, "SLOWLOG", "RESET")).contains("QUEUED");
-      talk.say(0, "EXEC");
+      talk.call(0, "MULTI");
+      assertThat(talk.call(0, "LATENCY", "RESET")).contains("QUEUED");
+      assertThat(talk.call(0, "SLOWLOG", "RESET")).contains("QUEUED");
+      talk.call(0, "EXEC");
     }
   }
 
   private static void queue(Conversation talk, Object... command) {
-    talk.say(0, "MULTI");
-    talk.say(0, command);
-    talk.say(0, "PING");
+    talk.call(0, "MULTI");
+    talk.call(0, command);
+    talk.call(0, "PING");
   }
 
   @Test

@@ -69,8 +69,8 @@ class TransferFaultsTest {
       UnitScanner commands = new UnitScanner();
       int at = 0;
       for (int cut : cuts) {
-        try (PartialSync link = PartialSync.ask(master.port(), id, at)) {
-          assertThat(link.answer()).startsWith("+CONTINUE");
+        try (PartialSync link = PartialSync.request(master.port(), id, at)) {
+          assertThat(link.reply()).startsWith("+CONTINUE");
           byte[] sent = link.read(cut - at);
           assertThat(Arrays.equals(sent, 0, sent.length, log, at, cut))
               .as("the bytes from %d to %d, seed %d", at, cut, SEED)
@@ -100,16 +100,16 @@ class TransferFaultsTest {
         Traffic.set(master.port(), "missed", 2000, 1500, 4 * MEGABYTE);
         awaitWritten(master, master.offset());
         link.speed(8 * MEGABYTE);
-        long before = link.carriedBytes();
-        link.mend();
-        long dies = before + 100_000 + random.nextInt((int) (3 * MEGABYTE));
+        long before = link.forwardedBytes();
+        link.heal();
+        long killAtBytes = before + 100_000 + random.nextInt((int) (3 * MEGABYTE));
         await()
-            .atMost(Followers.PATIENCE)
+            .atMost(Followers.TIMEOUT)
             .pollInterval(Duration.ofMillis(2))
-            .until(() -> link.carriedBytes() >= dies);
+            .until(() -> link.forwardedBytes() >= killAtBytes);
 
         master.kill();
-        link.cut();
+        link.closeConnections();
         link.speed(FAST);
         master.restart();
 
@@ -129,14 +129,14 @@ class TransferFaultsTest {
       awaitWritten(master, master.offset());
       String id = master.infoField("replication", "master_replid");
       byte[] log = Segments.bytes(master.logDirectory());
-      try (PartialSync link = PartialSync.ask(master.port(), id, 0)) {
-        byte[] begun = link.read(1000);
+      try (PartialSync link = PartialSync.request(master.port(), id, 0)) {
+        byte[] head = link.read(1000);
 
         Files.delete(Segments.of(master.logDirectory()).getFirst());
 
         int segment = (int) Segments.start(Segments.of(master.logDirectory()).getFirst());
-        byte[] rest = link.read(segment - begun.length);
-        assertThat(Arrays.equals(rest, 0, rest.length, log, begun.length, segment)).isTrue();
+        byte[] rest = link.read(segment - head.length);
+        assertThat(Arrays.equals(rest, 0, rest.length, log, head.length, segment)).isTrue();
       }
     }
   }
@@ -158,18 +158,18 @@ class TransferFaultsTest {
       awaitWritten(master, master.offset());
       String id = master.infoField("replication", "master_replid");
       Path first = Segments.of(master.logDirectory()).getFirst();
-      try (PartialSync link = PartialSync.ask(master.port(), id, 0)) {
+      try (PartialSync link = PartialSync.request(master.port(), id, 0)) {
         link.read(1000);
 
         try (FileChannel file = FileChannel.open(first, StandardOpenOption.WRITE)) {
           file.truncate(8 * MEGABYTE);
         }
-        long cutAt = System.nanoTime();
+        long truncatedNanos = System.nanoTime();
         try {
           link.read((int) (30 * MEGABYTE));
           throw new AssertionError("bytes that are not there were sent");
         } catch (IOException e) {
-          assertThat(System.nanoTime() - cutAt).isLessThan(TimeUnit.SECONDS.toNanos(5));
+          assertThat(System.nanoTime() - truncatedNanos).isLessThan(TimeUnit.SECONDS.toNanos(5));
         }
         await()
             .atMost(Duration.ofSeconds(5))
@@ -199,7 +199,7 @@ class TransferFaultsTest {
 
   private static void awaitWritten(Peer master, long offset) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() -> master.infoNumber("replication", "log_written_offset") >= offset);
   }
 

@@ -2,7 +2,7 @@ package dev.millrace.engine.integration;
 
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.integration.CommandGrammar.Comparison;
-import dev.millrace.engine.integration.CommandGrammar.Form;
+import dev.millrace.engine.integration.CommandGrammar.Template;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.net.InetAddress;
@@ -155,20 +155,20 @@ final class TwinClients implements AutoCloseable {
       String call = arguments.chance(3) ? "pcall" : "call";
       List<Object> command = new ArrayList<>();
       command.addAll(List.of("EVAL", "return redis." + call + "(unpack(ARGV))", "0"));
-      Form form = grammar.scriptable(random);
-      while (form.waits()) {
-        form = grammar.scriptable(random);
+      Template template = grammar.scriptable(random);
+      while (template.blocking()) {
+        template = grammar.scriptable(random);
       }
-      command.addAll(form.make(arguments));
+      command.addAll(template.make(arguments));
       return step(command, Comparison.SAME);
     }
     return generateStep(grammar.any(random));
   }
 
-  private Step generateStep(Form form) {
-    List<Object> command = form.make(arguments);
-    if (!form.fragile() && arguments.chance(MALFORMED)) {
-      boolean any = form.comparison() == Comparison.SAME && command.size() > 1;
+  private Step generateStep(Template template) {
+    List<Object> command = template.make(arguments);
+    if (!template.fragile() && arguments.chance(MALFORMED)) {
+      boolean any = template.comparison() == Comparison.SAME && command.size() > 1;
       int kind = any ? arguments.below(3) : 0;
       switch (kind) {
         case 0 -> command.add(arguments.edge());
@@ -176,13 +176,13 @@ final class TwinClients implements AutoCloseable {
         default -> {
           int at = 1 + arguments.below(command.size() - 1);
           Object edge = arguments.edge();
-          if (!RandomArguments.isAlwaysOfAKind(command.get(at))) {
+          if (!RandomArguments.isFixedTypeKey(command.get(at))) {
             command.set(at, edge);
           }
         }
       }
     }
-    return step(command, form.comparison());
+    return step(command, template.comparison());
   }
 
   private static Step step(List<Object> command, Comparison comparison) {
@@ -223,15 +223,15 @@ final class TwinClients implements AutoCloseable {
   }
 
   private void reportDifference(Step step, byte[] our, byte[] their) {
-    List<String> words = step.command.stream().map(TwinClients::show).toList();
-    String kind = words.getFirst().toUpperCase(Locale.ROOT);
+    List<String> args = step.command.stream().map(TwinClients::show).toList();
+    String kind = args.getFirst().toUpperCase(Locale.ROOT);
     List<String> all = List.copyOf(history);
     List<String> related =
         kind.equals("EXEC")
             ? all
             : all.stream()
                 .filter(command ->
-                    words.stream().anyMatch(word -> word.contains(":") && command.contains(word)))
+                    args.stream().anyMatch(arg -> arg.contains(":") && command.contains(arg)))
                 .toList();
     int from = Math.max(0, Arrays.mismatch(our, their) - SHOWN_BEFORE);
     String report =

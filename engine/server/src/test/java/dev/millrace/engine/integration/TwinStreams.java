@@ -31,7 +31,7 @@ final class TwinStreams implements AutoCloseable {
    * Sets a marker key on both servers, to mark the end of the test in their replication streams.
    */
   void end() {
-    talk.say(0, "SET", "marker", MARKER);
+    talk.call(0, "SET", "marker", MARKER);
   }
 
   /** Returns the commands in Millrace's stream, with arguments separated by spaces. */

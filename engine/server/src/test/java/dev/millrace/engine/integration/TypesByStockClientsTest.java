@@ -202,17 +202,17 @@ class TypesByStockClientsTest {
       assertThat(read).hasSize(1);
       assertThat(read.getFirst().getBody()).isEqualTo(Map.of("k", "v"));
       assertThat(sync.xack("x", "g", id)).isEqualTo(1);
-      LinkedBlockingQueue<String> heard = new LinkedBlockingQueue<>();
+      LinkedBlockingQueue<String> received = new LinkedBlockingQueue<>();
       listening.addListener(
           new RedisPubSubAdapter<>() {
             @Override
             public void message(String channel, String message) {
-              heard.add(channel + ": " + message);
+              received.add(channel + ": " + message);
             }
           });
       listening.sync().subscribe("news");
       assertThat(sync.publish("news", "hello")).isEqualTo(1);
-      assertThat(heard.poll(10, TimeUnit.SECONDS)).isEqualTo("news: hello");
+      assertThat(received.poll(10, TimeUnit.SECONDS)).isEqualTo("news: hello");
     } finally {
       client.shutdown(0, 5, TimeUnit.SECONDS);
     }

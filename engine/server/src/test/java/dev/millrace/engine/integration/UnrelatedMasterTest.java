@@ -32,7 +32,7 @@ class UnrelatedMasterTest {
 
   private static void awaitRefusal(Peer replica, String text) {
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(
             () -> replica.info("replication").getOrDefault("master_link_down_reason", ""),
             reason -> reason.contains(text));

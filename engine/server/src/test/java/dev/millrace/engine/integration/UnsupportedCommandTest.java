@@ -37,7 +37,7 @@ class UnsupportedCommandTest {
   @TempDir Path directory;
 
   @BeforeAll
-  static void saveNothing() throws IOException {
+  static void createEmptyRdb() throws IOException {
     try (RealRedis redis = RealRedis.start()) {
       redis.client().call("SAVE");
       emptyRdb = Files.readAllBytes(redis.directory().resolve("dump.rdb"));
@@ -54,11 +54,11 @@ class UnsupportedCommandTest {
 
   private static ScriptedMaster sending(String commands) {
     return ScriptedMaster.start(link -> {
-      link.shakeHands();
+      link.handshake();
       link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
       link.sendDataset(emptyRdb);
       link.send(bytes(commands));
-      link.stay();
+      link.readUntilClosed();
     });
   }
 
@@ -180,7 +180,7 @@ class UnsupportedCommandTest {
       master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
       Followers.awaitLink(replica);
 
-      assertThat(master.syncsAsked().getLast()).isEqualTo("PSYNC ? -1");
+      assertThat(master.syncRequests().getLast()).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication"))
           .doesNotContainKey("repl_stuck")
           .containsEntry("slave_priority", "100");
@@ -250,7 +250,7 @@ class UnsupportedCommandTest {
       replica.client().call("CLIENT", "KILL", "TYPE", "master");
 
       await().until(() -> replica.infoNumber("replication", "slave_priority") == 100);
-      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
+      assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
       assertThat(replica.info("persistence")).doesNotContainKey("skipped_failed_writes");
     }
   }
@@ -267,7 +267,7 @@ class UnsupportedCommandTest {
       replica.restart("--replicaof", "127.0.0.1", "" + master.port());
 
       await().until(() -> replica.infoNumber("replication", "slave_repl_offset") == 5000);
-      assertThat(master.syncsAsked()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
+      assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
       await().until(() -> Files.notExists(directory.resolve("appendonlydir.differs")));
     }
   }

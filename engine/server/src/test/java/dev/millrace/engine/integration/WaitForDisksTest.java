@@ -41,9 +41,9 @@ class WaitForDisksTest {
   @Tag("long")
   void waitaofShouldCountOnlyReplicasThatAcknowledgeFsyncs() {
     try (InProcessServer master = InProcessServer.start("--appendonly", "yes");
-        LiveServer forgetful = startReplica(master, "--appendonly", "no");
+        LiveServer withoutAof = startReplica(master, "--appendonly", "no");
         RealRedis stock = Followers.stock(master.port(), "--appendonly", "yes")) {
-      Followers.awaitEqual(master, forgetful, stock);
+      Followers.awaitEqual(master, withoutAof, stock);
       RespClient client = master.client();
       client.text("SET", "k", "v");
       assertThat(client.call("WAITAOF", "0", "1", "1500")).isEqualTo(List.of(1L, 0L));

@@ -52,7 +52,7 @@ class YearOfUseTest {
     try (LiveServer master = LiveServer.startWithResidentHeap(192, SETTINGS);
         RealRedis replica = Followers.stock(master.port())) {
       for (int day = 1; day <= DAYS; day++) {
-        Followers.takeAway(master, replica);
+        Followers.suspendAndDisconnect(master, replica);
         write(master.port(), day);
         rewriteAof(master);
         Signals.thaw(replica.processId());
@@ -75,14 +75,14 @@ class YearOfUseTest {
    * Asserts that a metric does not grow over time. Compares its peak in the last third of the run
    * with its peak in the middle third.
    *
-   * @param spare the growth to tolerate
+   * @param tolerance the growth to tolerate
    */
   private static void assertFlat(
-      String what, List<Footprint> days, ToLongFunction<Footprint> figure, long spare) {
+      String what, List<Footprint> days, ToLongFunction<Footprint> metric, long tolerance) {
     int third = days.size() / 3;
-    long before = days.subList(third, 2 * third).stream().mapToLong(figure).max().orElseThrow();
-    long last = days.subList(2 * third, days.size()).stream().mapToLong(figure).max().orElseThrow();
-    assertThat(last).as("%s, day by day: %s", what, days).isLessThanOrEqualTo(before + spare);
+    long before = days.subList(third, 2 * third).stream().mapToLong(metric).max().orElseThrow();
+    long last = days.subList(2 * third, days.size()).stream().mapToLong(metric).max().orElseThrow();
+    assertThat(last).as("%s, day by day: %s", what, days).isLessThanOrEqualTo(before + tolerance);
   }
 
   private static void write(int port, int day) {
@@ -99,7 +99,7 @@ class YearOfUseTest {
     long before = master.infoNumber("persistence", "aof_rewrites");
     master.client().text("BGREWRITEAOF");
     await()
-        .atMost(Followers.PATIENCE)
+        .atMost(Followers.TIMEOUT)
         .until(() ->
             master.infoNumber("persistence", "aof_rewrites") > before
                 && master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
@@ -130,8 +130,8 @@ class YearOfUseTest {
    * much, because the AOF's metadata files are sparse.
    */
   private static long bytesIn(Path directory) {
-    String said =
+    String output =
         Program.run(directory, "du", "-s", "--block-size=1", ".").outputOfSuccess().strip();
-    return Long.parseLong(said.substring(0, said.indexOf('\t')));
+    return Long.parseLong(output.substring(0, output.indexOf('\t')));
   }
 }

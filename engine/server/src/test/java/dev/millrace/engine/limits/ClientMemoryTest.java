@@ -87,8 +87,8 @@ class ClientMemoryTest {
       for (String command :
           new String[] {"HRANDFIELD hash", "SRANDMEMBER set", "ZRANDMEMBER zset"}) {
         try (RespClient greedy = RespClient.connect(server.port())) {
-          String[] words = command.split(" ");
-          greedy.send(words[0], words[1], Long.toString(-(Long.MAX_VALUE / 2)));
+          String[] args = command.split(" ");
+          greedy.send(args[0], args[1], Long.toString(-(Long.MAX_VALUE / 2)));
           await().until(greedy::isAtEnd);
         }
       }
@@ -178,14 +178,14 @@ class ClientMemoryTest {
       long limit = usedMemory(client) + 100 * 1024;
       client.text("CONFIG", "SET", "maxmemory", Long.toString(limit));
       client.text("CONFIG", "SET", "maxmemory-policy", "allkeys-lru");
-      long most = 0;
-      for (int i = 0; i < 5000 && most + 4096 <= limit; i++) {
+      long usedBytes = 0;
+      for (int i = 0; i < 5000 && usedBytes + 4096 <= limit; i++) {
         client.text("SET", "key:" + i, "x");
         // usedMemory() runs INFO, which has a large reply. If the server still counted that reply
         // as used memory, the next SET would evict keys too early.
-        most = usedMemory(client);
+        usedBytes = usedMemory(client);
       }
-      assertThat(most).isGreaterThan(limit - 4096);
+      assertThat(usedBytes).isGreaterThan(limit - 4096);
     }
   }
 

@@ -58,8 +58,8 @@ final class CompactionCommands {
    * a slab.
    */
   private String value() {
-    int most = random.nextInt(60) == 0 ? 40_000 : random.nextBoolean() ? 200 : 10;
-    return random.nextInt(10) + "x".repeat(random.nextInt(most));
+    int maxLength = random.nextInt(60) == 0 ? 40_000 : random.nextBoolean() ? 200 : 10;
+    return random.nextInt(10) + "x".repeat(random.nextInt(maxLength));
   }
 
   private List<Object> someMembers(String command, String key, Object... pattern) {

@@ -97,13 +97,13 @@ class CompactionModelTest {
         if (round == 0) {
           commands.slicedValues().forEach(this::both);
         }
-        Map<Integer, String> atCut = new Snapshot(twin.keyspace(), "twin").finish();
+        Map<Integer, String> expected = new Snapshot(twin.keyspace(), "twin").finish();
         Snapshot snapshot = new Snapshot(compacted.keyspace(), "compacted");
         for (int i = 0; i < COMMANDS_PER_SNAPSHOT; i++) {
           step();
           snapshot.advance();
         }
-        assertThat(snapshot.finish()).as("snapshot %d", round).isEqualTo(atCut);
+        assertThat(snapshot.finish()).as("snapshot %d", round).isEqualTo(expected);
       }
       assertThat(passes).isGreaterThan(3);
       assertSameData();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.net.ProcessMemory;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import org.junit.jupiter.api.Test;
 
 /** Tests the guard that prevents client state from exhausting the Java heap. */
@@ -52,7 +52,7 @@ class HeapGuardTest {
     assertThat(refuses("subscribe")).isTrue();
     assertThat(refuses("unsubscribe")).isFalse();
     assertThat(refuses("get")).isFalse();
-    assertThat(guard.refusal(command("get"), Asked.TO_QUEUE)).startsWith("OOM ");
+    assertThat(guard.refusal(command("get"), Context.TO_QUEUE)).startsWith("OOM ");
     assertThat(guard.admitsClients()).isTrue();
     liveBytes = 860;
     nowMillis += 10_000;
@@ -77,7 +77,7 @@ class HeapGuardTest {
   }
 
   private boolean refuses(String name) {
-    return guard.refusal(command(name), Asked.TO_RUN) != null;
+    return guard.refusal(command(name), Context.TO_RUN) != null;
   }
 
   private static Command command(String name) {

@@ -76,7 +76,7 @@ class MemoryFactsTest {
 
   @Test
   void shouldCountReplicasSeparatelyFromOtherClients() {
-    Client client = fixture.dataset.newObeyedClient(1);
+    Client client = fixture.dataset.newInternalClient(1);
     fixture.clients.add(client);
     long bytes = facts.clientBytes();
     assertThat(bytes).isPositive();
@@ -90,7 +90,7 @@ class MemoryFactsTest {
   void shouldTrackPeakMemoryUsage() {
     long before = peak.usedBytes();
     streamBytes = 70_000;
-    peak.look();
+    peak.sample();
     streamBytes = 0;
     assertThat(peak.usedBytes()).isEqualTo(before);
     assertThat(peak.peakBytes()).isEqualTo(before + 70_000);

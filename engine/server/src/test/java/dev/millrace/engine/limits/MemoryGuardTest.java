@@ -7,7 +7,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.core.Loading;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.pipeline.Statistics;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
@@ -57,11 +57,11 @@ class MemoryGuardTest {
   @Test
   void shouldRejectDenyoomCommandsUnderNoeviction() throws ConfigException {
     set("maxmemory", used());
-    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).as("at the limit").isNull();
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).as("at the limit").isNull();
     set("maxmemory", used() - 1);
-    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).startsWith("OOM ");
-    assertThat(guard.refusal(READING, Asked.TO_RUN)).isNull();
-    assertThat(guard.refusal(READING, Asked.TO_QUEUE)).as("the queue grows").startsWith("OOM ");
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).startsWith("OOM ");
+    assertThat(guard.refusal(READING, Context.TO_RUN)).isNull();
+    assertThat(guard.refusal(READING, Context.TO_QUEUE)).as("the queue grows").startsWith("OOM ");
     assertThat(fixture.keys().size()).isEqualTo(KEYS);
   }
 
@@ -69,7 +69,7 @@ class MemoryGuardTest {
   void shouldEvictKeysBeforeRunningACommand() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     set("maxmemory", used() * 9 / 10);
-    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).isNull();
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).isNull();
     assertThat(notifications).isOne();
     finish();
     assertThat(used()).isLessThanOrEqualTo(room.bytes());
@@ -80,9 +80,9 @@ class MemoryGuardTest {
   void l7_shouldNotEvictWhileTheSnapshotWriterIsBehind() throws ConfigException {
     snapshotCongested = true;
     set("maxmemory", used() / 2);
-    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).as("with noeviction").startsWith("OOM ");
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).as("with noeviction").startsWith("OOM ");
     set("maxmemory-policy", "allkeys-random");
-    assertThat(guard.refusal(READING, Asked.TO_RUN)).isNull();
+    assertThat(guard.refusal(READING, Context.TO_RUN)).isNull();
     assertThat(guard.run(0)).isFalse();
     assertThat(fixture.keys().size()).isEqualTo(KEYS);
 
@@ -113,7 +113,7 @@ class MemoryGuardTest {
     set("maxmemory", 1);
     long now = fixture.dataset.clock.getAsLong();
     fixture.clients.pauses().pause(now + 1, true, now);
-    assertThat(guard.refusal(WRITING, Asked.TO_RUN)).isNull();
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).isNull();
     finish();
     assertThat(fixture.keys().size()).isEqualTo(KEYS);
     fixture.clients.pauses().unpause();
@@ -127,7 +127,7 @@ class MemoryGuardTest {
     assertThat(room.bytes()).isEqualTo(1_000_000);
     otherBytes = 300_000;
     assertThat(room.bytes()).isEqualTo(700_000);
-    fixture.clients.add(fixture.dataset.newObeyedClient(7));
+    fixture.clients.add(fixture.dataset.newInternalClient(7));
     clients.tick(0);
     assertThat(room.bytes()).isEqualTo(700_000 - clients.bytesNow(false)).isLessThan(700_000);
     otherBytes = 2_000_000;

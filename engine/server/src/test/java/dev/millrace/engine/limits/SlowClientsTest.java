@@ -154,7 +154,7 @@ class SlowClientsTest {
     String[] tls = {
       "--tls-auth-clients", "no", "--tls-engine", engine, "--tls-protocols", protocol
     };
-    try (InProcessServer server = start(certificates.serving(port, tls));
+    try (InProcessServer server = start(certificates.serverArguments(port, tls));
         Socket plain = new Socket(InetAddress.getLoopbackAddress(), server.port());
         Socket encrypted = certificates.connect(port, null)) {
       for (Socket socket : List.of(plain, encrypted)) {

@@ -6,7 +6,7 @@ import dev.millrace.aof.JournalState;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.Trait;
-import dev.millrace.engine.pipeline.Gatekeeper.Asked;
+import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
@@ -26,10 +26,10 @@ class WriteGuardTest {
 
   @Test
   void shouldRejectPingAndWritesWhileTheDiskIsFull() {
-    assertThat(guard.refusal(PING, Asked.TO_RUN)).as("for want of replicas").isNull();
+    assertThat(guard.refusal(PING, Context.TO_RUN)).as("for want of replicas").isNull();
     journal = JournalState.DISK_FULL;
     String full = "MISCONF Errors writing to the AOF file: No space left on device";
-    for (Asked asked : List.of(Asked.TO_RUN, Asked.TO_QUEUE)) {
+    for (Context asked : List.of(Context.TO_RUN, Context.TO_QUEUE)) {
       assertThat(guard.refusal(SET, asked)).isEqualTo(full);
       assertThat(guard.refusal(PING, asked)).isEqualTo(full);
       assertThat(guard.refusal(GET, asked)).isNull();
@@ -39,7 +39,7 @@ class WriteGuardTest {
   @Test
   void shouldAllowPingFromScriptsAndExec() {
     journal = JournalState.DISK_FULL;
-    assertThat(guard.refusal(PING, Asked.INDIRECTLY)).isNull();
-    assertThat(guard.refusal(SET, Asked.INDIRECTLY)).startsWith("MISCONF");
+    assertThat(guard.refusal(PING, Context.INDIRECTLY)).isNull();
+    assertThat(guard.refusal(SET, Context.INDIRECTLY)).startsWith("MISCONF");
   }
 }

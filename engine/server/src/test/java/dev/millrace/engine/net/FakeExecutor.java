@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any other command gets Redis's unknown command error.
  */
 final class FakeExecutor implements RequestSink, AutoCloseable {
-  private record Hello(Connection connection) {}
+  private record Connected(Connection connection) {}
 
-  private record Bye(Connection connection) {}
+  private record Disconnected(Connection connection) {}
 
   private record Unpark(Connection connection) {}
 
@@ -85,11 +85,11 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
   }
 
   private boolean put(Object event) {
-    boolean room = ring.offer(event);
-    if (!room) {
+    boolean accepted = ring.offer(event);
+    if (!accepted) {
       refusals.incrementAndGet();
     }
-    return room;
+    return accepted;
   }
 
   @Override
@@ -114,12 +114,12 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
 
   @Override
   public boolean connected(Connection connection) {
-    return put(new Hello(connection));
+    return put(new Connected(connection));
   }
 
   @Override
   public boolean disconnected(Connection connection) {
-    return put(new Bye(connection));
+    return put(new Disconnected(connection));
   }
 
   /** Resumes the suspended batch. */
@@ -145,17 +145,17 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
 
   private void handle(Object event) throws InterruptedException {
     switch (event) {
-      case Hello hello -> {
-        hello.connection.attachment(new Client(new ReplyWriter(pool, hello.connection), password));
-        connected.add(hello.connection);
+      case Connected opened -> {
+        opened.connection.attachment(new Client(new ReplyWriter(pool, opened.connection), password));
+        connected.add(opened.connection);
       }
-      case Bye bye -> {
-        Client client = client(bye.connection);
+      case Disconnected closed -> {
+        Client client = client(closed.connection);
         if (client.held != null) {
           client.out.flush(client.held, false);
           client.held = null;
         }
-        disconnected.add(bye.connection);
+        disconnected.add(closed.connection);
       }
       case Unpark unpark -> {
         Client client = client(unpark.connection);

@@ -63,16 +63,16 @@ class FileDescriptorsTest {
       }
       // Take the lowest CPU usage of several intervals. A busy loop uses a full core in every
       // interval, but the JIT compiler does so only briefly.
-      Duration least = Duration.ofDays(1);
-      for (int window = 0; window < WINDOWS && least.toMillis() >= WINDOW_MILLIS / 2; window++) {
-        Duration taken = cpuWhileServing(process, first);
-        least = taken.compareTo(least) < 0 ? taken : least;
+      Duration minCpu = Duration.ofDays(1);
+      for (int window = 0; window < WINDOWS && minCpu.toMillis() >= WINDOW_MILLIS / 2; window++) {
+        Duration used = cpuWhileServing(process, first);
+        minCpu = used.compareTo(minCpu) < 0 ? used : minCpu;
       }
-      assertThat(least).isLessThan(Duration.ofMillis(WINDOW_MILLIS / 2));
+      assertThat(minCpu).isLessThan(Duration.ofMillis(WINDOW_MILLIS / 2));
       // The server must have closed the connections that exceeded its descriptor limit. It must
       // accept new connections again once descriptors are free.
       try (RawClient refused = clients.removeLast()) {
-        assertThat(refused.rest(5000).closed()).isTrue();
+        assertThat(refused.readRemaining(5000).closed()).isTrue();
       }
       closeAll(clients);
       await().untilAsserted(() -> assertThat(isServed(port)).isTrue());

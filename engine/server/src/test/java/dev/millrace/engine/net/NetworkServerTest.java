@@ -50,13 +50,13 @@ class NetworkServerTest {
   }
 
   @BeforeAll
-  static void lookOften() {
+  static void pollOften() {
     Awaitility.setDefaultPollInterval(Duration.ofMillis(2));
     Awaitility.setDefaultPollDelay(Duration.ZERO);
   }
 
   @AfterAll
-  static void asBefore() {
+  static void resetAwaitility() {
     Awaitility.reset();
   }
 
@@ -137,7 +137,7 @@ class NetworkServerTest {
         client.send("NAP\r\n" + PING.repeat(3000));
         client.socket.shutdownOutput();
         String expected = "+OK\r\n" + "+PONG\r\n".repeat(3000);
-        assertThat(client.rest(RawClient.PATIENCE_MILLIS))
+        assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS))
             .isEqualTo(new RawClient.Answer(expected, true));
       }
       awaitDisconnects(server, 1);
@@ -168,7 +168,7 @@ class NetworkServerTest {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {
       client.send("BIG 2000000\r\nQUIT\r\nPING\r\n");
-      RawClient.Answer answer = client.rest(RawClient.PATIENCE_MILLIS);
+      RawClient.Answer answer = client.readRemaining(RawClient.TIMEOUT_MILLIS);
       assertThat(answer.closed()).isTrue();
       assertThat(answer.text()).hasSize("$2000000\r\n\r\n+OK\r\n".length() + 2_000_000);
       awaitDisconnects(server, 1);
@@ -283,7 +283,7 @@ class NetworkServerTest {
       assertThat(connection.localAddress()).isEqualTo("127.0.0.1:" + server.server.port());
       assertThat(connection.isOpen()).isTrue();
       connection.close();
-      assertThat(client.rest(RawClient.PATIENCE_MILLIS)).isEqualTo(new RawClient.Answer("", true));
+      assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS)).isEqualTo(new RawClient.Answer("", true));
       awaitDisconnects(server, 1);
       assertThat(connection.isOpen()).isFalse();
       connection.close();
@@ -378,7 +378,7 @@ class NetworkServerTest {
       Connection connection = onlyConnection(server);
       try (TakenSocket taken = connection.takeSocket().get(10, TimeUnit.SECONDS)) {
         connection.close();
-        assertThat(client.rest(RawClient.PATIENCE_MILLIS).closed()).isTrue();
+        assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS).closed()).isTrue();
         awaitDisconnects(server, 1);
         assertThat(taken.connection()).isSameAs(connection);
       }
@@ -414,12 +414,12 @@ class NetworkServerTest {
       for (InetAddress address : addresses()) {
         server.server.admitOnlyLocal(true);
         if (address.isLoopbackAddress()) {
-          assertThat(answer(address, server.server.port())).isEqualTo("+PONG\r\n");
+          assertThat(ping(address, server.server.port())).isEqualTo("+PONG\r\n");
           continue;
         }
-        assertThat(answer(address, server.server.port())).isEqualTo("-DENIED");
+        assertThat(ping(address, server.server.port())).isEqualTo("-DENIED");
         server.server.admitOnlyLocal(false);
-        assertThat(answer(address, server.server.port())).isEqualTo("+PONG\r\n");
+        assertThat(ping(address, server.server.port())).isEqualTo("+PONG\r\n");
       }
     }
   }
@@ -435,9 +435,9 @@ class NetworkServerTest {
         .toList();
   }
 
-  private static String answer(InetAddress address, int port) throws IOException {
+  private static String ping(InetAddress address, int port) throws IOException {
     try (Socket socket = new Socket(address, port)) {
-      socket.setSoTimeout(RawClient.PATIENCE_MILLIS);
+      socket.setSoTimeout(RawClient.TIMEOUT_MILLIS);
       socket.getOutputStream().write(RawClient.bytes(PING));
       return new String(socket.getInputStream().readNBytes(7), StandardCharsets.US_ASCII);
     }
@@ -467,7 +467,7 @@ class NetworkServerTest {
       int port = server.server.port();
       assertThat(before.send(PING).read(7)).isEqualTo("+PONG\r\n");
       server.server.relisten(List.of("0.0.0.0", "::"), port);
-      assertThat(answer(InetAddress.getLoopbackAddress(), port)).isEqualTo("+PONG\r\n");
+      assertThat(ping(InetAddress.getLoopbackAddress(), port)).isEqualTo("+PONG\r\n");
       server.server.relisten(List.of("127.0.0.1"), 0);
       assertThat(catchThrowable(() -> new RawClient(port))).isInstanceOf(IOException.class);
       assertThat(before.send(PING).read(7)).isEqualTo("+PONG\r\n");
@@ -496,8 +496,8 @@ class NetworkServerTest {
     NetworkOptions options = NetworkOptions.on(List.of("0.0.0.0"), 0, 1).with(transport);
     try (FakeExecutor server = new FakeExecutor(options, 16, false)) {
       int port = server.server.port();
-      assertThat(answer(InetAddress.ofLiteral("127.0.0.1"), port)).isEqualTo("+PONG\r\n");
-      assertThat(catchThrowable(() -> answer(InetAddress.ofLiteral("::1"), port)))
+      assertThat(ping(InetAddress.ofLiteral("127.0.0.1"), port)).isEqualTo("+PONG\r\n");
+      assertThat(catchThrowable(() -> ping(InetAddress.ofLiteral("::1"), port)))
           .isInstanceOf(IOException.class);
     }
   }

@@ -12,16 +12,16 @@ import org.junit.jupiter.api.Test;
  */
 class OfferingTest {
   private static final long MICROS = 1000;
-  private static final long QUICK_LOAN = 10 * MICROS;
+  private static final long QUICK_RUN_NANOS = 10 * MICROS;
   private static final long RARELY = 50_000 * MICROS;
   private static final int REQUESTS = 100_000;
 
   // The clock overflows during the test, as System.nanoTime may.
   private long now = Long.MAX_VALUE - 1_000_000 * MICROS;
-  private long loanNanos = QUICK_LOAN;
+  private long sameCoreNanos = QUICK_RUN_NANOS;
   private long pollNanos;
-  private boolean mayLend = true;
-  private int loans;
+  private boolean mayShareCore = true;
+  private int sameCoreRuns;
   private int wakeUpsElsewhere;
 
   private final Offering offering =
@@ -34,7 +34,7 @@ class OfferingTest {
           },
           new Sink(),
           () -> pollNanos,
-          () -> mayLend);
+          () -> mayShareCore);
 
   private final class Sink implements RequestSink {
     @Override
@@ -44,8 +44,8 @@ class OfferingTest {
 
     @Override
     public void offeredOnThisCore() {
-      loans++;
-      now += loanNanos;
+      sameCoreRuns++;
+      now += sameCoreNanos;
     }
 
     @Override
@@ -72,13 +72,13 @@ class OfferingTest {
   /**
    * Simulates unpipelined requests that arrive 100 µs apart.
    *
-   * @param nanosBetweenAClients the time between two requests from the same client
+   * @param clientIntervalNanos the time between two requests from the same client
    */
-  private void serve(int requests, long nanosBetweenAClients) {
+  private void serve(int requests, long clientIntervalNanos) {
     for (int i = 0; i < requests; i++) {
       now += 100 * MICROS;
-      offering.offered(1, 100, nanosBetweenAClients, now);
-      offering.handOver();
+      offering.offered(1, 100, clientIntervalNanos, now);
+      offering.wakeExecutor();
       offering.replied();
     }
   }
@@ -87,7 +87,7 @@ class OfferingTest {
   void underLightLoadTheExecutorShouldRunOnTheSameCoreAsTheEventLoop() {
     serve(REQUESTS, RARELY);
 
-    assertThat(loans).isEqualTo(REQUESTS);
+    assertThat(sameCoreRuns).isEqualTo(REQUESTS);
     assertThat(wakeUpsElsewhere).isZero();
     assertThat(offering.staysAwake()).isFalse();
   }
@@ -98,70 +98,70 @@ class OfferingTest {
       offering.offered(1, 100, RARELY, now);
     }
     assertThat(offering.staysAwake()).isTrue();
-    offering.handOver();
-    offering.handOver();
+    offering.wakeExecutor();
+    offering.wakeExecutor();
 
-    assertThat(loans + wakeUpsElsewhere).isOne();
+    assertThat(sameCoreRuns + wakeUpsElsewhere).isOne();
   }
 
   @Test
   void largeBatchesShouldTemporarilyMoveExecutionToAnotherCore() {
     offering.offered(Offering.COMMANDS_ON_THIS_CORE + 1, 100, RARELY, now);
-    offering.handOver();
+    offering.wakeExecutor();
     serve(1, RARELY);
     now += Offering.AFTER_LARGE_POLL_NANOS;
     offering.offered(1, 1 << 20, RARELY, now);
     offering.offered(1, 100, RARELY, now);
-    offering.handOver();
+    offering.wakeExecutor();
     serve(1, RARELY);
-    assertThat(loans).isZero();
+    assertThat(sameCoreRuns).isZero();
 
     now += Offering.AFTER_LARGE_POLL_NANOS;
     serve(1, RARELY);
-    assertThat(loans).isOne();
+    assertThat(sameCoreRuns).isOne();
   }
 
   @Test
   void shouldUseAnotherCoreWhenCoreSharingIsDisabled() {
-    mayLend = false;
+    mayShareCore = false;
     serve(10, RARELY);
 
-    assertThat(loans).isZero();
+    assertThat(sameCoreRuns).isZero();
     assertThat(wakeUpsElsewhere).isEqualTo(10);
   }
 
   @Test
   void underCpuContentionTheExecutorShouldTemporarilyRunOnAnotherCore() {
     long start = now;
-    loanNanos = 3000 * MICROS;
+    sameCoreNanos = 3000 * MICROS;
     serve(REQUESTS, RARELY);
-    assertThat(loans * loanNanos).isLessThan((now - start) / 100);
+    assertThat(sameCoreRuns * sameCoreNanos).isLessThan((now - start) / 100);
 
-    loanNanos = QUICK_LOAN;
+    sameCoreNanos = QUICK_RUN_NANOS;
     now += TimeUnit.SECONDS.toNanos(1);
-    loans = 0;
+    sameCoreRuns = 0;
     serve(100, RARELY);
-    assertThat(loans).isEqualTo(100);
+    assertThat(sameCoreRuns).isEqualTo(100);
   }
 
   @Test
   void oneSlowCommandShouldNotMoveTheExecutorToAnotherCore() {
-    loanNanos = TimeUnit.SECONDS.toNanos(5);
+    sameCoreNanos = TimeUnit.SECONDS.toNanos(5);
     serve(1, RARELY);
-    loanNanos = QUICK_LOAN;
+    sameCoreNanos = QUICK_RUN_NANOS;
     serve(1, RARELY);
 
-    assertThat(loans).isEqualTo(2);
+    assertThat(sameCoreRuns).isEqualTo(2);
   }
 
   @Test
   void theExecutorShouldBusyPollForASingleFastClient() {
     pollNanos = 200 * MICROS;
     serve(REQUESTS, 100 * MICROS);
-    loans = 0;
+    sameCoreRuns = 0;
     serve(100, 100 * MICROS);
 
-    assertThat(loans).isZero();
+    assertThat(sameCoreRuns).isZero();
     assertThat(offering.staysAwake()).isTrue();
   }
 
@@ -173,7 +173,7 @@ class OfferingTest {
     for (long[] commandsAndBytes : new long[][] {{128, 4000}, {1, 200_000}}) {
       now += 250 * MICROS;
       offering.offered((int) commandsAndBytes[0], commandsAndBytes[1], 100 * MICROS, now);
-      offering.handOver();
+      offering.wakeExecutor();
 
       assertThat(offering.staysAwake()).isFalse();
     }

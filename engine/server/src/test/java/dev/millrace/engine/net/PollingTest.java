@@ -20,7 +20,7 @@ class PollingTest {
    */
   private void advanceClock(long micros) {
     long end = now + micros * MICROS;
-    while (now - end < 0 && polling.goesOn(now)) {
+    while (now - end < 0 && polling.shouldContinue(now)) {
       now += 5 * MICROS;
     }
     now = end;
@@ -53,12 +53,12 @@ class PollingTest {
 
   @Test
   void repliesShouldNotExtendThePollingDeadline() {
-    assertThat(polling.goesOn(now)).as("before any request").isFalse();
+    assertThat(polling.shouldContinue(now)).as("before any request").isFalse();
     assertThat(polling.begin(now, now + LIMIT)).isTrue();
     polling.replied(now + LIMIT - 2);
-    assertThat(polling.goesOn(now + LIMIT - 1)).isTrue();
+    assertThat(polling.shouldContinue(now + LIMIT - 1)).isTrue();
     polling.replied(now + LIMIT);
-    assertThat(polling.goesOn(now + LIMIT)).isFalse();
+    assertThat(polling.shouldContinue(now + LIMIT)).isFalse();
   }
 
   @Test

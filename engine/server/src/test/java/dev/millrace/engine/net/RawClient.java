@@ -11,7 +11,7 @@ import java.nio.charset.StandardCharsets;
 
 /** A raw socket client that represents bytes as ISO-8859-1 strings. */
 final class RawClient implements AutoCloseable {
-  static final int PATIENCE_MILLIS = 10_000;
+  static final int TIMEOUT_MILLIS = 10_000;
 
   /** The received text, and whether the server closed the connection. */
   record Answer(String text, boolean closed) {}
@@ -21,7 +21,7 @@ final class RawClient implements AutoCloseable {
   RawClient(int port) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
-    socket.setSoTimeout(PATIENCE_MILLIS);
+    socket.setSoTimeout(TIMEOUT_MILLIS);
   }
 
   static byte[] bytes(String text) {
@@ -39,16 +39,16 @@ final class RawClient implements AutoCloseable {
   }
 
   /** Reads until the server closes the connection or sends nothing for {@code silenceMillis}. */
-  Answer rest(int silenceMillis) throws IOException {
+  Answer readRemaining(int silenceMillis) throws IOException {
     socket.setSoTimeout(silenceMillis);
     ByteArrayOutputStream all = new ByteArrayOutputStream();
-    byte[] some = new byte[65536];
+    byte[] buffer = new byte[65536];
     InputStream in = socket.getInputStream();
     boolean closed = false;
     try {
       int n;
-      while ((n = in.read(some)) > 0) {
-        all.write(some, 0, n);
+      while ((n = in.read(buffer)) > 0) {
+        all.write(buffer, 0, n);
       }
       closed = true;
     } catch (SocketTimeoutException silent) {

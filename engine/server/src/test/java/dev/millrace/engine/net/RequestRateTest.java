@@ -15,27 +15,27 @@ class RequestRateTest {
 
   /**
    * Simulates clients that each send one request per period. Each event loop iteration receives
-   * {@code foundAtOnce} requests. Returns whether the event loop should busy-poll.
+   * {@code requestsPerPoll} requests. Returns whether the event loop should busy-poll.
    */
-  private boolean arePolledFor(int clients, long periodMicros, int foundAtOnce) {
+  private boolean busyPolls(int clients, long periodMicros, int requestsPerPoll) {
     long period = TimeUnit.MICROSECONDS.toNanos(periodMicros);
     for (int poll = 0; poll < POLLS; poll++) {
-      now += period * foundAtOnce / clients;
-      for (int i = 0; i < foundAtOnce; i++) {
+      now += period * requestsPerPoll / clients;
+      for (int i = 0; i < requestsPerPoll; i++) {
         rate.request(period);
       }
-      rate.polled(now, foundAtOnce);
+      rate.polled(now, requestsPerPoll);
     }
-    return rate.areFewAndQuick(POLL_NANOS);
+    return rate.isWorthPolling(POLL_NANOS);
   }
 
   @Test
   void shouldBusyPollOnlyWhenClientsAreFewAndFast() {
-    assertThat(rate.areFewAndQuick(POLL_NANOS)).as("at first").isFalse();
-    assertThat(arePolledFor(1, 90, 1)).as("one quick client").isTrue();
-    assertThat(rate.areFewAndQuick(0)).as("io-poll-time 0").isFalse();
-    assertThat(arePolledFor(2, 60, 1)).as("two").isTrue();
-    assertThat(arePolledFor(50, 480, 2)).as("fifty").isFalse();
-    assertThat(arePolledFor(1, 500, 1)).as("one that is far away").isFalse();
+    assertThat(rate.isWorthPolling(POLL_NANOS)).as("at first").isFalse();
+    assertThat(busyPolls(1, 90, 1)).as("one quick client").isTrue();
+    assertThat(rate.isWorthPolling(0)).as("io-poll-time 0").isFalse();
+    assertThat(busyPolls(2, 60, 1)).as("two").isTrue();
+    assertThat(busyPolls(50, 480, 2)).as("fifty").isFalse();
+    assertThat(busyPolls(1, 500, 1)).as("one that is far away").isFalse();
   }
 }

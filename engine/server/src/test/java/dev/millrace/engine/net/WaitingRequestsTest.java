@@ -93,7 +93,7 @@ class WaitingRequestsTest {
     server.unpark(connection);
 
     assertReplies(pipeline.replies);
-    assertThat(client.rest(RawClient.PATIENCE_MILLIS)).isEqualTo(new RawClient.Answer("", true));
+    assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS)).isEqualTo(new RawClient.Answer("", true));
   }
 
   @Test
@@ -122,7 +122,7 @@ class WaitingRequestsTest {
     until(connection.intake()::dependsOnWait);
     server.unpark(connection);
 
-    assertThat(client.rest(RawClient.PATIENCE_MILLIS))
+    assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS))
         .isEqualTo(new RawClient.Answer("+PONG\r\n", true));
   }
 

@@ -92,7 +92,7 @@ class WireAgainstRedisTest {
           "*1\r\n" + "x".repeat(65_537));
 
   /** Incomplete inputs: the server must neither reply nor close the connection. */
-  private static final List<String> WAITING =
+  private static final List<String> INCOMPLETE =
       List.of(
           "PI\0NG\r\nPING\r\n",
           "*1\0\r\n",
@@ -129,7 +129,7 @@ class WireAgainstRedisTest {
       clients.add(new RawClient(port).send(stream));
     }
     for (RawClient client : clients) {
-      answers.add(client.rest(silence));
+      answers.add(client.readRemaining(silence));
       client.close();
     }
     return answers;
@@ -140,12 +140,12 @@ class WireAgainstRedisTest {
     List<String> streams = STREAMS;
     try (FakeExecutor ours = FakeExecutor.on(TransportChoice.AUTO)) {
       assertSameAnswers(ours.server.port(), redis().port(), streams);
-      List<RawClient.Answer> nothing = answers(redis().port(), WAITING, 60);
-      List<RawClient.Answer> ourNothing = answers(ours.server.port(), WAITING, 60);
-      for (int i = 0; i < WAITING.size(); i++) {
+      List<RawClient.Answer> theirReplies = answers(redis().port(), INCOMPLETE, 60);
+      List<RawClient.Answer> ourReplies = answers(ours.server.port(), INCOMPLETE, 60);
+      for (int i = 0; i < INCOMPLETE.size(); i++) {
         RawClient.Answer silence = new RawClient.Answer("", false);
-        assertThat(nothing.get(i)).as("Redis and %s", show(WAITING.get(i))).isEqualTo(silence);
-        assertThat(ourNothing.get(i)).as("we and %s", show(WAITING.get(i))).isEqualTo(silence);
+        assertThat(theirReplies.get(i)).as("Redis and %s", show(INCOMPLETE.get(i))).isEqualTo(silence);
+        assertThat(ourReplies.get(i)).as("we and %s", show(INCOMPLETE.get(i))).isEqualTo(silence);
       }
     }
   }
@@ -203,7 +203,7 @@ class WireAgainstRedisTest {
     String theirs = client.read(ours.length());
     assertThat(theirs).as("round %d: %s", round, line).isEqualTo(ours);
     if (ours.startsWith("-")) {
-      assertThat(client.rest(RawClient.PATIENCE_MILLIS)).isEqualTo(new RawClient.Answer("", true));
+      assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS)).isEqualTo(new RawClient.Answer("", true));
       client.close();
       evalClient = null;
     }

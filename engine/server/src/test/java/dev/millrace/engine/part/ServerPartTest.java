@@ -91,9 +91,9 @@ class ServerPartTest {
   void shouldRejectClusterEnabledWithoutTheClusterPlugin() throws Exception {
     Config config = new Config();
     new ConfigLoader(config, "test").load("cluster-enabled yes\n");
-    ServerParts others = new ServerParts(List.of(new Countdown()));
+    ServerParts plugins = new ServerParts(List.of(new Countdown()));
     assertThatIOException()
-        .isThrownBy(() -> others.prepare(config))
+        .isThrownBy(() -> plugins.prepare(config))
         .withMessage("cluster-enabled is yes, but this build does not include cluster support");
   }
 
@@ -101,13 +101,13 @@ class ServerPartTest {
    * A plugin that records the state of the executor thread during its own {@code stop()} and {@code
    * close()}.
    */
-  private static final class Ending implements ServerPart {
+  private static final class StopRecorder implements ServerPart {
     final List<String> seen = new ArrayList<>();
     private Executor executor = Runnable::run;
     private Thread executorThread = Thread.currentThread();
 
     @Override
-    public void settle(PartContext server) {
+    public void initialize(PartContext server) {
       executor = server.executor();
     }
 
@@ -126,7 +126,7 @@ class ServerPartTest {
   @Test
   @Tag("long")
   void aPluginShouldBeStoppedBeforeTheExecutorExitsAndClosedAfterwards() {
-    Ending plugin = new Ending();
+    StopRecorder plugin = new StopRecorder();
     InProcessServer.start(directory, new ServerParts(List.of(plugin))).close();
     assertThat(plugin.seen)
         .containsExactly("stopped, executor runs tasks", "closed, executor is TERMINATED");

@@ -23,7 +23,7 @@ class ArrivalTimesTest {
     for (int i = 0; i < STEPS; i++) {
       offset += random.nextInt(1, 100);
       now += random.nextInt(4);
-      times.note(offset, now);
+      times.add(offset, now);
       all.add(new OffsetTime(offset, now));
       if (random.nextInt(1000) == 0) {
         OffsetTime asked = all.get(random.nextInt(all.size()));
@@ -35,7 +35,7 @@ class ArrivalTimesTest {
             .isGreaterThanOrEqualTo(late);
       }
     }
-    times.forgetBefore(offset);
+    times.dropBefore(offset);
     assertThat(times.offsetAt(now)).isEqualTo(offset);
     assertThat(times.offsetAt(1)).isEqualTo(-1);
   }

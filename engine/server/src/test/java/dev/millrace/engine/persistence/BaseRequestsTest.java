@@ -28,22 +28,22 @@ class BaseRequestsTest {
   @TempDir Path directory;
 
   private final DatasetFixture fixture = new DatasetFixture();
-  private StreamOnDisk on;
+  private StreamOnDisk store;
   private StorageParts parts;
   private BaseRequests requests;
   private long nowMillis;
 
   @BeforeEach
   void begin() {
-    on = new StreamOnDisk(directory);
-    parts = new StorageParts(on, fixture.dataset, () -> nowMillis);
+    store = new StreamOnDisk(directory);
+    parts = new StorageParts(store, fixture.dataset, () -> nowMillis);
     requests = parts.requests;
   }
 
   @AfterEach
   void end() throws IOException {
     fixture.close();
-    on.close();
+    store.close();
   }
 
   /**
@@ -59,12 +59,12 @@ class BaseRequestsTest {
           parts.snapshots.run(nowMillis);
           requests.run(nowMillis);
           requests.startBase(nowMillis);
-          on.stream.publish();
-          return !on.keeper.state().isChanging() && !parts.snapshots.isRunning();
+          store.stream.publish();
+          return !store.keeper.state().isChanging() && !parts.snapshots.isRunning();
         });
   }
 
-  private Path forReplicas() {
+  private Path replicaAofDirectory() {
     return directory.resolve("appendonlydir-replicas");
   }
 
@@ -73,12 +73,12 @@ class BaseRequestsTest {
    * file.
    */
   private void failJournal(Path aof) throws IOException {
-    on.say("before");
-    on.awaitWritten();
+    store.appendEcho("before");
+    store.awaitWritten();
     Path obstacle =
-        Files.createDirectory(aof.resolve(new SegmentName(on.stream.offset()).fileName()));
-    on.stream.roll();
-    await().until(() -> on.disk.state() == JournalState.FAILED);
+        Files.createDirectory(aof.resolve(new SegmentName(store.stream.offset()).fileName()));
+    store.stream.roll();
+    await().until(() -> store.disk.state() == JournalState.FAILED);
     Files.delete(obstacle);
   }
 
@@ -89,41 +89,41 @@ class BaseRequestsTest {
     requests.startForReplicas();
     settle();
 
-    assertThat(on.keeper.state()).isEqualTo(LogState.OFF);
+    assertThat(store.keeper.state()).isEqualTo(LogState.OFF);
   }
 
   @Test
   void enablingAppendonlyShouldReplaceAnAofThatOnlyServesReplicas() {
     requests.startForReplicas();
     settle();
-    assertThat(forReplicas()).isNotEmptyDirectory();
+    assertThat(replicaAofDirectory()).isNotEmptyDirectory();
 
     parts.loading.begin(Loading.Kind.ASYNC, -1, 0);
     requests.add(Cause.APPENDONLY);
     settle();
-    assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
+    assertThat(store.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
     assertThat(requests.isStartingForRestart()).isTrue();
 
     parts.loading.end();
     settle();
-    assertThat(on.keeper.state()).isEqualTo(LogState.RUNNING);
-    assertThat(on.keeper.isReadAtStart()).isTrue();
+    assertThat(store.keeper.state()).isEqualTo(LogState.RUNNING);
+    assertThat(store.keeper.isReadAtStart()).isTrue();
     assertThat(requests.isStartingForRestart()).isFalse();
     assertThat(requests.count()).isOne();
-    await().untilAsserted(() -> assertThat(forReplicas()).doesNotExist());
+    await().untilAsserted(() -> assertThat(replicaAofDirectory()).doesNotExist());
   }
 
   @Test
   void anAofRequestedDuringAFullSyncShouldStartAtTheNewOffset() {
-    LogKeeper.Change sync = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
+    LogKeeper.Change sync = store.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     requests.startForReplicas();
-    on.awaitDrained();
+    store.awaitDrained();
     sync.restartStream(1_000_000, 0);
     sync.done();
     settle();
 
-    assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
-    assertThat(on.disk.require().held().start()).isEqualTo(1_000_000);
+    assertThat(store.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
+    assertThat(store.disk.require().held().start()).isEqualTo(1_000_000);
   }
 
   @Test
@@ -132,27 +132,27 @@ class BaseRequestsTest {
     requests.appendonlyOff();
     settle();
 
-    assertThat(on.keeper.state()).isEqualTo(LogState.OFF);
+    assertThat(store.keeper.state()).isEqualTo(LogState.OFF);
   }
 
   @Test
   void aFailedAofCreationShouldBeRetriedAfterADelay() throws IOException {
-    try (LogDirectories others = new LogDirectories(Environment.SYSTEM, on.config)) {
-      others.own(directory.resolve("appendonlydir"), Duration.ZERO);
+    try (LogDirectories others = new LogDirectories(Environment.SYSTEM, store.config)) {
+      others.lock(directory.resolve("appendonlydir"), Duration.ZERO);
       requests.add(Cause.APPENDONLY);
       settle();
     }
     settle();
-    assertThat(on.keeper.state()).isEqualTo(LogState.OFF);
+    assertThat(store.keeper.state()).isEqualTo(LogState.OFF);
 
     nowMillis += 2000;
     settle();
-    assertThat(on.keeper.isReadAtStart()).isTrue();
+    assertThat(store.keeper.isReadAtStart()).isTrue();
   }
 
   @Test
   void oneSnapshotShouldSatisfyAllPendingRequests() throws IOException {
-    on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
+    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
     requests.add(Cause.GROWTH);
     requests.add(Cause.REPAIR);
     requests.add(Cause.COMMAND);
@@ -166,42 +166,42 @@ class BaseRequestsTest {
   void anAofThatOnlyServesReplicasShouldMoveToMemoryIfTheDiskFails() throws IOException {
     requests.startForReplicas();
     settle();
-    failJournal(forReplicas());
+    failJournal(replicaAofDirectory());
     settle();
 
-    assertThat(on.disk.require().isInMemory()).isTrue();
-    on.say("kept");
-    on.awaitWritten();
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("kept");
+    assertThat(store.disk.require().isInMemory()).isTrue();
+    store.appendEcho("kept");
+    store.awaitWritten();
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("kept");
   }
 
   @Test
   void shouldRefuseWritesUntilAFailedAofIsRecreated() throws IOException {
-    on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
+    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
     failJournal(directory.resolve("appendonlydir"));
     requests.run(nowMillis);
-    assertThat(on.keeper.state()).isEqualTo(LogState.RENEWING);
-    assertThat(on.keeper.obstacleToWrites()).isEqualTo(JournalState.FAILED);
+    assertThat(store.keeper.state()).isEqualTo(LogState.RENEWING);
+    assertThat(store.keeper.writeError()).isEqualTo(JournalState.FAILED);
     settle();
 
-    assertThat(on.keeper.obstacleToWrites()).isNull();
-    assertThat(on.disk.require().bases())
+    assertThat(store.keeper.writeError()).isNull();
+    assertThat(store.disk.require().bases())
         .extracting(BaseInfo::offset)
-        .containsExactly(on.stream.offset());
+        .containsExactly(store.stream.offset());
   }
 
   @Test
   void l5_aPromotedReplicaShouldNotAppendToAnAofThatDiffersFromItsDataset() throws IOException {
-    on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
-    on.say("followed");
+    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
+    store.appendEcho("followed");
     parts.condition.promoted(requests.promoted());
-    on.say("own");
-    on.awaitDrained();
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("followed");
-    assertThat(on.keeper.durableOffset()).isNegative();
+    store.appendEcho("own");
+    store.awaitDrained();
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("followed");
+    assertThat(store.keeper.durableOffset()).isNegative();
     settle();
 
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(on.keeper.durableOffset()).isEqualTo(on.stream.offset());
+    assertThat(store.keeper.durableOffset()).isEqualTo(store.stream.offset());
   }
 }

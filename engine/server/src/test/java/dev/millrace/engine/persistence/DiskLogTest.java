@@ -9,25 +9,25 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class DiskLogTest {
-  private static final long WRITING_NAP_NANOS = 1000;
+  private static final long WRITING_POLL_NANOS = 1000;
 
   @Test
   void theAofWriterShouldPollFrequentlyOnlyWhileAnAofIsOpen(@TempDir Path directory)
       throws IOException {
     try (StreamOnDisk parts = new StreamOnDisk(directory)) {
-      parts.disk.pacedBy(parts.pace, WRITING_NAP_NANOS);
-      assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_NAP_NANOS);
+      parts.disk.pacedBy(parts.pace, WRITING_POLL_NANOS);
+      assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_POLL_NANOS);
 
       parts.disk.open(parts.inMemory(0));
-      assertThat(parts.pace.napNanos()).isEqualTo(WRITING_NAP_NANOS);
+      assertThat(parts.pace.napNanos()).isEqualTo(WRITING_POLL_NANOS);
 
-      parts.say("written");
+      parts.appendEcho("written");
       parts.stream.control(StreamEvent.Kind.STOP, parts.disk.journal());
       parts.awaitDrained();
-      assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_NAP_NANOS);
+      assertThat(parts.pace.napNanos()).isGreaterThan(WRITING_POLL_NANOS);
 
       parts.disk.open(parts.disk.require());
-      assertThat(parts.pace.napNanos()).isEqualTo(WRITING_NAP_NANOS);
+      assertThat(parts.pace.napNanos()).isEqualTo(WRITING_POLL_NANOS);
     }
   }
 }

@@ -50,7 +50,7 @@ class LogChangeCrashTest {
             Objects.requireNonNull(Startup.find(Environment.SYSTEM, config, directories).log())) {
       assertThat(copy.resolve("appendonlydir-replicas")).doesNotExist();
       List<BaseInfo> bases = log.bases();
-      String words = StreamOnDisk.words(log);
+      String words = StreamOnDisk.echoedText(log);
       if (bases.isEmpty()) {
         return log.recovery().end() == 0 ? THE_RDB_FILE : words;
       }
@@ -60,41 +60,41 @@ class LogChangeCrashTest {
 
   private void createOlderAof() throws IOException {
     try (StreamOnDisk older = new StreamOnDisk(directory)) {
-      older.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, older.config));
-      older.say("older");
+      older.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, older.config));
+      older.appendEcho("older");
       older.awaitWritten();
     }
   }
 
-  private static LogPlaces places(StreamOnDisk on) {
+  private static LogPlaces places(StreamOnDisk store) {
     return new LogPlaces(
         Environment.SYSTEM,
-        on.config,
-        new LogDirectories(Environment.SYSTEM, on.config),
+        store.config,
+        new LogDirectories(Environment.SYSTEM, store.config),
         () -> StreamOnDisk.HISTORY);
   }
 
   @Test
   void recoveryShouldIgnoreANewAofWithoutABaseSnapshot() throws IOException {
     createOlderAof();
-    try (StreamOnDisk on = new StreamOnDisk(directory)) {
-      LogPlaces places = places(on);
-      on.say("unheard");
-      Change change = on.start(Purpose.RESTART);
+    try (StreamOnDisk store = new StreamOnDisk(directory)) {
+      LogPlaces places = places(store);
+      store.appendEcho("unheard");
+      Change change = store.start(Purpose.RESTART);
       assertThat(recoverCopy()).isEqualTo("older");
-      on.complete(
+      store.complete(
           change,
           () -> {
             assertThat(recoverCopy()).isEqualTo("older");
-            SegmentedLog next = places.forRestart(places.at(change.offset(), on.keeper.options()));
+            SegmentedLog next = places.forRestart(places.at(change.offset(), store.keeper.options()));
             assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
             return next;
           });
-      on.say("new");
-      on.awaitWritten();
+      store.appendEcho("new");
+      store.awaitWritten();
       assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
 
-      BaseDraft first = on.disk.require().drafts().newBase(change.offset(), 0);
+      BaseDraft first = store.disk.require().drafts().newBase(change.offset(), 0);
       StreamOnDisk.write(first, "dataset").adopt();
       assertThat(recoverCopy()).isEqualTo("dataset: new");
     }
@@ -103,20 +103,20 @@ class LogChangeCrashTest {
   @Test
   void recoveryShouldIgnoreAnAofThatOnlyServesReplicas() throws IOException {
     createOlderAof();
-    try (StreamOnDisk on = new StreamOnDisk(directory)) {
-      LogPlaces places = places(on);
-      on.say("unheard");
-      Change change = on.start(Purpose.REPLICAS);
-      on.complete(
+    try (StreamOnDisk store = new StreamOnDisk(directory)) {
+      LogPlaces places = places(store);
+      store.appendEcho("unheard");
+      Change change = store.start(Purpose.REPLICAS);
+      store.complete(
           change,
           () -> {
             SegmentedLog next =
-                places.forReplicas(places.at(change.offset(), on.keeper.options()), true);
+                places.forReplicas(places.at(change.offset(), store.keeper.options()), true);
             assertThat(recoverCopy()).isEqualTo("older");
             return next;
           });
-      on.say("new");
-      on.awaitWritten();
+      store.appendEcho("new");
+      store.awaitWritten();
       assertThat(directory.resolve("appendonlydir-replicas")).isNotEmptyDirectory();
       assertThat(recoverCopy()).isEqualTo("older");
     }
@@ -124,16 +124,16 @@ class LogChangeCrashTest {
 
   @Test
   void l5_recreatingTheAofShouldBeAtomic() throws IOException {
-    try (StreamOnDisk on = new StreamOnDisk(directory)) {
-      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, on.config);
-      on.keeper.goOn(log);
-      on.say("old");
-      on.awaitWritten();
-      Change change = on.start(Purpose.RESTART);
-      on.say("meanwhile");
+    try (StreamOnDisk store = new StreamOnDisk(directory)) {
+      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
+      store.keeper.resume(log);
+      store.appendEcho("old");
+      store.awaitWritten();
+      Change change = store.start(Purpose.RESTART);
+      store.appendEcho("meanwhile");
       BaseDraft draft = StreamOnDisk.write(log.drafts().newRestartBase(change.offset()), "dataset");
       assertThat(recoverCopy()).isEqualTo("old");
-      on.complete(
+      store.complete(
           change,
           () -> {
             assertThat(recoverCopy()).isEqualTo("old");
@@ -141,65 +141,65 @@ class LogChangeCrashTest {
             assertThat(recoverCopy()).isEqualTo("dataset: ");
             return log;
           });
-      on.awaitWritten();
+      store.awaitWritten();
       assertThat(recoverCopy()).isEqualTo("dataset: meanwhile");
     }
   }
 
   @Test
   void l5_aFullSyncShouldReplaceTheAofAtomically() throws Exception {
-    long masters = 1_000_000;
-    try (StreamOnDisk on = new StreamOnDisk(directory)) {
-      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, on.config);
-      on.keeper.goOn(log);
-      on.say("old");
-      on.awaitWritten();
-      try (BaseDraft copy = log.drafts().newRestartBase(masters)) {
-        StreamOnDisk.write(copy, "dataset").force();
+    long masterOffset = 1_000_000;
+    try (StreamOnDisk store = new StreamOnDisk(directory)) {
+      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
+      store.keeper.resume(log);
+      store.appendEcho("old");
+      store.awaitWritten();
+      try (BaseDraft copy = log.drafts().newRestartBase(masterOffset)) {
+        StreamOnDisk.write(copy, "dataset").fsync();
         assertThat(recoverCopy()).isEqualTo("old");
-        Change change = on.start(Purpose.RESTART);
+        Change change = store.start(Purpose.RESTART);
         assertThat(recoverCopy()).isEqualTo("old");
         await().until(change::isFormerComplete);
         assertThat(recoverCopy()).isEqualTo("old");
         log.restart(copy, StreamOnDisk.HISTORY);
         assertThat(recoverCopy()).isEqualTo("dataset: ");
-        on.awaitDrained();
-        change.restartStream(masters, 0);
-        on.say("meanwhile");
+        store.awaitDrained();
+        change.restartStream(masterOffset, 0);
+        store.appendEcho("meanwhile");
         assertThat(recoverCopy()).isEqualTo("dataset: ");
         change.startJournal(log);
         change.done();
       }
-      on.awaitWritten();
+      store.awaitWritten();
       assertThat(recoverCopy()).isEqualTo("dataset: meanwhile");
     }
   }
 
   @Test
   void l5_aRollbackShouldTruncateTheAofAtomically() throws Exception {
-    try (StreamOnDisk on = new StreamOnDisk(directory)) {
-      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, on.config);
-      on.keeper.goOn(log);
-      on.say("shared");
-      ForkPoint fork = new ForkPoint(log.history().id(), on.stream.offset());
-      on.say("lost");
-      on.awaitWritten();
+    try (StreamOnDisk store = new StreamOnDisk(directory)) {
+      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
+      store.keeper.resume(log);
+      store.appendEcho("shared");
+      ForkPoint fork = new ForkPoint(log.history().id(), store.stream.offset());
+      store.appendEcho("lost");
+      store.awaitWritten();
       try (LogCut cut = new LogCut(log, fork)) {
         assertThat(recoverCopy()).isEqualTo("shared lost");
-        Change change = on.start(Purpose.RESTART);
+        Change change = store.start(Purpose.RESTART);
         assertThat(recoverCopy()).isEqualTo("shared lost");
         await().until(change::isFormerComplete);
         assertThat(recoverCopy()).isEqualTo("shared lost");
         cut.rollBack();
         assertThat(recoverCopy()).isEqualTo("shared");
-        on.awaitDrained();
+        store.awaitDrained();
         change.restartStream(fork.offset(), 0);
-        on.say("masters");
+        store.appendEcho("masters");
         assertThat(recoverCopy()).isEqualTo("shared");
         change.startJournal(log);
         change.done();
       }
-      on.awaitWritten();
+      store.awaitWritten();
       assertThat(recoverCopy()).isEqualTo("shared masters");
     }
   }

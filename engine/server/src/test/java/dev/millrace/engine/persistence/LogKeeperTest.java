@@ -30,211 +30,211 @@ class LogKeeperTest {
   private static final long RESTART_OFFSET = 1_000_000;
 
   @TempDir Path directory;
-  private StreamOnDisk on;
+  private StreamOnDisk store;
 
   @BeforeEach
   void begin() {
-    on = new StreamOnDisk(directory);
+    store = new StreamOnDisk(directory);
   }
 
   @AfterEach
   void end() throws IOException {
-    on.close();
+    store.close();
   }
 
   private void change(Purpose next) throws IOException {
-    Change change = on.start(next);
-    on.complete(change, () -> on.inMemory(change.offset()));
+    Change change = store.start(next);
+    store.complete(change, () -> store.inMemory(change.offset()));
   }
 
   @Test
   void l2_aNewAofShouldContainTheWritesMadeWhileItWasBeingCreated() throws IOException {
-    on.say("unheard");
-    Change first = on.start(Purpose.REPLICAS);
-    on.say("meanwhile");
-    on.complete(first, () -> on.inMemory(first.offset()));
-    on.say("later");
-    on.awaitWritten();
-    SegmentedLog forReplicas = on.disk.require();
+    store.appendEcho("unheard");
+    Change first = store.start(Purpose.REPLICAS);
+    store.appendEcho("meanwhile");
+    store.complete(first, () -> store.inMemory(first.offset()));
+    store.appendEcho("later");
+    store.awaitWritten();
+    SegmentedLog forReplicas = store.disk.require();
 
-    Change second = on.start(Purpose.RESTART);
-    on.say("again");
-    on.complete(second, () -> on.inMemory(second.offset()));
-    on.say("last");
-    on.awaitWritten();
+    Change second = store.start(Purpose.RESTART);
+    store.appendEcho("again");
+    store.complete(second, () -> store.inMemory(second.offset()));
+    store.appendEcho("last");
+    store.awaitWritten();
 
-    assertThat(StreamOnDisk.words(forReplicas)).isEqualTo("meanwhile later");
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("again last");
-    assertThat(on.keeper.purpose()).isEqualTo(Purpose.RESTART);
+    assertThat(StreamOnDisk.echoedText(forReplicas)).isEqualTo("meanwhile later");
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("again last");
+    assertThat(store.keeper.purpose()).isEqualTo(Purpose.RESTART);
   }
 
   @Test
   void l3_theBacklogShouldNotBeTrimmedUntilTheNewAofIsOpen() throws IOException {
-    Change change = on.start(Purpose.REPLICAS);
-    for (int i = 0; i < 5_000 && on.backlog.hasRoom(1); i++) {
-      on.say("x".repeat(1000));
+    Change change = store.start(Purpose.REPLICAS);
+    for (int i = 0; i < 5_000 && store.backlog.hasRoom(1); i++) {
+      store.appendEcho("x".repeat(1000));
     }
-    assertThat(on.backlog.hasRoom(1)).isFalse();
-    on.complete(change, () -> on.inMemory(change.offset()));
-    on.awaitWritten();
-    assertThat(on.disk.require().held().start()).isEqualTo(change.offset());
-    assertThat(on.backlog.hasRoom(1)).isTrue();
+    assertThat(store.backlog.hasRoom(1)).isFalse();
+    store.complete(change, () -> store.inMemory(change.offset()));
+    store.awaitWritten();
+    assertThat(store.disk.require().held().start()).isEqualTo(change.offset());
+    assertThat(store.backlog.hasRoom(1)).isTrue();
   }
 
   @Test
   void segmentsShouldNotRollWhileANewAofIsBeingCreated() throws IOException {
-    Change change = on.start(Purpose.REPLICAS);
-    assertThat(on.keeper.state().isChanging()).isTrue();
-    assertThat(on.keeper.segmentBytes()).isZero();
-    on.complete(change, () -> on.inMemory(change.offset()));
-    assertThat(on.keeper.state().isChanging()).isFalse();
-    assertThat(on.keeper.segmentBytes()).isPositive();
+    Change change = store.start(Purpose.REPLICAS);
+    assertThat(store.keeper.state().isChanging()).isTrue();
+    assertThat(store.keeper.segmentBytes()).isZero();
+    store.complete(change, () -> store.inMemory(change.offset()));
+    assertThat(store.keeper.state().isChanging()).isFalse();
+    assertThat(store.keeper.segmentBytes()).isPositive();
   }
 
   @Test
   void failingToCreateTheFirstAofShouldLeaveTheAofDisabled() throws IOException {
-    Change change = on.start(Purpose.RESTART);
+    Change change = store.start(Purpose.RESTART);
     change.resumeFormer();
     change.failed("no such directory");
-    assertThat(on.keeper.purpose()).isEqualTo(Purpose.NONE);
-    assertThat(on.keeper.isKept()).isTrue();
+    assertThat(store.keeper.purpose()).isEqualTo(Purpose.NONE);
+    assertThat(store.keeper.isFullyPersisted()).isTrue();
     // restartAt() throws if anything still references the backlog. This call therefore checks that
     // the failed attempt has released its reference.
-    on.backlog.restartAt(1000);
+    store.backlog.restartAt(1000);
   }
 
   @Test
   void theOldAofShouldResumeIfTheNewOneCannotBeCreated() throws IOException {
     change(Purpose.REPLICAS);
-    on.say("before");
-    Change change = on.start(Purpose.RESTART);
-    on.say("meanwhile");
+    store.appendEcho("before");
+    Change change = store.start(Purpose.RESTART);
+    store.appendEcho("meanwhile");
     await().until(change::hasJournalEnded);
     change.resumeFormer();
     change.failed("No space left on device");
-    on.say("after");
-    on.awaitWritten();
-    assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("before meanwhile after");
+    store.appendEcho("after");
+    store.awaitWritten();
+    assertThat(store.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("before meanwhile after");
   }
 
   @Test
   void aFailedAofShouldBeReplaceable() throws IOException {
-    Path place = directory.resolve("appendonlydir-replicas");
-    Change first = on.start(Purpose.REPLICAS);
-    on.complete(first, () -> onDisk(place, first.offset()));
-    on.say("before");
-    on.awaitWritten();
-    Files.createDirectory(place.resolve(new SegmentName(on.stream.offset()).fileName()));
-    on.stream.roll();
-    await().until(() -> on.disk.state() == JournalState.FAILED);
-    assertThat(on.keeper.obstacleToWrites()).isNull();
+    Path aofDirectory = directory.resolve("appendonlydir-replicas");
+    Change first = store.start(Purpose.REPLICAS);
+    store.complete(first, () -> onDisk(aofDirectory, first.offset()));
+    store.appendEcho("before");
+    store.awaitWritten();
+    Files.createDirectory(aofDirectory.resolve(new SegmentName(store.stream.offset()).fileName()));
+    store.stream.roll();
+    await().until(() -> store.disk.state() == JournalState.FAILED);
+    assertThat(store.keeper.writeError()).isNull();
 
     change(Purpose.REPLICAS);
-    on.say("after");
-    on.awaitWritten();
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
+    store.appendEcho("after");
+    store.awaitWritten();
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("after");
   }
 
   @Test
   void aNewAofShouldBeAbleToReplaceAnAofStalledByAFullDisk() throws IOException {
-    Path place = directory.resolve("appendonlydir-replicas");
-    Change first = on.start(Purpose.RESTART);
-    on.complete(
+    Path aofDirectory = directory.resolve("appendonlydir-replicas");
+    Change first = store.start(Purpose.RESTART);
+    store.complete(
         first,
         () -> {
-          SegmentedLog full = onDisk(place, first.offset());
-          Path segment = place.resolve("stream-%020d.aof".formatted(first.offset()));
+          SegmentedLog full = onDisk(aofDirectory, first.offset());
+          Path segment = aofDirectory.resolve("stream-%020d.aof".formatted(first.offset()));
           Files.delete(segment);
           Files.createSymbolicLink(segment, Path.of("/dev/full"));
           return full;
         });
-    on.say("before");
-    await().until(() -> on.disk.state() == JournalState.DISK_FULL);
-    assertThat(on.keeper.obstacleToWrites()).isEqualTo(JournalState.DISK_FULL);
-    assertThat(on.keeper.isKept()).isFalse();
+    store.appendEcho("before");
+    await().until(() -> store.disk.state() == JournalState.DISK_FULL);
+    assertThat(store.keeper.writeError()).isEqualTo(JournalState.DISK_FULL);
+    assertThat(store.keeper.isFullyPersisted()).isFalse();
 
-    Change second = on.start(Purpose.RESTART);
+    Change second = store.start(Purpose.RESTART);
 
-    on.disk.giveUp();
-    on.complete(second, () -> on.inMemory(second.offset()));
-    on.say("after");
-    on.awaitWritten();
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
+    store.disk.abortSpaceWait();
+    store.complete(second, () -> store.inMemory(second.offset()));
+    store.appendEcho("after");
+    store.awaitWritten();
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("after");
   }
 
   @Test
   void l3_writesRightAfterAFullSyncShouldReachTheNewAof() throws Exception {
     change(Purpose.REPLICAS);
-    on.say("before");
-    SegmentedLog log = on.disk.require();
+    store.appendEcho("before");
+    SegmentedLog log = store.disk.require();
     try (BaseDraft copy = log.drafts().newRestartBase(RESTART_OFFSET)) {
-      Change change = on.keeper.begin(LogState.SWITCHING, Purpose.REPLICAS, "a full sync");
-      assertThat(on.keeper.isStill(log)).isFalse();
+      Change change = store.keeper.begin(LogState.SWITCHING, Purpose.REPLICAS, "a full sync");
+      assertThat(store.keeper.isCurrent(log)).isFalse();
       await().until(change::isFormerComplete);
-      assertThat(StreamOnDisk.words(log)).isEqualTo("before");
+      assertThat(StreamOnDisk.echoedText(log)).isEqualTo("before");
       log.restart(copy, StreamOnDisk.HISTORY);
-      on.awaitDrained();
+      store.awaitDrained();
       change.restartStream(RESTART_OFFSET, 0);
-      for (int i = 0; i < 5_000 && on.backlog.hasRoom(1); i++) {
-        on.say("x".repeat(1000));
+      for (int i = 0; i < 5_000 && store.backlog.hasRoom(1); i++) {
+        store.appendEcho("x".repeat(1000));
       }
-      assertThat(on.backlog.hasRoom(1)).isFalse();
+      assertThat(store.backlog.hasRoom(1)).isFalse();
       change.startJournal(log);
       change.done();
     }
-    on.awaitWritten();
+    store.awaitWritten();
     assertThat(log.held().start()).isEqualTo(RESTART_OFFSET);
-    assertThat(on.backlog.hasRoom(1)).isTrue();
-    assertThat(on.keeper.isStill(log)).isTrue();
-    assertThat(on.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
+    assertThat(store.backlog.hasRoom(1)).isTrue();
+    assertThat(store.keeper.isCurrent(log)).isTrue();
+    assertThat(store.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
   }
 
   @Test
   void aFullSyncWithoutAnAofShouldResetTheReplicationOffset() throws IOException {
-    on.say("before");
-    Change change = on.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
+    store.appendEcho("before");
+    Change change = store.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     assertThat(change.hasJournalEnded()).isTrue();
-    on.awaitDrained();
+    store.awaitDrained();
     change.restartStream(RESTART_OFFSET, 0);
     change.startJournal(null);
     change.done();
-    assertThat(on.keeper.isStill(null)).isTrue();
+    assertThat(store.keeper.isCurrent(null)).isTrue();
 
     change(Purpose.REPLICAS);
-    on.say("after");
-    on.awaitWritten();
-    assertThat(on.disk.require().held().start()).isEqualTo(RESTART_OFFSET);
-    assertThat(StreamOnDisk.words(on.disk.require())).isEqualTo("after");
+    store.appendEcho("after");
+    store.awaitWritten();
+    assertThat(store.disk.require().held().start()).isEqualTo(RESTART_OFFSET);
+    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("after");
   }
 
   @Test
   void anInvalidStateTransitionShouldBeRejected() {
-    Change _ = on.start(Purpose.REPLICAS);
+    Change _ = store.start(Purpose.REPLICAS);
 
-    assertThatThrownBy(() -> on.start(Purpose.RESTART))
+    assertThatThrownBy(() -> store.start(Purpose.RESTART))
         .hasMessageContaining("from STARTING to STARTING");
-    assertThat(on.keeper.beginSwitch()).isNull();
+    assertThat(store.keeper.beginSwitch()).isNull();
   }
 
   @Test
   void l5_aNewAofShouldRecordAReplicationIdThatChangedDuringItsCreation() throws IOException {
-    Change change = on.start(Purpose.REPLICAS);
+    Change change = store.start(Purpose.REPLICAS);
     ReplicationHistory promoted =
         StreamOnDisk.HISTORY.adopt(ReplicationId.random(new SplittableRandom(2)), 0);
-    on.keeper.historyChanged(promoted);
-    on.awaitDrained();
-    on.complete(change, () -> on.inMemory(change.offset()));
-    on.say("promoted");
-    on.awaitWritten();
+    store.keeper.historyChanged(promoted);
+    store.awaitDrained();
+    store.complete(change, () -> store.inMemory(change.offset()));
+    store.appendEcho("promoted");
+    store.awaitWritten();
 
-    assertThat(on.disk.require().history()).isEqualTo(promoted);
+    assertThat(store.disk.require().history()).isEqualTo(promoted);
   }
 
-  private SegmentedLog onDisk(Path place, long offset) throws IOException {
+  private SegmentedLog onDisk(Path aofDirectory, long offset) throws IOException {
     return LogForReplicas.startIn(
-        on.keeper.options(),
-        place,
+        store.keeper.options(),
+        aofDirectory,
         new UnitScanner(),
         System::currentTimeMillis,
         offset,

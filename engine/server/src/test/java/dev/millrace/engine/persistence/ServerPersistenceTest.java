@@ -5,7 +5,7 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.Persistence;
-import dev.millrace.engine.admin.Persistence.Answer;
+import dev.millrace.engine.admin.Persistence.Outcome;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.ConfigException;
@@ -44,7 +44,7 @@ class ServerPersistenceTest {
   private long nowMillis = 1_000_000;
   private StorageParts parts;
   private Path file;
-  private StreamOnDisk on;
+  private StreamOnDisk store;
   private Snapshots snapshots;
   private RdbSaves saves;
   private Bases bases;
@@ -55,28 +55,28 @@ class ServerPersistenceTest {
   @BeforeEach
   void begin() throws ConfigException {
     file = directory.resolve("dump.rdb");
-    on = new StreamOnDisk(directory);
+    store = new StreamOnDisk(directory);
     set("appendonly", "no");
     set("save", "900 1");
     fixture.fill(KEYS);
     Dataset dataset = fixture.dataset;
-    parts = new StorageParts(on, dataset, () -> nowMillis);
+    parts = new StorageParts(store, dataset, () -> nowMillis);
     snapshots = parts.snapshots;
     bases = parts.bases;
-    saves = new RdbSaves(snapshots, () -> file, () -> parts.headers.ofFile(on.stream.offset()), 0);
-    saveRequests = new SaveRequests(on.config.persistence, dataset.call, snapshots, saves);
+    saves = new RdbSaves(snapshots, () -> file, () -> parts.headers.ofFile(store.stream.offset()), 0);
+    saveRequests = new SaveRequests(store.config.persistence, dataset.call, snapshots, saves);
     persistence =
         new ServerPersistence(
             dataset.call, () -> nowMillis, snapshots, saves, saveRequests, parts.requests, bases);
     facts =
         new PersistenceFacts(
-            on.config.persistence,
+            store.config.persistence,
             dataset,
             saveRequests,
             parts.requests,
-            on.keeper,
+            store.keeper,
             bases,
-            on.disk,
+            store.disk,
             () -> {
               throw new AssertionError("the disk is not asked");
             },
@@ -87,12 +87,12 @@ class ServerPersistenceTest {
   void closeWithoutLeaks() throws IOException {
     finish();
     fixture.close();
-    on.close();
+    store.close();
   }
 
   @Test
   void shouldRetryAFailedSaveAndThenAcceptWritesAgain() throws IOException {
-    DueSaves due = new DueSaves(on.config.persistence.save::value, saves, () -> 0);
+    DueSaves due = new DueSaves(store.config.persistence.save::value, saves, () -> 0);
     Path missing = directory.resolve("missing");
     file = missing.resolve("dump.rdb");
     save(false, "first");
@@ -123,10 +123,10 @@ class ServerPersistenceTest {
   }
 
   private void set(String directive, String value) throws ConfigException {
-    on.config.set(List.of(directive, value), false);
+    store.config.set(List.of(directive, value), false);
   }
 
-  private Answer save(boolean mayWait, String name) {
+  private Outcome save(boolean mayWait, String name) {
     return persistence.save(
         mayWait, saved -> results.add(name + (saved ? " saved" : " not saved")));
   }
@@ -154,7 +154,7 @@ class ServerPersistenceTest {
   private long keysInFile() throws IOException {
     assertThat(file).exists();
     try (DatasetFixture other = new DatasetFixture()) {
-      new DatasetLoader(on.config, other.dataset, new CommandTable(), LoadProgress.NONE)
+      new DatasetLoader(store.config, other.dataset, new CommandTable(), LoadProgress.NONE)
           .loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, source -> {});
       return other.dataset.keyspace.size();
     }
@@ -164,7 +164,7 @@ class ServerPersistenceTest {
   void shouldNotSaveThePartialWritesOfAnAbortedScript() {
     fixture.dataset.effects.seal();
 
-    assertThat(save(false, "torn")).isEqualTo(Answer.STARTED);
+    assertThat(save(false, "torn")).isEqualTo(Outcome.STARTED);
     finish();
 
     assertThat(results).containsExactly("torn not saved");
@@ -173,37 +173,37 @@ class ServerPersistenceTest {
 
   @Test
   void shouldNotStartARewriteWhileTheAofIsBeingReplaced() throws IOException {
-    LogKeeper.Change change = on.start(LogKeeper.Purpose.REPLICAS);
+    LogKeeper.Change change = store.start(LogKeeper.Purpose.REPLICAS);
     persistence.takeBase();
     assertThat(bases.canBegin()).isFalse();
-    assertThat(bases.isUnderWay()).isFalse();
+    assertThat(bases.isInProgress()).isFalse();
 
-    on.complete(change, () -> on.inMemory(change.offset()));
+    store.complete(change, () -> store.inMemory(change.offset()));
     nextRound();
-    assertThat(bases.isUnderWay()).isTrue();
+    assertThat(bases.isInProgress()).isTrue();
   }
 
   @Test
   void shouldTakeOneSnapshotAtATime() throws IOException {
-    assertThat(save(false, "first")).isEqualTo(Answer.STARTED);
-    assertThat(save(true, "second")).isEqualTo(Answer.ALREADY);
-    assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
+    assertThat(save(false, "first")).isEqualTo(Outcome.STARTED);
+    assertThat(save(true, "second")).isEqualTo(Outcome.ALREADY);
+    assertThat(persistence.takeBase()).isEqualTo(Outcome.SCHEDULED);
     assertThat(facts.saveStartedMillis()).isEqualTo(nowMillis);
     nextRound();
-    assertThat(bases.isUnderWay()).isFalse();
+    assertThat(bases.isInProgress()).isFalse();
     assertThat(facts.isBaseScheduled()).isTrue();
 
     finish();
     assertThat(results).containsExactly("first saved");
     assertThat(keysInFile()).isEqualTo(KEYS);
     nextRound();
-    assertThat(bases.isUnderWay()).isTrue();
+    assertThat(bases.isInProgress()).isTrue();
     assertThat(facts.isBaseScheduled()).isFalse();
     assertThat(facts.baseStartedMillis()).isEqualTo(nowMillis);
 
-    assertThat(persistence.takeBase()).isEqualTo(Answer.ALREADY);
-    assertThat(save(false, "third")).isEqualTo(Answer.BUSY);
-    assertThat(save(true, "fourth")).isEqualTo(Answer.SCHEDULED);
+    assertThat(persistence.takeBase()).isEqualTo(Outcome.ALREADY);
+    assertThat(save(false, "third")).isEqualTo(Outcome.BUSY);
+    assertThat(save(true, "fourth")).isEqualTo(Outcome.SCHEDULED);
     nextRound();
     assertThat(saves.isSaving()).isFalse();
     finish();
@@ -219,8 +219,8 @@ class ServerPersistenceTest {
   @Test
   void shouldDeferSnapshotsUntilTheTransactionEnds() {
     client.executing();
-    assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
-    assertThat(save(false, "its own")).isEqualTo(Answer.SCHEDULED);
+    assertThat(persistence.takeBase()).isEqualTo(Outcome.SCHEDULED);
+    assertThat(save(false, "its own")).isEqualTo(Outcome.SCHEDULED);
     assertThat(snapshots.isRunning()).isFalse();
     client.executed(0);
 
@@ -228,36 +228,36 @@ class ServerPersistenceTest {
     assertThat(saves.isSaving()).isTrue();
     finish();
     nextRound();
-    assertThat(bases.isUnderWay()).isTrue();
+    assertThat(bases.isInProgress()).isTrue();
   }
 
   @Test
   void shouldDeferAnAofRewriteOnADivergedReplica() {
     parts.condition.diverged();
-    assertThat(persistence.takeBase()).isEqualTo(Answer.SCHEDULED);
+    assertThat(persistence.takeBase()).isEqualTo(Outcome.SCHEDULED);
     nextRound();
     assertThat(snapshots.isRunning()).isFalse();
     parts.condition.baseWritten();
     nextRound();
-    assertThat(bases.isUnderWay()).isTrue();
+    assertThat(bases.isInProgress()).isTrue();
   }
 
   @Test
   void aRewriteShouldAddABaseSnapshotToTheAof() throws IOException {
-    on.keeper.goOn(DiskLogSettings.open(Environment.SYSTEM, on.config));
-    on.say("more");
-    assertThat(persistence.takeBase()).isEqualTo(Answer.STARTED);
+    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
+    store.appendEcho("more");
+    assertThat(persistence.takeBase()).isEqualTo(Outcome.STARTED);
     long offset = bases.cutOffset();
     finish();
-    assertThat(on.disk.require().bases().getFirst().offset()).isEqualTo(offset);
+    assertThat(store.disk.require().bases().getFirst().offset()).isEqualTo(offset);
     assertThat(facts.baseBytes()).isPositive();
-    on.say("after");
-    assertThat(facts.logBytes()).isEqualTo(facts.baseBytes() + on.stream.offset() - offset);
+    store.appendEcho("after");
+    assertThat(facts.aofBytes()).isEqualTo(facts.baseBytes() + store.stream.offset() - offset);
   }
 
   @Test
   void flushallShouldCancelTheRunningSaveAndStartANewSave() throws IOException {
-    assertThat(save(false, "full")).isEqualTo(Answer.STARTED);
+    assertThat(save(false, "full")).isEqualTo(Outcome.STARTED);
     BooleanSupplier isUnsaved = flushAll();
     nextRound();
     finish();
@@ -268,7 +268,7 @@ class ServerPersistenceTest {
     nextRound();
     assertThat(saves.isSaving()).isTrue();
     assertThat(facts.isSaving()).as("nobody has asked for it").isFalse();
-    assertThat(save(false, "empty")).isEqualTo(Answer.STARTED);
+    assertThat(save(false, "empty")).isEqualTo(Outcome.STARTED);
     assertThat(facts.isSaving()).isTrue();
     assertThat(isUnsaved.getAsBoolean()).isTrue();
     finish();

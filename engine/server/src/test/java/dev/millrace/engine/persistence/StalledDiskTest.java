@@ -35,7 +35,7 @@ class StalledDiskTest {
     ServerPart spy =
         new ServerPart() {
           @Override
-          public void settle(PartContext server) {
+          public void initialize(PartContext server) {
             context.set(server);
           }
         };
@@ -115,10 +115,10 @@ class StalledDiskTest {
     BaseDraft stall = stall();
     other.text("SET", "first", "acknowledged");
     awaitStall(other);
-    try (RespClient hasty = server.connect()) {
-      hasty.send("INCR", "n");
+    try (RespClient disconnecting = server.connect()) {
+      disconnecting.send("INCR", "n");
       await().pollInSameThread().until(() -> field(other, "blocked_clients") == 1);
-      hasty.send("INCR", "n");
+      disconnecting.send("INCR", "n");
     }
     await()
         .pollInSameThread()

@@ -22,9 +22,9 @@ final class StorageParts {
   final Bases bases;
   final BaseRequests requests;
 
-  StorageParts(StreamOnDisk on, Dataset dataset, LongSupplier clockMillis) {
+  StorageParts(StreamOnDisk store, Dataset dataset, LongSupplier clockMillis) {
     Environment system = Environment.SYSTEM;
-    DatasetPosition position = new DatasetPosition(system, on.stream, condition);
+    DatasetPosition position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
     headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
     snapshots =
@@ -32,19 +32,19 @@ final class StorageParts {
             dataset.keyspace,
             dataset.effects::isSealed,
             ring,
-            () -> SnapshotSettings.options(system, on.config.persistence, () -> 0));
-    bases = new Bases(snapshots, on.keeper::mayBeginBase, on.stream::roll, headers::ofBase);
+            () -> SnapshotSettings.options(system, store.config.persistence, () -> 0));
+    bases = new Bases(snapshots, store.keeper::mayBeginBase, store.stream::roll, headers::ofBase);
     LogPlaces places =
-        new LogPlaces(system, on.config, new LogDirectories(system, on.config), position::history);
+        new LogPlaces(system, store.config, new LogDirectories(system, store.config), position::history);
     requests =
         new BaseRequests(
-            on.keeper,
-            on.disk,
-            new LogMaker(on.keeper, on.disk, places, snapshots, headers, ring::submit),
+            store.keeper,
+            store.disk,
+            new LogMaker(store.keeper, store.disk, places, snapshots, headers, ring::submit),
             bases,
             snapshots,
-            new BaseRequests.DatasetFacts(position, condition, loading),
-            () -> () -> DiskLogSettings.open(system, on.config),
+            new BaseRequests.DatasetState(position, condition, loading),
+            () -> () -> DiskLogSettings.open(system, store.config),
             clockMillis);
   }
 }

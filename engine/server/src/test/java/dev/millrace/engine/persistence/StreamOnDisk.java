@@ -73,7 +73,7 @@ public final class StreamOnDisk implements AutoCloseable {
   }
 
   /** Appends {@code ECHO word} to the replication stream. */
-  void say(String word) {
+  void appendEcho(String word) {
     byte[] text = command(word).getBytes(StandardCharsets.US_ASCII);
     Memory.put(bytes.address(), text, 0, text.length);
     stream.append(0, bytes.address(), text.length);
@@ -122,7 +122,7 @@ public final class StreamOnDisk implements AutoCloseable {
   }
 
   /** Returns the arguments of the ECHO commands in the AOF, separated by spaces. */
-  static String words(SegmentedLog log) throws IOException {
+  static String echoedText(SegmentedLog log) throws IOException {
     StringBuilder all = new StringBuilder();
     SegmentReplay.of(
         log,

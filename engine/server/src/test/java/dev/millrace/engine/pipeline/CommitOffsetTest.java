@@ -14,7 +14,7 @@ class CommitOffsetTest {
     long committed = CommitOffset.NOTHING;
 
     @Override
-    public boolean leads() {
+    public boolean isLeader() {
       return leads;
     }
 
@@ -35,7 +35,7 @@ class CommitOffsetTest {
 
   @Test
   void aFollowerShouldForwardOnlyCommittedWrites() {
-    commit.synchronizeBy(node);
+    commit.enableSynchronous(node);
     assertThat(commit.limit(100)).isZero();
     commit.announce(40);
 
@@ -46,7 +46,7 @@ class CommitOffsetTest {
 
   @Test
   void aLeaderShouldStopAcknowledgingWritesWhenItsLeasesExpire() {
-    commit.synchronizeBy(node);
+    commit.enableSynchronous(node);
     commit.announce(40);
     node.leads = true;
     node.committed = 70;

@@ -30,8 +30,8 @@ class ExecutorCallsTest {
   @Test
   void shouldReturnTheResultOfTheWork() throws Exception {
     assertThat(calls.call(() -> "called")).isEqualTo("called");
-    assertThat(calls.ask(() -> "asked")).isEqualTo("asked");
-    assertThat(calls.ask(() -> "in time", Duration.ZERO)).isEqualTo("in time");
+    assertThat(calls.query(() -> "asked")).isEqualTo("asked");
+    assertThat(calls.query(() -> "in time", Duration.ZERO)).isEqualTo("in time");
   }
 
   @Test
@@ -44,8 +44,8 @@ class ExecutorCallsTest {
 
   @Test
   void anExceptionInAskShouldReachOnlyTheCaller() {
-    assertThatThrownBy(() -> calls.ask(this::fail)).isSameAs(failure);
-    assertThatThrownBy(() -> calls.ask(this::fail, Duration.ZERO))
+    assertThatThrownBy(() -> calls.query(this::fail)).isSameAs(failure);
+    assertThatThrownBy(() -> calls.query(this::fail, Duration.ZERO))
         .isInstanceOf(ExecutionException.class)
         .hasCause(failure);
     assertThat(thrownOnExecutor).isEmpty();
@@ -54,7 +54,7 @@ class ExecutorCallsTest {
   @Test
   void shouldTimeOutWhileTheExecutorIsBusy() {
     ExecutorCalls busy = new ExecutorCalls(task -> {});
-    assertThatThrownBy(() -> busy.ask(() -> "never", Duration.ofMillis(1)))
+    assertThatThrownBy(() -> busy.query(() -> "never", Duration.ofMillis(1)))
         .isInstanceOf(TimeoutException.class);
   }
 }

@@ -42,7 +42,7 @@ public final class GatedReplies {
    * Creates a gate that holds each reply until the writes that the reply depends on are committed.
    */
   public GatedReplies(CommitOffset.Source node) {
-    commit.synchronizeBy(node);
+    commit.enableSynchronous(node);
   }
 
   /**
@@ -75,9 +75,9 @@ public final class GatedReplies {
     report();
   }
 
-  /** Replaces every held reply with an UNCOMMITTED error. See {@link ReplyGate#giveUp}. */
-  public void giveUp() {
-    gate.giveUp("UNCOMMITTED");
+  /** Replaces every held reply with an UNCOMMITTED error. See {@link ReplyGate#failAll}. */
+  public void failHeld() {
+    gate.failAll("UNCOMMITTED");
     report();
   }
 

@@ -50,7 +50,7 @@ class LookAheadTest {
     }
   }
 
-  private long dictUnder(String key) {
+  private long membersDict(String key) {
     return runner.keyspace().database(0).membersDict(hash(key));
   }
 
@@ -101,10 +101,10 @@ class LookAheadTest {
     runner.wire("HSET", "small-hash", "a", "1");
     runner.wire("ZADD", "small-zset", "1", "a");
     for (String key : List.of("missing", "string", "list", "numbers")) {
-      assertThat(dictUnder(key)).as(key).isZero();
+      assertThat(membersDict(key)).as(key).isZero();
     }
     for (String key : List.of("small-set", "small-hash", "small-zset")) {
-      assertThat(dictUnder(key)).as(key).isZero();
+      assertThat(membersDict(key)).as(key).isZero();
     }
     // Keep only one key in the database at a time. The prefetcher identifies a key by just a few
     // bits of its hash, so it could confuse two keys.
@@ -119,7 +119,7 @@ class LookAheadTest {
         runner.wire(add.stream().map(part -> part.replace("%d", "" + member)).toArray());
       }
       String key = add.get(1);
-      assertThat(dictUnder(key)).as(key).isNotZero();
+      assertThat(membersDict(key)).as(key).isNotZero();
     }
   }
 }

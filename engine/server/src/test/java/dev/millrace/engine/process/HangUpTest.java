@@ -46,13 +46,13 @@ class HangUpTest {
     }
   }
 
-  private static void awaitCalls(Peer server, int wanted) throws InterruptedException {
+  private static void awaitCalls(Peer server, int expected) throws InterruptedException {
     long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(10);
     String calls = server.client().text("GET", "calls");
-    while (!Integer.toString(wanted).equals(calls) && System.nanoTime() < deadline) {
+    while (!Integer.toString(expected).equals(calls) && System.nanoTime() < deadline) {
       Thread.sleep(5);
       calls = server.client().text("GET", "calls");
     }
-    assertThat(calls).isEqualTo(Integer.toString(wanted));
+    assertThat(calls).isEqualTo(Integer.toString(expected));
   }
 }

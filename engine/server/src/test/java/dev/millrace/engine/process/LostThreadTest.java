@@ -15,7 +15,7 @@ class LostThreadTest {
 
   @Test
   void shouldExitOnlyOnOutOfMemoryError() {
-    handler.uncaughtException(Thread.currentThread(), new Quiet("no thread can be started"));
+    handler.uncaughtException(Thread.currentThread(), new StacklessOom("no thread can be started"));
     assertThat(exits).hasValue(1);
     IllegalStateException defect = new IllegalStateException("a defect");
     defect.setStackTrace(new StackTraceElement[0]);
@@ -25,8 +25,8 @@ class LostThreadTest {
 
   @Test
   void shouldExitEvenIfLoggingTheErrorRunsOutOfMemory() {
-    Quiet untellable =
-        new Quiet("no buffer can be had") {
+    StacklessOom unloggable =
+        new StacklessOom("no buffer can be had") {
           private static final long serialVersionUID = 1;
 
           @Override
@@ -34,7 +34,7 @@ class LostThreadTest {
             throw new OutOfMemoryError("Java heap space");
           }
         };
-    assertThatThrownBy(() -> handler.uncaughtException(Thread.currentThread(), untellable))
+    assertThatThrownBy(() -> handler.uncaughtException(Thread.currentThread(), unloggable))
         .hasMessage("Java heap space");
     assertThat(exits).hasValue(1);
   }
@@ -43,10 +43,10 @@ class LostThreadTest {
    * An OutOfMemoryError without a stack trace. It simulates the error that the JDK throws when it
    * cannot allocate a thread or a direct buffer.
    */
-  private static class Quiet extends OutOfMemoryError {
+  private static class StacklessOom extends OutOfMemoryError {
     private static final long serialVersionUID = 1;
 
-    Quiet(String message) {
+    StacklessOom(String message) {
       super(message);
       setStackTrace(new StackTraceElement[0]);
     }

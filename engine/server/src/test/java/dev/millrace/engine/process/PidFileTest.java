@@ -30,7 +30,7 @@ class PidFileTest {
   }
 
   @AfterEach
-  void endIt() {
+  void killOther() {
     other.destroyForcibly();
   }
 

@@ -122,14 +122,14 @@ class ServerLogSettingsTest {
   @ValueSource(strings = {"EXPIRE|k|10|secret", "FUNCTION|LOAD|#!lua name=l\nsecret secret"})
   void shouldRedactArgumentsInAofLoadErrors(String command, @TempDir Path directory)
       throws IOException {
-    String[] words = command.split("\\|", -1);
-    StringBuilder aof = new StringBuilder("*" + words.length + "\r\n");
-    for (String word : words) {
-      aof.append('$').append(word.length()).append("\r\n").append(word).append("\r\n");
+    String[] args = command.split("\\|", -1);
+    StringBuilder aof = new StringBuilder("*" + args.length + "\r\n");
+    for (String arg : args) {
+      aof.append('$').append(arg.length()).append("\r\n").append(arg).append("\r\n");
     }
     Files.writeString(directory.resolve("appendonly.aof"), aof);
 
-    assertThat(LiveServer.refusal(directory, "--hide-user-data-from-log", "yes"))
+    assertThat(LiveServer.startupFailure(directory, "--hide-user-data-from-log", "yes"))
         .contains("*redacted*")
         .doesNotContain("secret");
   }

@@ -78,8 +78,8 @@ class SupervisionTest {
           Supervision.begin(Supervised.SYSTEMD, Map.of("NOTIFY_SOCKET", name));
       supervision.ready(false, () -> false);
       supervision.saving();
-      supervision.staysOn();
-      supervision.ending();
+      supervision.shutdownAborted();
+      supervision.stopping();
 
       assertThat(systemd.next()).isEqualTo("STATUS=Millrace is loading..." + MORE_TIME);
       assertThat(systemd.next()).isEqualTo("READY=1\nSTATUS=Ready to accept connections");

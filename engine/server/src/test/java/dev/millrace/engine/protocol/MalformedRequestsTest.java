@@ -54,7 +54,7 @@ class MalformedRequestsTest {
     long whole = 0;
     long refused = 0;
     for (long cycle = 0; cycle < CYCLES; cycle++) {
-      byte[] bytes = damaged(requests());
+      byte[] bytes = corrupted(requests());
       try (RequestBuffer in = new RequestBuffer(512)) {
         RequestDecoder decoder = new RequestDecoder((name, length) -> null, new RequestLimits());
         Request request = new Request();
@@ -104,7 +104,7 @@ class MalformedRequestsTest {
     return out.toByteArray();
   }
 
-  private byte[] damaged(byte[] whole) {
+  private byte[] corrupted(byte[] whole) {
     byte[] bytes = whole;
     for (int times = random.nextInt(4); times > 0 && bytes.length > 0; times--) {
       int at = random.nextInt(bytes.length);
@@ -112,16 +112,16 @@ class MalformedRequestsTest {
         case 0 -> bytes[at] = (byte) random.nextInt();
         case 1 -> bytes = Arrays.copyOf(bytes, at);
         default -> {
-          byte[] telling =
+          byte[] token =
               INTERESTING_TOKENS
                   .get(random.nextInt(INTERESTING_TOKENS.size()))
                   .getBytes(StandardCharsets.ISO_8859_1);
-          int removed = random.nextInt(2) * Math.min(telling.length, bytes.length - at);
-          byte[] changed = new byte[bytes.length + telling.length - removed];
+          int removed = random.nextInt(2) * Math.min(token.length, bytes.length - at);
+          byte[] changed = new byte[bytes.length + token.length - removed];
           System.arraycopy(bytes, 0, changed, 0, at);
-          System.arraycopy(telling, 0, changed, at, telling.length);
+          System.arraycopy(token, 0, changed, at, token.length);
           System.arraycopy(
-              bytes, at + removed, changed, at + telling.length, bytes.length - at - removed);
+              bytes, at + removed, changed, at + token.length, bytes.length - at - removed);
           bytes = changed;
         }
       }

@@ -39,7 +39,7 @@ class ReplyWriterTest {
   private final ReplyWriter out = new ReplyWriter(pool, NOWHERE);
 
   @AfterEach
-  void everyBufferComesBack() {
+  void assertNoBufferLeaks() {
     ReplyBuffer rest = out.take();
     if (rest != null) {
       rest.discardChain();

@@ -117,11 +117,11 @@ class RequestDecoderTest {
   @Test
   void shouldDecodeShortArgumentsRegardlessOfReadSize() {
     for (int length : new int[] {0, 1, 9, 10, 99, 100}) {
-      byte[] sound = bytes("*2\r\n$" + length + "\r\n" + "7".repeat(length) + "\r\n$3\r\nkey\r\n");
-      int[] everywhere = IntStream.range(1, sound.length).toArray();
-      for (int at : new int[] {4, 5, 6, 7, 8, sound.length - 11, sound.length - 10}) {
+      byte[] valid = bytes("*2\r\n$" + length + "\r\n" + "7".repeat(length) + "\r\n$3\r\nkey\r\n");
+      int[] everywhere = IntStream.range(1, valid.length).toArray();
+      for (int at : new int[] {4, 5, 6, 7, 8, valid.length - 11, valid.length - 10}) {
         for (byte other : bytes("$/019:-\r\n\0\u00b1")) {
-          byte[] stream = sound.clone();
+          byte[] stream = valid.clone();
           stream[at] = other;
           assertThat(Decoded.of(stream, 1024, decoder()))
               .as("length %d, byte %d is %d", length, at, other)
@@ -220,18 +220,18 @@ class RequestDecoderTest {
   @Test
   void anIdleBufferShouldCountOnlyTouchedPagesAsUsedMemory() {
     try (RequestBuffer in = new RequestBuffer()) {
-      assertThat(in.restingBytes()).isZero();
+      assertThat(in.retainedBytes()).isZero();
       RequestDecoder decoder = decoder();
       in.append(bytes("*1\r\n$4\r\nPING\r\n"), 0, 14);
       decoder.decode(in, 1024);
       in.clear();
-      assertThat(in.restingBytes()).isEqualTo(2 * 4096);
+      assertThat(in.retainedBytes()).isEqualTo(2 * 4096);
       in.append(new byte[5000], 0, 5000);
       in.clear();
-      assertThat(in.restingBytes()).isEqualTo(3 * 4096);
+      assertThat(in.retainedBytes()).isEqualTo(3 * 4096);
       in.append(new byte[1_000_000], 0, 1_000_000);
       in.clear();
-      assertThat(in.restingBytes()).isEqualTo(RequestBuffer.INITIAL_BYTES + 4096);
+      assertThat(in.retainedBytes()).isEqualTo(RequestBuffer.INITIAL_BYTES + 4096);
       assertThat(in.capacity()).isEqualTo(RequestBuffer.INITIAL_BYTES);
     }
   }

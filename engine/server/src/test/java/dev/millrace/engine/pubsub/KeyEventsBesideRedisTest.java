@@ -150,17 +150,17 @@ class KeyEventsBesideRedisTest {
   void shouldMatchRedisEventsForRestore() {
     conversation.play("1 SET|a|hello");
     byte[] dump = (byte[]) conversation.real().client().call("DUMP", "a");
-    conversation.say(1, "RESTORE", "b", "0", dump);
-    conversation.say(1, "RESTORE", "b", "0", dump);
-    conversation.say(1, "RESTORE", "b", "100000", dump, "REPLACE");
-    conversation.say(1, "RESTORE", "b", "1", dump, "REPLACE", "ABSTTL");
-    conversation.say(1, "RESTORE", "b", "1", dump, "ABSTTL");
+    conversation.call(1, "RESTORE", "b", "0", dump);
+    conversation.call(1, "RESTORE", "b", "0", dump);
+    conversation.call(1, "RESTORE", "b", "100000", dump, "REPLACE");
+    conversation.call(1, "RESTORE", "b", "1", dump, "REPLACE", "ABSTTL");
+    conversation.call(1, "RESTORE", "b", "1", dump, "ABSTTL");
   }
 
   @Test
   void shouldPublishOnlyTheConfiguredEventClasses() {
     for (String flags : List.of("", "K", "E", "Kg", "E$", "KE$g", "KEA", "Em", "Kn", "KEx")) {
-      conversation.say(1, "CONFIG", "SET", "notify-keyspace-events", flags);
+      conversation.call(1, "CONFIG", "SET", "notify-keyspace-events", flags);
       conversation.play(
           """
           2 SET|a|1|EX|100
@@ -200,11 +200,11 @@ class KeyEventsBesideRedisTest {
       client.call("SET", "more", "1");
     }
     for (RespClient listener : List.of(conversation.ours(0), conversation.real(0))) {
-      StringBuilder heard = new StringBuilder();
-      while (!heard.toString().contains("evicted")) {
-        heard.append(listener.readWire());
+      StringBuilder received = new StringBuilder();
+      while (!received.toString().contains("evicted")) {
+        received.append(listener.readWire());
       }
-      assertThat(heard.toString()).contains("__keyspace@0__:");
+      assertThat(received.toString()).contains("__keyspace@0__:");
     }
   }
 
@@ -212,20 +212,20 @@ class KeyEventsBesideRedisTest {
   void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
-    List<String> said = new ArrayList<>();
+    List<String> history = new ArrayList<>();
     try {
       for (int i = 0; i < Integer.getInteger("millrace.differential", 1500); i++) {
         int client = 1 + random.nextInt(3);
         String command = command(random);
-        said.add(client + " " + command);
-        conversation.say(client, (Object[]) command.split("\\|", -1));
+        history.add(client + " " + command);
+        conversation.call(client, (Object[]) command.split("\\|", -1));
       }
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(
           "seed "
               + seed
               + "; the end was "
-              + said.subList(Math.max(0, said.size() - 20), said.size()),
+              + history.subList(Math.max(0, history.size() - 20), history.size()),
           e);
     }
   }
@@ -286,9 +286,9 @@ class KeyEventsBesideRedisTest {
   private static String command(SplittableRandom random) {
     StringBuilder command = new StringBuilder();
     for (char c : COMMANDS[random.nextInt(COMMANDS.length)].toCharArray()) {
-      if (c == 'K' && isWord(command)) {
+      if (c == 'K' && atArgumentStart(command)) {
         command.append((char) ('a' + random.nextInt(5)));
-      } else if (c == 'V' && isWord(command)) {
+      } else if (c == 'V' && atArgumentStart(command)) {
         command.append(random.nextInt(20));
       } else {
         command.append(c);
@@ -297,7 +297,7 @@ class KeyEventsBesideRedisTest {
     return command.toString();
   }
 
-  private static boolean isWord(StringBuilder before) {
+  private static boolean atArgumentStart(StringBuilder before) {
     return before.length() > 0 && before.charAt(before.length() - 1) == '|';
   }
 }

@@ -66,7 +66,7 @@ class MonitorBesideRedisTest {
         2 PUBLISH|x|y
         2 GETEX|a|EX|0
         """);
-    conversation.say(
+    conversation.call(
         2, "SET", "a", new byte[] {'"', '\\', '\n', '\r', '\t', 7, 8, 0, 31, 127, -1, ' ', '~'});
     conversation.play("2 MGET|a|b");
   }
@@ -101,13 +101,13 @@ class MonitorBesideRedisTest {
   @Test
   void shouldShowAScriptBeforeTheCommandsItCalls() {
     conversation.play("0 MONITOR");
-    conversation.say(
+    conversation.call(
         1, "EVAL", "redis.call('set','a','b') return redis.call('get',KEYS[1])", "1", "a");
-    conversation.say(1, "EVAL", "return 1", "0");
+    conversation.call(1, "EVAL", "return 1", "0");
     conversation.play("1 SELECT|2");
-    conversation.say(1, "EVAL", "return redis.pcall('incr','a','b')", "0");
+    conversation.call(1, "EVAL", "return redis.pcall('incr','a','b')", "0");
     conversation.play("1 MULTI");
-    conversation.say(1, "EVAL", "return redis.call('incr','n')", "0");
+    conversation.call(1, "EVAL", "return redis.call('incr','n')", "0");
     conversation.play("1 EXEC");
   }
 

@@ -160,23 +160,23 @@ class PubSubBesideRedisTest {
   void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
-    List<String> said = new ArrayList<>();
+    List<String> history = new ArrayList<>();
     try {
       for (int i = 0; i < Integer.getInteger("millrace.differential", 1500); i++) {
         int client = random.nextInt(5);
         Object[] command = command(random);
-        said.add(
+        history.add(
             client
                 + " "
                 + String.join("|", List.of(command).stream().map(Object::toString).toList()));
-        conversation.say(client, command);
+        conversation.call(client, command);
       }
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(
           "seed "
               + seed
               + "; the end was "
-              + said.subList(Math.max(0, said.size() - 20), said.size()),
+              + history.subList(Math.max(0, history.size() - 20), history.size()),
           e);
     }
   }

@@ -60,32 +60,32 @@ class PublishCostTest {
     Clients clients = new Clients();
     Config config = new Config();
     try (SlabAllocator memory = new SlabAllocator();
-        Region words = new Region(4096);
+        Region buffer = new Region(4096);
         PubSub pubSub =
             new PubSub(
                 memory, new Outbox(clients, config.network.clientOutputBufferLimit::value))) {
       byte[] text = "channel-1channel*a message".getBytes(StandardCharsets.US_ASCII);
-      Memory.put(words.address(), text, 0, text.length);
+      Memory.put(buffer.address(), text, 0, text.length);
       List<Client> listeners = new ArrayList<>();
       for (int i = 0; i < LISTENERS; i++) {
         Client client = new Client(i + 1, null, new ReplyWriter(pool, new DroppedReplies()), 0);
         listeners.add(client);
-        pubSub.subscribe(client, Kind.CHANNEL, words.address(), 9);
-        pubSub.subscribe(client, Kind.PATTERN, words.address() + 9, 8);
+        pubSub.subscribe(client, Kind.CHANNEL, buffer.address(), 9);
+        pubSub.subscribe(client, Kind.PATTERN, buffer.address() + 9, 8);
       }
-      publish(pubSub, clients, listeners, words.address());
+      publish(pubSub, clients, listeners, buffer.address());
       ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
       long before = threads.getCurrentThreadAllocatedBytes();
-      publish(pubSub, clients, listeners, words.address());
+      publish(pubSub, clients, listeners, buffer.address());
       System.out.println("measured " + (threads.getCurrentThreadAllocatedBytes() - before));
       listeners.forEach(pubSub::forget);
     }
     pool.close();
   }
 
-  private static void publish(PubSub pubSub, Clients clients, List<Client> listeners, long words) {
+  private static void publish(PubSub pubSub, Clients clients, List<Client> listeners, long buffer) {
     for (int i = 0; i < MESSAGES; i++) {
-      long receivers = pubSub.publish(words, 9, words + 17, 9);
+      long receivers = pubSub.publish(buffer, 9, buffer + 17, 9);
       if (receivers != 2L * LISTENERS) {
         throw new IllegalStateException("reached " + receivers);
       }

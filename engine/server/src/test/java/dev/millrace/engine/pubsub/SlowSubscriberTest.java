@@ -34,17 +34,17 @@ class SlowSubscriberTest {
         RespClient good = RespClient.connect(server.port())) {
       slow.call("SUBSCRIBE", "news");
       good.call("SUBSCRIBE", "news");
-      long reached = 2;
+      long receivers = 2;
       // The kernel socket buffers absorb a few megabytes before the output buffer starts to grow.
-      for (int i = 0; i < 1000 && reached == 2; i++) {
-        reached = (Long) server.client().call("PUBLISH", "news", MESSAGE);
+      for (int i = 0; i < 1000 && receivers == 2; i++) {
+        receivers = (Long) server.client().call("PUBLISH", "news", MESSAGE);
         assertThat(good.readWire()).contains("message");
       }
-      while (reached == 2) {
-        reached = (Long) server.client().call("PUBLISH", "news", "x");
+      while (receivers == 2) {
+        receivers = (Long) server.client().call("PUBLISH", "news", "x");
       }
 
-      assertThat(reached).isEqualTo(1);
+      assertThat(receivers).isEqualTo(1);
       assertThat(server.client().text("CLIENT", "LIST", "TYPE", "pubsub").trim().split("\n"))
           .hasSize(1);
     }
@@ -78,11 +78,11 @@ class SlowSubscriberTest {
     byte[] requests = "SET x 5\r\n".repeat(1000).getBytes(StandardCharsets.US_ASCII);
     try (InProcessServer server =
             InProcessServer.start(directory, "--appendonly", "no", "--requirepass", "secret");
-        RespClient stranger = RespClient.connect(server.port())) {
+        RespClient unauthenticated = RespClient.connect(server.port())) {
       assertThatThrownBy(
               () -> {
                 while (true) {
-                  stranger.sendRaw(requests);
+                  unauthenticated.sendRaw(requests);
                 }
               })
           .isInstanceOf(UncheckedIOException.class);

@@ -121,7 +121,7 @@ class SubkeyEventsTest {
   @ParameterizedTest
   @ValueSource(strings = {"HMGET h a b", "HDEL h a b", "HPERSIST h FIELDS 2 a b"})
   void shouldPublishHexpiredWhenACommandAccessesExpiredFields(String line) {
-    expireUnnoticed("2 a 1 b 1");
+    addExpiredFields("2 a 1 b 1");
 
     assertThat(events(line))
         .containsExactly(
@@ -134,7 +134,7 @@ class SubkeyEventsTest {
   @ValueSource(strings = {"HGET h a", "HEXISTS h a", "HSTRLEN h a", "SORT list BY *->a"})
   void shouldPublishHexpiredWhenAReadHitsAnExpiredField(String line) {
     events("RPUSH list h");
-    expireUnnoticed("1 a 1");
+    addExpiredFields("1 a 1");
 
     assertThat(events(line))
         .containsExactly(
@@ -153,7 +153,7 @@ class SubkeyEventsTest {
     assertThat(events("MSETEX 1 k w PXAT 1")).containsExactly("__keyspace@0__:k overwritten");
   }
 
-  private void expireUnnoticed(String fields) {
+  private void addExpiredFields(String fields) {
     events("DEBUG SET-ACTIVE-EXPIRE 0");
     events("HSETEX h PX 1 FIELDS " + fields);
     await().pollInSameThread().until(() -> List.of().equals(writer.call("HKEYS", "h")));

@@ -38,7 +38,7 @@ class CommandTrialTest {
   }
 
   private @Nullable String unsupported(String line) {
-    return judge(line, trial::unsupported);
+    return withRequest(line, trial::unsupported);
   }
 
   /**
@@ -47,7 +47,7 @@ class CommandTrialTest {
    * that stops replication.
    */
   private String apply(Request request) {
-    Command command = ((Command) Objects.requireNonNull(request.command())).called(request);
+    Command command = ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
     Dataset dataset = served.dataset();
     dataset.call.begin(dataset.internal, request, command, dataset.clock.getAsLong());
     try {
@@ -61,7 +61,7 @@ class CommandTrialTest {
     }
   }
 
-  private @Nullable String judge(String line, Function<Request, @Nullable String> judge) {
+  private @Nullable String withRequest(String line, Function<Request, @Nullable String> action) {
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(
           served.commands(),
@@ -70,7 +70,7 @@ class CommandTrialTest {
               .toArray(byte[][]::new));
       Request request = new Request();
       buffer.select(0, request);
-      return judge.apply(request);
+      return action.apply(request);
     }
   }
 
@@ -130,8 +130,8 @@ class CommandTrialTest {
   })
   void l5_aFailedCommandShouldStopReplicationOnlyIfItsArgumentsAreInvalid(
       String before, String write, String outcome) {
-    assertThat(judge(before, this::apply)).isEqualTo("done");
-    assertThat(judge(write, this::apply)).isEqualTo(outcome);
+    assertThat(withRequest(before, this::apply)).isEqualTo("done");
+    assertThat(withRequest(write, this::apply)).isEqualTo(outcome);
   }
 
   @ParameterizedTest

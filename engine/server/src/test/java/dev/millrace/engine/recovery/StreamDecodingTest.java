@@ -50,7 +50,7 @@ class StreamDecodingTest {
             found.add(request.text(request.argc() - 1));
           }
           stopsAt = p.torn || p.commands.error() != null ? p.from : -1;
-          ahead.giveBack(p);
+          ahead.recycle(p);
         }
       }
       one.commands.clear();
@@ -88,7 +88,7 @@ class StreamDecodingTest {
   void shouldRethrowAWorkerFailureAfterDeliveringEarlierChunks() throws IOException {
     IOException broken = new IOException("broken");
     int[] calls = new int[1];
-    WorkAhead.Work<Object> work =
+    WorkAhead.Producer<Object> work =
         holder -> {
           if (++calls[0] == 3) {
             throw broken;

@@ -16,10 +16,10 @@ class LagTest {
 
   @Test
   void shouldPredictWhenTheLagLimitIsReachedOnlyIfTheLagIsGrowing() {
-    assertThat(lag(200, 5, 10).leftSeconds()).isEqualTo(80);
-    assertThat(lag(200, 5, 0).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
-    assertThat(lag(14, 10, 1.4).leftSeconds()).as("PINGs alone").isEqualTo(Outlook.UNLIMITED);
-    assertThat(lag(200, 1, 10).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
+    assertThat(lag(200, 5, 10).remainingSeconds()).isEqualTo(80);
+    assertThat(lag(200, 5, 0).remainingSeconds()).isEqualTo(Outlook.UNLIMITED);
+    assertThat(lag(14, 10, 1.4).remainingSeconds()).as("PINGs alone").isEqualTo(Outlook.UNLIMITED);
+    assertThat(lag(200, 1, 10).remainingSeconds()).isEqualTo(Outlook.UNLIMITED);
   }
 
   @Test

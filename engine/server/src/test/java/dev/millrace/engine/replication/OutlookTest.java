@@ -55,8 +55,8 @@ class OutlookTest {
   void shouldEstimateRemainingRetentionTimeFromTheWriteRate() {
     assertThat(missing(2_000)).isEqualTo(new Outlook(Rule.IN_LOG, 2_000, 6_000, 600, 0.75, SIZE));
     bytesPerSecond = 0;
-    assertThat(missing(2_000).leftSeconds()).isEqualTo(Outlook.UNLIMITED);
-    assertThat(missing(8_000).leftSeconds()).isZero();
+    assertThat(missing(2_000).remainingSeconds()).isEqualTo(Outlook.UNLIMITED);
+    assertThat(missing(8_000).remainingSeconds()).isZero();
   }
 
   @Test
@@ -102,10 +102,10 @@ class OutlookTest {
 
   @Test
   void aGracePeriodShouldExtendButNeverShortenRetention() {
-    grace = Headroom.within(8_000, 1_000, SIZE).during(600_000, 540_000);
+    grace = Headroom.within(8_000, 1_000, SIZE).withTimeLimit(600_000, 540_000);
 
-    assertThat(missing(2_000).leftSeconds()).isEqualTo(600);
-    assertThat(missing(7_000).leftSeconds()).isEqualTo(100);
+    assertThat(missing(2_000).remainingSeconds()).isEqualTo(600);
+    assertThat(missing(7_000).remainingSeconds()).isEqualTo(100);
     assertThat(missing(8_000))
         .isEqualTo(new Outlook(Rule.IN_LOG, 8_000, 7_000, 60, 0.1, Grace.SETTING));
   }

@@ -45,10 +45,10 @@ class ReplicasOnDiskTest implements OffExecutor {
 
   @BeforeEach
   void start() {
-    disk = another();
+    disk = newInstance();
   }
 
-  private ReplicasOnDisk another() {
+  private ReplicasOnDisk newInstance() {
     return new ReplicasOnDisk(
         new ReplicasFile(directory.resolve("appendonlydir")), this, () -> nowMillis);
   }
@@ -63,11 +63,11 @@ class ReplicasOnDiskTest implements OffExecutor {
             new ReplicaOf("::1", 6380), ID, offset, offset + 5, 7, Outlook.State.AT_RISK));
   }
 
-  private List<AbsentReplica> found() {
+  private List<AbsentReplica> savedReplicas() {
     while (!queued.isEmpty()) {
       queued.remove().run();
     }
-    return another().read().replicas();
+    return newInstance().read().replicas();
   }
 
   @Test
@@ -80,15 +80,15 @@ class ReplicasOnDiskTest implements OffExecutor {
   void shouldSaveImmediatelyOnDisconnectAndOtherwiseOncePerSecond() {
     disk.update(true, List.of(), at(10));
     assertThat(file()).as("the executor writes nothing").doesNotExist();
-    assertThat(found()).containsExactly(at(10).getFirst().afterCrash(50_000));
+    assertThat(savedReplicas()).containsExactly(at(10).getFirst().afterCrash(50_000));
     nowMillis += 999;
     disk.update(true, List.of(), at(20));
     assertThat(queued).isEmpty();
     nowMillis += 1;
     disk.update(true, List.of(), at(30));
-    assertThat(found()).extracting(AbsentReplica::offset).containsExactly(30L);
+    assertThat(savedReplicas()).extracting(AbsentReplica::offset).containsExactly(30L);
     disk.update(true, at(40), List.of());
-    assertThat(found()).isEqualTo(at(40));
+    assertThat(savedReplicas()).isEqualTo(at(40));
     nowMillis += 10_000;
     disk.update(true, at(40), List.of());
     assertThat(queued).as("nothing has changed").isEmpty();
@@ -99,9 +99,9 @@ class ReplicasOnDiskTest implements OffExecutor {
     disk.update(true, List.of(), List.of());
     assertThat(queued).isEmpty();
     disk.update(true, at(10), List.of());
-    assertThat(found()).isNotEmpty();
+    assertThat(savedReplicas()).isNotEmpty();
     disk.update(true, List.of(), List.of());
-    assertThat(found()).isEmpty();
+    assertThat(savedReplicas()).isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -112,18 +112,18 @@ class ReplicasOnDiskTest implements OffExecutor {
     }
     assertThat(queued).hasSize(1);
     disk.close(true, at(99), List.of());
-    assertThat(found()).isEqualTo(at(99));
+    assertThat(savedReplicas()).isEqualTo(at(99));
   }
 
   @Test
   void shouldRetryAFailedWrite() throws IOException {
     Path obstacle = Files.createDirectory(directory.resolve("appendonlydir.replicas.tmp"));
     disk.update(true, at(10), List.of());
-    assertThat(found()).isEmpty();
+    assertThat(savedReplicas()).isEmpty();
     Files.delete(obstacle);
     nowMillis += 1_000;
     disk.update(true, at(10), List.of());
-    assertThat(found()).isEqualTo(at(10));
+    assertThat(savedReplicas()).isEqualTo(at(10));
   }
 
   @ParameterizedTest

@@ -36,7 +36,7 @@ class ReplicasTest {
         replicas.of(new Client(1, null, new ReplyWriter(pool, new DroppedReplies()), 0));
     replica.announcedAddress(host);
     replica.listeningPort(port);
-    replicas.returns(replica, id, offset, nowMillis);
+    replicas.reconnected(replica, id, offset, nowMillis);
     replica.follows(ID);
     replicas.attach(replica);
     replica.state(Replica.State.ONLINE);
@@ -55,7 +55,7 @@ class ReplicasTest {
     return replica;
   }
 
-  private void leaves(Replica replica) {
+  private void disconnects(Replica replica) {
     replicas.detach(replica, 100, nowMillis);
   }
 
@@ -71,8 +71,8 @@ class ReplicasTest {
 
   @Test
   void shouldListAReplicaAsAbsentUntilReconnected() {
-    leaves(syncs("a", 1, 10));
-    leaves(syncs("b", 1, 10));
+    disconnects(syncs("a", 1, 10));
+    disconnects(syncs("b", 1, 10));
     assertThat(absent()).containsExactly("a:1@10", "b:1@10");
     resumes("b", 1, 10);
     assertThat(absent()).containsExactly("a:1@10");
@@ -82,16 +82,16 @@ class ReplicasTest {
 
   @Test
   void onlySyncedReplicasWithAListeningPortShouldBeListedAsAbsent() {
-    leaves(syncs("a", 1, 10));
-    leaves(resumes("tool", 0, 10));
-    leaves(sendsPsync("b", 1, null, -1));
+    disconnects(syncs("a", 1, 10));
+    disconnects(resumes("tool", 0, 10));
+    disconnects(sendsPsync("b", 1, null, -1));
     assertThat(absent()).containsExactly("a:1@10");
   }
 
   @Test
   void shouldRecognizeAReplicaAfterAnAddressChange() {
-    leaves(syncs("a", 1, 10));
-    leaves(syncs("b", 2, 10));
+    disconnects(syncs("a", 1, 10));
+    disconnects(syncs("b", 2, 10));
     sendsPsync("stranger", 2, FOREIGN, 10);
     resumes("behind", 2, 9);
     resumes("ahead", 2, 11);
@@ -104,14 +104,14 @@ class ReplicasTest {
 
   @Test
   void closingAStaleConnectionShouldNotMarkAReplicaAbsent() {
-    leaves(syncs("away", 1, 10));
+    disconnects(syncs("away", 1, 10));
     Replica stale = syncs("a", 1, 10);
     Replica staleOfMoved = syncs("b", 1, 20);
     nowMillis += 10_000;
     resumes("a", 1, 10);
     resumes("b-moved", 1, 20);
-    leaves(stale);
-    leaves(staleOfMoved);
+    disconnects(stale);
+    disconnects(staleOfMoved);
     assertThat(absent()).containsExactly("away:1@10");
   }
 
@@ -123,8 +123,8 @@ class ReplicasTest {
     nowMillis += 10_000;
     resumes("c", 1, 20);
     slow.acknowledged(30, -1, nowMillis);
-    leaves(recent);
-    leaves(slow);
+    disconnects(recent);
+    disconnects(slow);
     assertThat(absent()).containsExactly("recent:1@10", "slow:1@30");
   }
 
@@ -132,26 +132,26 @@ class ReplicasTest {
   void l7_aFullListShouldFirstDropReplicasThatCannotResume() {
     for (int port = 1; port <= AbsentReplicas.ENTRIES_MAX; port++) {
       nowMillis++;
-      leaves(syncs("a", port, 10));
+      disconnects(syncs("a", port, 10));
     }
     replicas
         .absent()
         .update(each -> each.address().port() == 5 ? each.withReported(Outlook.State.LOST) : each);
-    leaves(syncs("b", 1, 10));
+    disconnects(syncs("b", 1, 10));
     assertThat(absent()).contains("a:1@10").doesNotContain("a:5@10");
-    leaves(syncs("b", 2, 10));
+    disconnects(syncs("b", 2, 10));
     assertThat(absent()).hasSize(AbsentReplicas.ENTRIES_MAX).doesNotContain("a:1@10");
   }
 
   @Test
   void aGracePeriodShouldEndWhenExpiredOrNoLongerNeeded() {
     Replica tool = resumes("tool", 0, 10);
-    leaves(syncs("a", 1, 20));
-    leaves(syncs("b", 1, 30));
-    leaves(tool);
+    disconnects(syncs("a", 1, 20));
+    disconnects(syncs("b", 1, 30));
+    disconnects(tool);
     nowMillis = 5_000;
-    leaves(syncs("c", 1, 40));
-    leaves(syncs("d", 1, 50));
+    disconnects(syncs("c", 1, 40));
+    disconnects(syncs("d", 1, 50));
     assertThat(claims()).extracting(Claim::offset).containsExactly(20L, 30L, 10L, 40L, 50L);
 
     resumes("tool", 0, 10);
@@ -166,7 +166,7 @@ class ReplicasTest {
 
   @Test
   void restartingAGracePeriodShouldResetItsTimer() {
-    leaves(syncs("a", 1, 20));
+    disconnects(syncs("a", 1, 20));
     replicas.absent().restartGraces(60_000);
     replicas.absent().endGraces(69_999, 10_000);
     assertThat(claims()).containsExactly(new Claim(20, 100));
@@ -176,23 +176,23 @@ class ReplicasTest {
 
   @Test
   void anAbsentReplicaShouldKeepItsGracePeriodWhenItsCloneConnects() {
-    leaves(syncs("away", 1, 20));
+    disconnects(syncs("away", 1, 20));
     Replica silent = syncs("silent", 1, 30);
     nowMillis += 10_000;
 
     resumes("clone-of-away", 1, 20);
     resumes("clone-of-silent", 1, 30);
-    leaves(silent);
+    disconnects(silent);
 
     assertThat(claims()).extracting(Claim::offset).containsExactly(20L, 30L);
   }
 
   @Test
   void l7_manyAddressChangesShouldNotEndAnotherGracePeriod() {
-    leaves(syncs("away", 1, 20));
+    disconnects(syncs("away", 1, 20));
 
     for (int move = 0; move <= AbsentReplicas.ENTRIES_MAX; move++) {
-      leaves(resumes("pod" + move, 1, 30));
+      disconnects(resumes("pod" + move, 1, 30));
     }
 
     assertThat(claims()).hasSize(AbsentReplicas.ENTRIES_MAX).contains(new Claim(20, 100));

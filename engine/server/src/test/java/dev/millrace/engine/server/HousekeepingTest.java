@@ -40,13 +40,13 @@ class HousekeepingTest {
 
   @Test
   void shouldRunNoBackgroundWorkWhileStopped() {
-    housekeeping.stopped(true);
+    housekeeping.paused(true);
     housekeeping.tick(START);
-    assertThat(housekeeping.unlessStopped(now -> true).run(START)).isFalse();
+    assertThat(housekeeping.unlessPaused(now -> true).run(START)).isFalse();
     assertThat(done).isEmpty();
-    housekeeping.stopped(false);
+    housekeeping.paused(false);
     housekeeping.tick(START);
-    assertThat(housekeeping.unlessStopped(now -> true).run(START)).isTrue();
+    assertThat(housekeeping.unlessPaused(now -> true).run(START)).isTrue();
     assertThat(done).containsExactly("a0", "b0", "second0");
   }
 }

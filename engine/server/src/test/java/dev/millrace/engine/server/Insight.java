@@ -34,7 +34,7 @@ public final class Insight {
 
   /** Selects the current database of a dataset created by {@link #newDataset}. */
   public static void select(OwnDataset dataset, int database) {
-    get(dataset, "past", PastDataset.class).dataset().asking.select(database);
+    get(dataset, "past", PastDataset.class).dataset().queryClient.select(database);
   }
 
   public Core core() {

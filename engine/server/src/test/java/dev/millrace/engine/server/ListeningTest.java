@@ -67,7 +67,7 @@ class ListeningTest {
   void shouldLogABindFailureAndExitCleanly() throws IOException {
     try (ServerSocket taken = new ServerSocket(0)) {
       String port = Integer.toString(taken.getLocalPort());
-      assertThat(LiveServer.refusal(directory, "--port", port, "--bind", "*"))
+      assertThat(LiveServer.startupFailure(directory, "--port", port, "--bind", "*"))
           .contains(
               "Failed listening on port "
                   + port

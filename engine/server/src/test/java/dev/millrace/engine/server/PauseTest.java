@@ -84,14 +84,14 @@ class PauseTest {
   private static List<String> refusalsInPause(int port, String mode) {
     try (RespClient plain = RespClient.connect(port);
         RespClient reader = RespClient.connect(port);
-        RespClient stranger = RespClient.connect(port);
+        RespClient unauthenticated = RespClient.connect(port);
         RespClient queuing = RespClient.connect(port)) {
       plain.call("ACL", "SETUSER", "reader", "on", "nopass", "~*", "+get");
       reader.call("AUTH", "reader", "any");
-      stranger.call("PING");
+      unauthenticated.call("PING");
       queuing.call("MULTI");
       plain.call("CONFIG", "SET", "min-replicas-to-write", "1", "requirepass", "secret");
-      stranger.call("RESET");
+      unauthenticated.call("RESET");
       plain.call("CLIENT", "PAUSE", "100000", mode);
       return List.of(
           wire(plain, "SET", "key"),
@@ -101,7 +101,7 @@ class PauseTest {
           wire(plain, "XGROUP", "CREATE", "key"),
           wire(plain, "SET", "key", "value"),
           wire(reader, "SET", "key", "value"),
-          wire(stranger, "SET", "key", "value"),
+          wire(unauthenticated, "SET", "key", "value"),
           wire(queuing, "SET", "key"),
           wire(queuing, "SAVE"));
     }

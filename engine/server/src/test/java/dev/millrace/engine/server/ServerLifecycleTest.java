@@ -32,7 +32,7 @@ class ServerLifecycleTest {
 
   private final DatasetFixture fixture = new DatasetFixture();
   private final AttachedReplicas replicas = new AttachedReplicas();
-  private final Client replica = fixture.dataset.newObeyedClient(7);
+  private final Client replica = fixture.dataset.newInternalClient(7);
 
   private final Loading loading = new Loading();
   private final List<String> errors = new ArrayList<>();
@@ -45,7 +45,7 @@ class ServerLifecycleTest {
   private boolean needsRepair;
   private boolean baseAwaited;
   private long unwritableBytes;
-  private int ends;
+  private int exitCalls;
   private boolean snapshotRuns;
 
   private int savesStarted;
@@ -62,7 +62,7 @@ class ServerLifecycleTest {
           loading,
           progress,
           Supervision.NONE,
-          new ServerLifecycle.Ending(() -> ends++, forcedEnd));
+          new ServerLifecycle.ExitActions(() -> exitCalls++, forcedEnd));
 
   /** Fake storage. The test sets the state of the AOF, and decides when a save finishes. */
   private final class Disk implements StorageAtShutdown {
@@ -97,7 +97,7 @@ class ServerLifecycleTest {
     }
 
     @Override
-    public void forgetLastCheck() {}
+    public void resetFinalCheck() {}
 
     @Override
     public boolean trySave(Consumer<Result> ended) {
@@ -118,7 +118,7 @@ class ServerLifecycleTest {
   }
 
   @BeforeEach
-  void keepNothing() throws ConfigException {
+  void disablePersistence() throws ConfigException {
     set("appendonly", "no");
     set("save", "");
     set("shutdown-timeout", "10");
@@ -140,20 +140,20 @@ class ServerLifecycleTest {
 
   @Test
   void shouldWaitUntilAllReplicasHaveCaughtUp() {
-    replicas.attach(fixture.dataset.newObeyedClient(8), 100);
+    replicas.attach(fixture.dataset.newInternalClient(8), 100);
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(fixture.clients.pauses().holdsWrites()).isTrue();
     assertThat(lifecycle.remainingMillis()).isEqualTo(10_000);
 
     replicas.acknowledge(replica, 99);
     lifecycle.endOfRound();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     replicas.acknowledge(replica, 100);
     lifecycle.endOfRound();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
     assertThat(errors).isEmpty();
   }
 
@@ -167,12 +167,12 @@ class ServerLifecycleTest {
     isChecking = false;
     needsRepair = true;
     lifecycle.endOfRound();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(errors).containsExactly(SHUTDOWN_FAILED);
 
     shutdown(new Shutdown(true, false, false));
     endSave(Result.DONE);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -181,10 +181,10 @@ class ServerLifecycleTest {
     baseAwaited = true;
     shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     baseAwaited = false;
     lifecycle.endOfRound();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -202,18 +202,18 @@ class ServerLifecycleTest {
     shutdown(Shutdown.DEFAULT);
     nowMillis += 9_999;
     lifecycle.endOfRound();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(lifecycle.remainingMillis()).isOne();
     nowMillis++;
     lifecycle.endOfRound();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
   void shouldNotWaitForReplicasOnShutdownNow() {
     replicas.attach(replica, 60);
     shutdown(NOW);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
     assertThat(fixture.clients.pauses().holdsWrites()).isTrue();
     assertThat(lifecycle.abortShutdown()).as("it is too late").isFalse();
   }
@@ -223,7 +223,7 @@ class ServerLifecycleTest {
     replicas.attach(replica, 60);
     set("shutdown-timeout", "0");
     shutdown(Shutdown.DEFAULT);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -232,9 +232,9 @@ class ServerLifecycleTest {
     shutdown(Shutdown.DEFAULT);
     lifecycle.endOfRound();
     assertThat(savesStarted).isOne();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     endSave(Result.DONE);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -243,14 +243,14 @@ class ServerLifecycleTest {
     set("appendonly", "yes");
     shutdown(Shutdown.DEFAULT);
     assertThat(savesStarted).isZero();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
   void shutdownSaveShouldSaveEvenWithoutSavePoints() {
     shutdown(new Shutdown(true, false, false));
     assertThat(savesStarted).isOne();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
   }
 
   @Test
@@ -262,9 +262,9 @@ class ServerLifecycleTest {
 
     endSave(Result.DONE);
     assertThat(savesStarted).isOne();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     endSave(Result.DONE);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -272,11 +272,11 @@ class ServerLifecycleTest {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     assertThat(fixture.clients.pauses().holdsWrites()).isTrue();
-    assertThat(progress.isUnderWay()).isTrue();
+    assertThat(progress.isInProgress()).isTrue();
 
     assertThat(lifecycle.abortShutdown()).isTrue();
     assertThat(fixture.clients.pauses().holdsWrites()).isFalse();
-    assertThat(progress.isUnderWay()).isFalse();
+    assertThat(progress.isInProgress()).isFalse();
   }
 
   @Test
@@ -286,7 +286,7 @@ class ServerLifecycleTest {
     endSave(Result.ABORTED);
     assertThat(savesStarted).isEqualTo(2);
     endSave(Result.DONE);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
     assertThat(errors).isEmpty();
   }
 
@@ -297,7 +297,7 @@ class ServerLifecycleTest {
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
     endSave(Result.ABORTED);
     assertThat(savesStarted).isOne();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -308,9 +308,9 @@ class ServerLifecycleTest {
     shutdown(NOW);
     assertThat(savesStarted).isOne();
     shutdown(new Shutdown(false, false, false));
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
     endSave(Result.ABORTED);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -319,7 +319,7 @@ class ServerLifecycleTest {
     lifecycle.shutdown(Shutdown.DEFAULT, errors::add);
     lifecycle.duringScript();
     assertThat(savesStarted).isZero();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
   }
 
   @Test
@@ -328,7 +328,7 @@ class ServerLifecycleTest {
     lifecycle.shutdown(Shutdown.DEFAULT, errors::add);
     nowMillis += 10_000;
     lifecycle.duringScript();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -341,14 +341,14 @@ class ServerLifecycleTest {
     lifecycle.endOfRound();
     assertThat(fixture.clients.pauses().holdsWrites()).isTrue();
     endSave(Result.FAILED);
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(errors).containsExactly(SHUTDOWN_FAILED, SHUTDOWN_FAILED);
     assertThat(fixture.clients.pauses().holdsWrites()).isFalse();
     assertThat(lifecycle.remainingMillis()).isEqualTo(-1);
 
     shutdown(FORCED);
     endSave(Result.FAILED);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -362,7 +362,7 @@ class ServerLifecycleTest {
     replicas.acknowledge(replica, 100);
     nowMillis += 10_000;
     lifecycle.endOfRound();
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(lifecycle.abortShutdown()).isFalse();
   }
 
@@ -373,9 +373,9 @@ class ServerLifecycleTest {
     assertThat(lifecycle.abortShutdown()).isTrue();
     shutdown(Shutdown.DEFAULT);
     endSave(Result.DONE);
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     endSave(Result.DONE);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -383,10 +383,10 @@ class ServerLifecycleTest {
     set("appendonly", "yes");
     logComplete = false;
     shutdown(Shutdown.DEFAULT);
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(errors).containsExactly(SHUTDOWN_FAILED);
     shutdown(FORCED);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -394,11 +394,11 @@ class ServerLifecycleTest {
     set("appendonly", "yes");
     unwritableBytes = 1;
     shutdown(Shutdown.DEFAULT);
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     assertThat(errors).containsExactly(SHUTDOWN_FAILED);
     unwritableBytes = 0;
     shutdown(Shutdown.DEFAULT);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -406,7 +406,7 @@ class ServerLifecycleTest {
     set("appendonly", "yes");
     unwritableBytes = 1;
     shutdown(new Shutdown(false, false, false));
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -415,7 +415,7 @@ class ServerLifecycleTest {
     loading.begin(Loading.Kind.BLOCKING, -1, nowMillis);
     shutdown(Shutdown.DEFAULT);
     assertThat(savesStarted).isZero();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -438,10 +438,10 @@ class ServerLifecycleTest {
   void shouldWaitForAFailoverInProgress() {
     failingOver = true;
     shutdown(Shutdown.DEFAULT);
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     failingOver = false;
     lifecycle.endOfRound();
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 
   @Test
@@ -453,8 +453,8 @@ class ServerLifecycleTest {
 
     unwritableBytes = 1;
     shutdown(new Shutdown(true, false, false));
-    assertThat(ends).isZero();
+    assertThat(exitCalls).isZero();
     endSave(Result.DONE);
-    assertThat(ends).isOne();
+    assertThat(exitCalls).isOne();
   }
 }

@@ -29,7 +29,7 @@ class ShutdownDuringScriptTest {
       await().until(() -> server.log().contains("until the running script ends"));
 
       server.connect().send("SHUTDOWN", "NOSAVE");
-      server.awaitEnd();
+      server.awaitExit();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("before");
     }
@@ -44,7 +44,7 @@ class ShutdownDuringScriptTest {
       server.client().text("SET", "k", "before");
       runEndlessly(server, "redis.call('" + command + "', 'k')");
       server.terminate();
-      server.awaitEnd();
+      server.awaitExit();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("before");
     }
@@ -62,7 +62,7 @@ class ShutdownDuringScriptTest {
       awaitBusy(server);
 
       server.terminate();
-      server.awaitEnd();
+      server.awaitExit();
       server.restart();
 
       assertThat(server.client().text("GET", "k")).isEqualTo("before");
@@ -86,7 +86,7 @@ class ShutdownDuringScriptTest {
         await().until(() -> server.log().contains("until the running script ends"));
         server.connect().send("SHUTDOWN", "NOSAVE");
       }
-      server.awaitEnd();
+      server.awaitExit();
       server.restart();
 
       assertThat(server.client().text("GET", "k")).isEqualTo("before");
@@ -98,7 +98,7 @@ class ShutdownDuringScriptTest {
     try (LiveServer server = withSlowScripts("no")) {
       runEndlessly(server, "pcall(function() while true do end end) redis.call('DEL', 'k')");
       server.terminate();
-      server.awaitEnd();
+      server.awaitExit();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("before");
     }

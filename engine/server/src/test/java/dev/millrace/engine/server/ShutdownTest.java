@@ -35,8 +35,8 @@ class ShutdownTest {
   void shouldPauseWritesAndExitOnceTheReplicaHasCaughtUp() {
     SimulatedServer master = SimulatedServer.start("shutdown-timeout 300", "save ''");
     RespClient replica = laggingReplica(master, master::connect);
-    RespClient ending = master.connect();
-    ending.send("SHUTDOWN");
+    RespClient admin = master.connect();
+    admin.send("SHUTDOWN");
     awaitShuttingDown(master);
     RespClient writer = master.connect();
     writer.send("SET", "k", "3");
@@ -47,7 +47,7 @@ class ShutdownTest {
     assertThat(master.client().text("GET", "k")).isEqualTo("2");
 
     acknowledgeAll(master, replica);
-    master.awaitEnd();
+    master.awaitCleanExit();
     assertThat(master.log())
         .contains("1 of 1 replicas are in sync when shutting down")
         .doesNotContain("Lagging replica");
@@ -61,7 +61,7 @@ class ShutdownTest {
       master.terminate();
       awaitShuttingDown(master);
       acknowledgeAll(master, replica);
-      master.awaitEnd();
+      master.awaitExit();
       assertThat(Files.exists(master.directory().resolve("dump.rdb"))).isTrue();
       assertThat(master.log()).contains("is now ready to exit, bye bye...");
     }
@@ -73,7 +73,7 @@ class ShutdownTest {
     SimulatedServer master = SimulatedServer.start("shutdown-timeout 1", "save ''");
     laggingReplica(master, master::connect);
     master.connect().send("SHUTDOWN");
-    master.awaitEnd();
+    master.awaitCleanExit();
     assertThat(master.log())
         .contains("Lagging replica", "0 of 1 replicas are in sync when shutting down");
   }
@@ -113,7 +113,7 @@ class ShutdownTest {
         acknowledged = Long.parseLong(writer.text("INCR", "n"));
       }
     } catch (UncheckedIOException closed) {
-      server.awaitEnd();
+      server.awaitCleanExit();
     }
 
     server.restart();
@@ -137,7 +137,7 @@ class ShutdownTest {
     assertThat(replica.connect().wire("PSYNC", id, 1, "FAILOVER")).contains("is shutting down");
 
     replica.connect().send("SHUTDOWN", "NOSAVE");
-    replica.awaitEnd();
+    replica.awaitCleanExit();
   }
 
   @Test
@@ -248,7 +248,7 @@ class ShutdownTest {
 
       Files.delete(inTheWay);
       server.terminate();
-      server.awaitEnd();
+      server.awaitExit();
       assertThat(inTheWay).isRegularFile();
     }
   }
@@ -260,7 +260,7 @@ class ShutdownTest {
       Signals.interrupt(master.processId());
       awaitShuttingDown(master);
       Signals.interrupt(master.processId());
-      master.awaitEnd();
+      master.awaitExit();
       assertThat(master.log()).contains("You insist... exiting now.");
     }
   }
@@ -275,15 +275,15 @@ class ShutdownTest {
       long bytes = Files.size(server.directory().resolve("dump.rdb"));
       server.kill();
 
-      CompletableFuture<Void> told = CompletableFuture.runAsync(() -> endWhenLoading(server));
+      CompletableFuture<Void> terminated = CompletableFuture.runAsync(() -> terminateWhenLoading(server));
       assertThatThrownBy(() -> server.restart("--key-load-delay", "100000"))
           .hasMessageContaining("exited with status 0");
-      told.get();
+      terminated.get();
       assertThat(server.directory().resolve("dump.rdb")).hasSize(bytes);
     }
   }
 
-  private static void endWhenLoading(LiveServer server) {
+  private static void terminateWhenLoading(LiveServer server) {
     while (true) {
       try (RespClient client = RespClient.connect(server.port())) {
         String info = client.text("INFO");

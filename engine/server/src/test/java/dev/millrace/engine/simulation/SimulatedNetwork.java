@@ -5,7 +5,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Simulates the network between processes, including message latency and partitions. */
 public class SimulatedNetwork {
-  private static final int MOST_PROCESSES = 64;
+  private static final int MAX_PROCESSES = 64;
 
   public final Timeline timeline = new Timeline();
   public final SplittableRandom random;
@@ -14,7 +14,7 @@ public class SimulatedNetwork {
   /** The process that is currently executing. */
   @Nullable SimulatedProcess running;
 
-  private final int[][] cuts = new int[MOST_PROCESSES][MOST_PROCESSES];
+  private final int[][] cuts = new int[MAX_PROCESSES][MAX_PROCESSES];
   private int processes;
   private int latencyBound = 3;
 
@@ -33,13 +33,13 @@ public class SimulatedNetwork {
   }
 
   /** Adds an event of the given process to the trace. */
-  public final void tell(SimulatedProcess who, String what) {
-    story.add(timeline.now(), who.name, what);
+  public final void trace(SimulatedProcess process, String event) {
+    story.add(timeline.now(), process.name, event);
   }
 
   /** Adds an event to the trace, and attributes it to the process that is currently executing. */
-  public final void tell(String what) {
-    story.add(timeline.now(), running == null ? "" : running.name, what);
+  public final void trace(String event) {
+    story.add(timeline.now(), running == null ? "" : running.name, event);
   }
 
   /** Returns a random latency for the next message. */
@@ -54,14 +54,14 @@ public class SimulatedNetwork {
 
   /**
    * Blocks traffic in one direction. If a link is cut several times, it stays blocked until {@link
-   * #mend} has been called as many times.
+   * #heal} has been called as many times.
    */
   public final void cut(SimulatedProcess from, SimulatedProcess to) {
     cuts[from.number][to.number]++;
   }
 
   /** Undoes one {@link #cut}. */
-  public final void mend(SimulatedProcess from, SimulatedProcess to) {
+  public final void heal(SimulatedProcess from, SimulatedProcess to) {
     cuts[from.number][to.number]--;
   }
 

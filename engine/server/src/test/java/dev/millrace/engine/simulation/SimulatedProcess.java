@@ -26,10 +26,10 @@ public abstract class SimulatedProcess {
   /** The index of this process in the network's matrix of blocked links. */
   final int number;
 
-  private final SimulatedNetwork around;
+  private final SimulatedNetwork net;
   private final ArrayDeque<Runnable> received = new ArrayDeque<>();
   private final ArrayDeque<Runnable> due = new ArrayDeque<>();
-  private boolean runs;
+  private boolean alive;
   private boolean stopped;
   private int incarnation;
   private long clockAhead;
@@ -37,64 +37,64 @@ public abstract class SimulatedProcess {
 
   /** Creates a process that is not started yet. */
   protected SimulatedProcess(SimulatedNetwork network, String name) {
-    this.around = network;
+    this.net = network;
     this.name = name;
     this.number = network.add();
   }
 
   /** Called when the process starts. */
-  protected abstract void begin();
+  protected abstract void onStart();
 
   /**
    * Called when the process is killed. The subclass must simulate whatever the other processes
    * would notice of the crash.
    */
-  protected abstract void ended();
+  protected abstract void onKill();
 
   /** Whether the process is alive, even if suspended. */
-  public final boolean runs() {
-    return runs;
+  public final boolean isAlive() {
+    return alive;
   }
 
   /** Whether the process is alive and not suspended. */
-  public final boolean answers() {
-    return runs && !stopped;
+  public final boolean isResponsive() {
+    return alive && !stopped;
   }
 
   /** The local wall-clock time, including skew and drift. */
   public final long clock() {
-    long now = around.timeline.now();
+    long now = net.timeline.now();
     return EPOCH + clockAhead + now + (long) (now * clockDrift);
   }
 
   /** Steps the clock by the given amount. */
-  public final void setClock(long millisForward) {
+  public final void stepClock(long millisForward) {
     clockAhead += millisForward;
   }
 
   /** Makes the clock run fast or slow by the given fraction. */
-  public final void letClockDrift(double share) {
-    clockDrift = share;
+  public final void setClockDrift(double fraction) {
+    clockDrift = fraction;
   }
 
   /** Starts the process unless it is already running. */
   public final void start() {
-    if (!runs) {
-      runs = true;
+    if (!alive) {
+      alive = true;
       incarnation++;
-      around.tell(this, "starts");
-      run(this::begin);
+      net.trace(this, "starts");
+      run(this::onStart);
     }
   }
 
   /** Kills the process and discards its pending work. */
   public final void kill() {
-    runs = false;
+    alive = false;
     stopped = false;
     incarnation++;
     received.clear();
     due.clear();
-    ended();
+    onKill();
   }
 
   /**
@@ -108,7 +108,7 @@ public abstract class SimulatedProcess {
 
   /** Suspends the process, as SIGSTOP does. */
   public final void stop() {
-    stopped = runs;
+    stopped = alive;
   }
 
   /**
@@ -116,9 +116,9 @@ public abstract class SimulatedProcess {
    * while it was suspended. It decides at random whether to handle the messages or the timers
    * first.
    */
-  public final void goOn() {
+  public final void resume() {
     stopped = false;
-    boolean timersFirst = around.random.nextBoolean();
+    boolean timersFirst = net.random.nextBoolean();
     List<Runnable> work = new ArrayList<>(timersFirst ? due : received);
     work.addAll(timersFirst ? received : due);
     received.clear();
@@ -135,7 +135,7 @@ public abstract class SimulatedProcess {
   public final void receive(Runnable work) {
     if (stopped) {
       received.add(work);
-    } else if (runs) {
+    } else if (alive) {
       run(work);
     }
   }
@@ -143,7 +143,7 @@ public abstract class SimulatedProcess {
   /** Schedules work, which is dropped if the process is killed first. */
   public final void after(long millis, Runnable work) {
     int now = incarnation;
-    around.timeline.after(
+    net.timeline.after(
         millis,
         () -> {
           if (incarnation != now) {
@@ -158,15 +158,15 @@ public abstract class SimulatedProcess {
   }
 
   private void run(Runnable work) {
-    SimulatedProcess before = around.running;
-    around.running = this;
+    SimulatedProcess before = net.running;
+    net.running = this;
     try {
       work.run();
     } catch (Killed killed) {
       // Nothing to do: killHere() has already cleaned up the process, and threw only to unwind the
       // stack.
     } finally {
-      around.running = before;
+      net.running = before;
     }
   }
 }

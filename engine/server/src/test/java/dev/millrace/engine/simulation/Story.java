@@ -4,9 +4,9 @@ import java.util.ArrayDeque;
 
 /** A bounded trace of recent events, for diagnosing a failed simulation. */
 public final class Story {
-  private record Happened(long at, String who, String what) {}
+  private record Event(long at, String process, String message) {}
 
-  private final ArrayDeque<Happened> last = new ArrayDeque<>();
+  private final ArrayDeque<Event> events = new ArrayDeque<>();
   private final int length;
 
   /** Creates a trace that retains the last {@code length} events. */
@@ -14,18 +14,18 @@ public final class Story {
     this.length = length;
   }
 
-  void add(long at, String who, String what) {
-    if (last.size() == length) {
-      last.remove();
+  void add(long at, String process, String message) {
+    if (events.size() == length) {
+      events.remove();
     }
-    last.add(new Happened(at, who, what));
+    events.add(new Event(at, process, message));
   }
 
   @Override
   public String toString() {
     StringBuilder text = new StringBuilder();
-    for (Happened each : last) {
-      text.append("%9.3f  %-12s %s%n".formatted(each.at / 1000.0, each.who, each.what));
+    for (Event each : events) {
+      text.append("%9.3f  %-12s %s%n".formatted(each.at / 1000.0, each.process, each.message));
     }
     return text.toString();
   }

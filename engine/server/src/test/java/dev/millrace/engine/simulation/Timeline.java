@@ -72,12 +72,12 @@ public final class Timeline {
   }
 
   /** Advances time, running the events that become due. */
-  public void pass(long millis) {
-    passUntil(() -> false, millis);
+  public void advance(long millis) {
+    advanceUntil(() -> false, millis);
   }
 
   /** Advances time, running the events that become due. */
-  public void passNanos(long nanos) {
+  public void advanceNanos(long nanos) {
     runUntil(() -> false, nowNanos + nanos);
   }
 
@@ -85,12 +85,12 @@ public final class Timeline {
    * Advances time until the condition holds or {@code millis} have elapsed. Returns whether the
    * condition holds.
    */
-  public boolean passUntil(BooleanSupplier holds, long millis) {
-    return runUntil(holds, nowNanos + Math.multiplyExact(millis, MILLI));
+  public boolean advanceUntil(BooleanSupplier condition, long millis) {
+    return runUntil(condition, nowNanos + Math.multiplyExact(millis, MILLI));
   }
 
-  private boolean runUntil(BooleanSupplier holds, long endNanos) {
-    while (!holds.getAsBoolean()) {
+  private boolean runUntil(BooleanSupplier condition, long endNanos) {
+    while (!condition.getAsBoolean()) {
       Event next = takeFirstDueBy(endNanos);
       if (next == null) {
         nowNanos = endNanos;

@@ -11,30 +11,30 @@ class TimelineTest {
   private final Timeline timeline = new Timeline();
   private final List<String> done = new ArrayList<>();
 
-  private void plan(long millis, String what) {
+  private void schedule(long millis, String what) {
     timeline.after(millis, () -> done.add(what + " at " + timeline.now()));
   }
 
   @Test
   void shouldRunEventsByTimeAndThenInSchedulingOrder() {
-    plan(20, "third");
-    plan(10, "first");
-    plan(10, "second");
-    timeline.after(10, () -> plan(0, "what follows"));
-    timeline.pass(15);
+    schedule(20, "third");
+    schedule(10, "first");
+    schedule(10, "second");
+    timeline.after(10, () -> schedule(0, "what follows"));
+    timeline.advance(15);
     assertThat(done).containsExactly("first at 10", "second at 10", "what follows at 10");
     assertThat(timeline.now()).isEqualTo(15);
-    timeline.pass(5);
+    timeline.advance(5);
     assertThat(done).endsWith("third at 20");
   }
 
   @Test
   void shouldStopOnceTheConditionHolds() {
-    plan(10, "this");
-    plan(20, "that");
-    assertThat(timeline.passUntil(() -> done.size() == 1, 100)).isTrue();
+    schedule(10, "this");
+    schedule(20, "that");
+    assertThat(timeline.advanceUntil(() -> done.size() == 1, 100)).isTrue();
     assertThat(timeline.now()).isEqualTo(10);
-    assertThat(timeline.passUntil(() -> done.size() == 3, 100)).isFalse();
+    assertThat(timeline.advanceUntil(() -> done.size() == 3, 100)).isFalse();
     assertThat(timeline.now()).isEqualTo(110);
   }
 
@@ -44,19 +44,19 @@ class TimelineTest {
       timeline.afterNanos(nanos, () -> done.add(nanos + " at " + timeline.nanos()));
     }
     timeline.afterNanos(500, () -> done.add("scheduled last"));
-    timeline.passNanos(600);
+    timeline.advanceNanos(600);
     assertThat(done).containsExactly("100 at 100", "500 at 500", "500 at 500", "scheduled last");
     assertThat(timeline.nanos()).isEqualTo(600);
-    timeline.pass(1);
+    timeline.advance(1);
     assertThat(done).endsWith("700 at 700", "900 at 900");
   }
 
   @Test
   void shouldKeepSchedulingCorrectlyOverSeveralHours() {
     for (int hour = 1; hour <= 3; hour++) {
-      timeline.pass(3_599_000);
-      plan(1000, "bell");
-      timeline.pass(1000);
+      timeline.advance(3_599_000);
+      schedule(1000, "bell");
+      timeline.advance(1000);
     }
     assertThat(done).containsExactly("bell at 3600000", "bell at 7200000", "bell at 10800000");
   }

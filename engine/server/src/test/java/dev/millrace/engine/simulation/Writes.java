@@ -8,7 +8,7 @@ import java.util.Arrays;
  * Git commits. A dataset is identified by the ID of its last write. The empty dataset has the ID 0.
  */
 public final class Writes {
-  private int[] before = new int[256];
+  private int[] parents = new int[256];
   private int[] sizes = new int[256];
   private int count;
 
@@ -17,11 +17,11 @@ public final class Writes {
    * identifies the resulting dataset.
    */
   public int write(int dataset) {
-    if (++count == before.length) {
-      before = Arrays.copyOf(before, 2 * count);
+    if (++count == parents.length) {
+      parents = Arrays.copyOf(parents, 2 * count);
       sizes = Arrays.copyOf(sizes, 2 * count);
     }
-    before[count] = dataset;
+    parents[count] = dataset;
     sizes[count] = sizes[dataset] + 1;
     return count;
   }
@@ -35,7 +35,7 @@ public final class Writes {
   public boolean has(int dataset, int write) {
     int at = dataset;
     while (at > write) {
-      at = before[at];
+      at = parents[at];
     }
     return at == write;
   }

@@ -43,7 +43,7 @@ final class Bytes implements AutoCloseable {
    * Returns a random value of varying length: an integer, an integer-like string, compressible text
    * or noise.
    */
-  static byte[] someValue(RandomGenerator random, int lengthMax) {
+  static byte[] randomValue(RandomGenerator random, int lengthMax) {
     return switch (random.nextInt(5)) {
       case 0 ->
           Long.toString(random.nextLong() >> random.nextInt(64))

@@ -19,16 +19,16 @@ final class Damage {
    * Returns a copy with a few random corruptions. Each corruption truncates the data, flips a bit,
    * or replaces, duplicates or removes a byte.
    */
-  static byte[] some(RandomGenerator random, byte[] whole) {
-    byte[] bytes = whole.clone();
+  static byte[] corrupt(RandomGenerator random, byte[] original) {
+    byte[] bytes = original.clone();
     int times = 1 + random.nextInt(3);
     for (int i = 0; i < times && bytes.length > 0; i++) {
-      bytes = once(random, bytes);
+      bytes = corruptOnce(random, bytes);
     }
     return bytes;
   }
 
-  private static byte[] once(RandomGenerator random, byte[] bytes) {
+  private static byte[] corruptOnce(RandomGenerator random, byte[] bytes) {
     int at = random.nextInt(bytes.length);
     switch (random.nextInt(6)) {
       case 0 -> bytes[at] ^= (byte) (1 << random.nextInt(8));

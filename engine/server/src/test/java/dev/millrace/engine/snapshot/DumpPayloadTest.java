@@ -19,14 +19,14 @@ import org.junit.jupiter.api.Test;
 
 @Tag("server")
 class DumpPayloadTest {
-  private static final RespError WRONG_SUM =
+  private static final RespError WRONG_CHECKSUM =
       new RespError("ERR DUMP payload version or checksum are wrong");
   private static final RespError BAD_FORMAT = new RespError("ERR Bad data format");
 
   private final DumpPayload payload = new DumpPayload();
 
   @AfterEach
-  void giveBack() {
+  void closePayload() {
     payload.close();
   }
 
@@ -37,7 +37,7 @@ class DumpPayloadTest {
     try (RealRedis redis = RealRedis.start()) {
       RespClient client = redis.client();
       for (int i = 0; i < 400; i++) {
-        byte[] value = Bytes.someValue(random, i % 50 == 0 ? 300_000 : 200);
+        byte[] value = Bytes.randomValue(random, i % 50 == 0 ? 300_000 : 200);
         String context = "value %d of seed %d".formatted(i, seed);
         assertThat(client.call("RESTORE", "ours", "0", encode(value, i % 2 == 0), "REPLACE"))
             .as(context)
@@ -89,20 +89,20 @@ class DumpPayloadTest {
     byte[] newer = good.clone();
     newer[good.length - 10] = 99;
     byte[] empty = {};
-    byte[] noValue = sum(new byte[] {}, 10);
-    byte[] cut = sum(new byte[] {0, 50, 'a'}, 10);
+    byte[] noValue = withFooter(new byte[] {}, 10);
+    byte[] cut = withFooter(new byte[] {0, 50, 'a'}, 10);
     // This string claims five bytes but has only one, so it overlaps the version and checksum at
     // the end of the payload. Redis accepts that, but Millrace treats it as corruption.
-    byte[] intoFooter = sum(new byte[] {0, 5, 'a'}, 10);
-    byte[] unknownType = sum(new byte[] {99, 1, 'a'}, 10);
-    byte[] badLength = sum(new byte[] {0, (byte) 0x90, 0, 0, 0, 1, 'a'}, 10);
-    byte[] badEncoding = sum(new byte[] {0, (byte) 0xc7, 1}, 10);
-    byte[] badLzf = sum(new byte[] {0, (byte) 0xc3, 2, 10, (byte) 0x80, 5}, 10);
-    byte[] trailing = sum(new byte[] {0, 1, 'a', 'b', 'c'}, 10);
-    byte[] older = sum(new byte[] {0, 1, 'a'}, 1);
+    byte[] intoFooter = withFooter(new byte[] {0, 5, 'a'}, 10);
+    byte[] unknownType = withFooter(new byte[] {99, 1, 'a'}, 10);
+    byte[] badLength = withFooter(new byte[] {0, (byte) 0x90, 0, 0, 0, 1, 'a'}, 10);
+    byte[] badEncoding = withFooter(new byte[] {0, (byte) 0xc7, 1}, 10);
+    byte[] badLzf = withFooter(new byte[] {0, (byte) 0xc3, 2, 10, (byte) 0x80, 5}, 10);
+    byte[] trailing = withFooter(new byte[] {0, 1, 'a', 'b', 'c'}, 10);
+    byte[] older = withFooter(new byte[] {0, 1, 'a'}, 1);
     try (RealRedis redis = RealRedis.start()) {
       for (byte[] bytes : List.of(flipped, newer, empty, Arrays.copyOf(good, 9))) {
-        assertThat(restore(redis, bytes)).isEqualTo(WRONG_SUM);
+        assertThat(restore(redis, bytes)).isEqualTo(WRONG_CHECKSUM);
         assertThat(verdict(bytes)).isEqualTo(Verdict.WRONG_VERSION_OR_CHECKSUM);
       }
       for (byte[] bytes : List.of(noValue, cut, unknownType, badLength, badEncoding, badLzf)) {
@@ -126,20 +126,20 @@ class DumpPayloadTest {
   void shouldSurviveCorruptPayloadsWithAValidChecksum() {
     long seed = 82;
     SplittableRandom random = new SplittableRandom(seed);
-    int sound = 0;
+    int valid = 0;
     for (int cycle = 0; cycle < Damage.CYCLES; cycle++) {
-      byte[] bytes = encode(Bytes.someValue(random, 120), true);
+      byte[] bytes = encode(Bytes.randomValue(random, 120), true);
       byte[] body = Arrays.copyOf(bytes, bytes.length - 10);
-      byte[] damaged = sum(Damage.some(random, body), 1 + random.nextInt(12));
+      byte[] damaged = withFooter(Damage.corrupt(random, body), 1 + random.nextInt(12));
       Verdict verdict = verdict(damaged);
       if (verdict == Verdict.SOUND) {
-        sound++;
+        valid++;
       }
       assertThat(verdict)
           .as("cycle %d of seed %d", cycle, seed)
           .isNotEqualTo(Verdict.WRONG_VERSION_OR_CHECKSUM);
     }
-    assertThat(sound)
+    assertThat(valid)
         .as("some damage hits the content only")
         .isBetween(Damage.CYCLES / 30, Damage.CYCLES * 29 / 30);
   }
@@ -188,7 +188,7 @@ class DumpPayloadTest {
     return redis.client().call("RESTORE", "theirs", "0", dump, "REPLACE");
   }
 
-  private static byte[] sum(byte[] body, int version) {
+  private static byte[] withFooter(byte[] body, int version) {
     byte[] whole = Arrays.copyOf(body, body.length + 10);
     whole[body.length] = (byte) version;
     long crc = Crc64.update(Crc64.EMPTY, whole, 0, body.length + 2);

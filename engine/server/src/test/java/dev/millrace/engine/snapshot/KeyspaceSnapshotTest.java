@@ -41,7 +41,7 @@ class KeyspaceSnapshotTest {
   private final Keyspace target = new Keyspace(memory, CLOCK, random, DATABASES);
 
   @AfterEach
-  void shouldHaveGivenAllMemoryBack() {
+  void closeAndCheckForLeaks() {
     source.close();
     target.close();
     memory.close();
@@ -53,7 +53,7 @@ class KeyspaceSnapshotTest {
     for (int i = 0; i < 5000; i++) {
       int database = random.nextInt(DATABASES);
       String key = "key:" + i;
-      byte[] value = Bytes.someValue(random, i % 300 == 0 ? 100_000 : 500);
+      byte[] value = Bytes.randomValue(random, i % 300 == 0 ? 100_000 : 500);
       long expireAt = i % 5 == 0 ? NOW + 1000 + i : Database.NO_EXPIRY;
       set(source, database, key, value, expireAt);
       cut.put(database + ":" + key, RdbImage.latin(value) + " @" + expireAt);
@@ -67,7 +67,7 @@ class KeyspaceSnapshotTest {
         int database = random.nextInt(DATABASES);
         String key = "key:" + random.nextInt(7000);
         if (random.nextBoolean()) {
-          set(source, database, key, Bytes.someValue(random, 500), Database.NO_EXPIRY);
+          set(source, database, key, Bytes.randomValue(random, 500), Database.NO_EXPIRY);
         } else {
           delete(source.database(database), key);
         }
@@ -104,7 +104,7 @@ class KeyspaceSnapshotTest {
     assertThat(content(target)).isEqualTo(cut);
     assertThat(loader.keysExpired()).isEqualTo(1);
     assertThat(loader.keysEmpty()).isEqualTo(1);
-    assertThat(target.aside().size()).isZero();
+    assertThat(target.scratchDatabase().size()).isZero();
   }
 
   @Test

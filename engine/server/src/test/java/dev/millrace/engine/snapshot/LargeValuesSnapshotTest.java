@@ -250,11 +250,11 @@ class LargeValuesSnapshotTest {
     List<String> lines =
         new ArrayList<>(Arrays.asList(runner.wire(kind.read(key).toArray()).split("\r\n")));
     if (kind == Kind.EXPIRING_HASH) {
-      List<Object> asked = new ArrayList<>(List.of("HPEXPIRETIME", key, "FIELDS", ELEMENTS));
+      List<Object> command = new ArrayList<>(List.of("HPEXPIRETIME", key, "FIELDS", ELEMENTS));
       for (int i = 0; i < ELEMENTS; i++) {
-        asked.add("f" + i);
+        command.add("f" + i);
       }
-      String times = runner.wire(asked.toArray());
+      String times = runner.wire(command.toArray());
       lines.sort(null);
       lines.add(times);
     } else if (!kind.ordered()) {

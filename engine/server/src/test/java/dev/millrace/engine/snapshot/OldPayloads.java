@@ -68,7 +68,7 @@ final class OldPayloads {
   }
 
   /** Appends the DUMP footer: the version and a valid checksum. */
-  static byte[] sum(byte[] body, int version) {
+  static byte[] withFooter(byte[] body, int version) {
     byte[] whole = Arrays.copyOf(body, body.length + 10);
     whole[body.length] = (byte) version;
     long crc = Crc64.update(Crc64.EMPTY, whole, 0, body.length + 2);

@@ -34,14 +34,14 @@ class OtherVersionsTest {
   }
 
   /** Runs a command and returns its reply without the RESP length prefixes. */
-  private String ask(String line) {
+  private String call(String line) {
     String reply = runner.wire((Object[]) line.split(" ", -1));
     return reply.replaceAll("[$*]\\d+\r\n", "").replace("\r\n", " ").trim();
   }
 
   private void assertFieldsAndExpiry(String key) {
-    assertThat(ask("HMGET " + key + " a b")).as(key).isEqualTo("1 2");
-    assertThat(ask("HPEXPIRETIME " + key + " FIELDS 2 a b"))
+    assertThat(call("HMGET " + key + " a b")).as(key).isEqualTo("1 2");
+    assertThat(call("HPEXPIRETIME " + key + " FIELDS 2 a b"))
         .as(key)
         .isEqualTo(":" + LATER + " :-1");
   }
@@ -75,8 +75,8 @@ class OtherVersionsTest {
     rdb.octets(30).string("packed").listpack(7, "one", 2);
     rdb.octets(32).string("apart").octets(7).string("one").string("2");
     load(rdb);
-    assertThat(ask("HMGET packed a b")).isEqualTo("one 2");
-    assertThat(ask("HMGET apart a b")).isEqualTo("one 2");
+    assertThat(call("HMGET packed a b")).isEqualTo("one 2");
+    assertThat(call("HMGET apart a b")).isEqualTo("one 2");
     assertThatThrownBy(() -> load(new Rdb(15).octets(32).string("k").octets(7).string("one")))
         .hasMessageContaining("unknown hash template 7, in key \"k\"");
   }
@@ -98,26 +98,26 @@ class OtherVersionsTest {
     Rdb fourth = stream(new Rdb(13), 26).octets(1).id(1, 1);
     fourth.octets(60, 50, 1).string("producer").octets(1).string("sent").octets(1, 1, 1, 0);
     load(fourth.octets(0).string("after").string("it"));
-    assertThat(ask("XRANGE s - +")).isEqualTo("1-1 f v");
-    assertThat(ask("XPENDING s g")).isEqualTo(":1 1-1 1-1 c 1");
-    assertThat(ask("GET after")).isEqualTo("it");
+    assertThat(call("XRANGE s - +")).isEqualTo("1-1 f v");
+    assertThat(call("XPENDING s g")).isEqualTo(":1 1-1 1-1 c 1");
+    assertThat(call("GET after")).isEqualTo("it");
 
     Rdb fifth = stream(new Rdb(14), 27).octets(0).octets(1).id(1, 1).octets(60, 50, 0, 0, 0);
     load(fifth.octets(0).string("after").string("that"));
-    assertThat(ask("XPENDING s g")).as("pending for nobody").isEqualTo(":1 1-1 1-1");
-    assertThat(ask("XCLAIM s g d 0 1-1 JUSTID")).isEqualTo("1-1");
-    assertThat(ask("XPENDING s g")).isEqualTo(":1 1-1 1-1 d 1");
-    assertThat(ask("GET after")).isEqualTo("that");
+    assertThat(call("XPENDING s g")).as("pending for nobody").isEqualTo(":1 1-1 1-1");
+    assertThat(call("XCLAIM s g d 0 1-1 JUSTID")).isEqualTo("1-1");
+    assertThat(call("XPENDING s g")).isEqualTo(":1 1-1 1-1 d 1");
+    assertThat(call("GET after")).isEqualTo("that");
   }
 
   @Test
   void shouldSkipUnusedMetadataOpcodes() throws IOException {
     Rdb redis = new Rdb(15).octets(243, 1, 'm', 'e', 't', 'a', 2, 5, 5).string("xy").octets(0);
     load(redis.octets(0).string("k").string("with metadata"));
-    assertThat(ask("GET k")).isEqualTo("with metadata");
+    assertThat(call("GET k")).isEqualTo("with metadata");
     Rdb valkey = new Rdb(80).octets(243).string("job").octets(2, 0, 5, 7, 7);
     load(valkey.octets(0).string("k").string("on its way"));
-    assertThat(ask("GET k")).isEqualTo("on its way");
+    assertThat(call("GET k")).isEqualTo("on its way");
   }
 
   /**
@@ -176,7 +176,7 @@ class OtherVersionsTest {
   void shouldKeepNegativeZeroScoresFromOldRdbFiles() throws IOException {
     Rdb rdb = new Rdb(9).octets(12).string("z").octets(18).int32(18).int32(13).octets(2, 0);
     load(rdb.octets(0, 1, 'a', 3, 2, '-', '0', 0xff));
-    assertThat(ask("ZSCORE z a")).isEqualTo("-0");
+    assertThat(call("ZSCORE z a")).isEqualTo("-0");
   }
 
   /**
@@ -185,7 +185,7 @@ class OtherVersionsTest {
    */
   private static byte[] payload(Rdb rdb, int version) {
     byte[] all = rdb.bytes();
-    return OldPayloads.sum(Arrays.copyOfRange(all, 9, all.length), version);
+    return OldPayloads.withFooter(Arrays.copyOfRange(all, 9, all.length), version);
   }
 
   @Test
@@ -201,8 +201,8 @@ class OtherVersionsTest {
     Rdb apart = new Rdb(15).octets(243, 1, 'm', 'e', 't', 'a', 0, 31, 1, 2).string("a").string("b");
     apart.string("1").string("2");
     assertThat(runner.wire("RESTORE", "q", "0", payload(apart, 15))).isEqualTo("+OK\r\n");
-    assertThat(ask("HMGET p a b")).isEqualTo("1 2");
-    assertThat(ask("HMGET q a b")).isEqualTo("1 2");
+    assertThat(call("HMGET p a b")).isEqualTo("1 2");
+    assertThat(call("HMGET q a b")).isEqualTo("1 2");
     assertThat(runner.wire("RESTORE", "r", "0", payload(apart, 16)))
         .isEqualTo("-ERR DUMP payload version or checksum are wrong\r\n");
   }

@@ -43,14 +43,14 @@ class RdbReadAheadTest {
     byte[] file = sample(random, 12, 300);
     int refused = 0;
     for (int cycle = 0; cycle < 1000; cycle++) {
-      byte[] bytes = Damage.some(random, file);
+      byte[] bytes = Damage.corrupt(random, file);
       if (cycle % 2 == 0 && bytes.length > 8) {
         Arrays.fill(bytes, bytes.length - 8, bytes.length, (byte) 0);
       }
-      Object alone = outcome(() -> RdbImage.read(new ByteArrayInputStream(bytes), 4096));
+      Object withoutReadAhead = outcome(() -> RdbImage.read(new ByteArrayInputStream(bytes), 4096));
       Pieces pieces = new Pieces(bytes, 20 + random.nextInt(1000), null);
-      assertThat(outcome(() -> RdbImage.readAhead(pieces))).as("cycle %d", cycle).isEqualTo(alone);
-      refused += alone instanceof String ? 1 : 0;
+      assertThat(outcome(() -> RdbImage.readAhead(pieces))).as("cycle %d", cycle).isEqualTo(withoutReadAhead);
+      refused += withoutReadAhead instanceof String ? 1 : 0;
     }
     assertThat(refused).isBetween(500, 999);
   }
@@ -97,9 +97,9 @@ class RdbReadAheadTest {
     rdb.int64(5).octets(1, 1).string("consumer").int64(5).octets(1).id(1, 1);
     rdb.octets(0).string("last").string(PADDING);
     Keys expected = new Keys();
-    expected.expect(0, hash("expires"), true);
+    expected.prefetch(0, hash("expires"), true);
     for (String key : List.of("ababab", "empty", "sorted", "module", "stream", "last")) {
-      expected.expect(0, hash(key), false);
+      expected.prefetch(0, hash(key), false);
     }
     Keys found = scanned(rdb.end(true), piece);
     assertThat(found.hashes).isEqualTo(expected.hashes);
@@ -172,7 +172,7 @@ class RdbReadAheadTest {
       while (source.fill(chunk)) {
         for (int before = -1; before < keys.hashes.size(); ) {
           before = keys.hashes.size();
-          chunk.hints.announceKeys(file.length, 0, keys);
+          chunk.hints.prefetchKeys(file.length, 0, keys);
         }
       }
     }
@@ -197,7 +197,7 @@ class RdbReadAheadTest {
   private static byte[] sample(SplittableRandom random, int count, int lengthMax) {
     Map<String, byte[]> keys = new LinkedHashMap<>();
     for (int i = 0; i < count; i++) {
-      keys.put("key ".repeat(i % 10) + i, Bytes.someValue(random, lengthMax));
+      keys.put("key ".repeat(i % 10) + i, Bytes.randomValue(random, lengthMax));
     }
     return RdbImage.write(keys, true);
   }
@@ -207,7 +207,7 @@ class RdbReadAheadTest {
     final List<Long> expiring = new ArrayList<>();
 
     @Override
-    public void expect(int database, long hash, boolean expires) {
+    public void prefetch(int database, long hash, boolean expires) {
       hashes.add(hash);
       if (expires) {
         expiring.add(hash);

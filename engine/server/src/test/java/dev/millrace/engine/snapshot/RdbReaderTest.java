@@ -85,18 +85,18 @@ class RdbReaderTest {
   @Test
   void shouldStopTheReadAheadThreadOnClose() throws IOException {
     byte[] file = sample(95, 40, 300_000);
-    long[] told = new long[1];
+    long[] reportedBytes = new long[1];
     try (RdbReadAhead ahead =
             new RdbReadAhead(
                 Environment.SYSTEM,
                 Channels.newChannel(new ByteArrayInputStream(file)),
                 true,
                 KeyHashing.PLAIN,
-                taken -> told[0] = taken);
+                taken -> reportedBytes[0] = taken);
         RdbReader reader = new RdbReader(ahead, 16, true)) {
       assertThat(reader.readHeader()).isNotEmpty();
     }
-    assertThat(told[0]).isBetween(1L, (long) RdbChunk.DATA_BYTES);
+    assertThat(reportedBytes[0]).isBetween(1L, (long) RdbChunk.DATA_BYTES);
     assertThat(Thread.getAllStackTraces().keySet())
         .noneMatch(thread -> thread.getName().equals("rdb-reader"));
   }
@@ -113,7 +113,7 @@ class RdbReaderTest {
       reader.read(new RdbImage());
       assertThat(reader.offset()).isEqualTo(file.length);
       assertThat(reader.version()).isEqualTo(10);
-      ByteBuffer following = reader.following();
+      ByteBuffer following = reader.trailingBytes();
       assertThat(StandardCharsets.US_ASCII.decode(following).toString())
           .isEqualTo("*1\r\n$4\r\nPING\r\n");
     }
@@ -165,9 +165,9 @@ class RdbReaderTest {
   @Test
   void shouldNotAllocateMemoryForAHugeLengthBeforeTheDataArrives() {
     long mapped = Pages.mappedBytes();
-    byte[] promises = new Rdb(10).octets(0).string("k").octets(0x80, 0x70, 0, 0, 0, 'v').bytes();
+    byte[] hugeLength = new Rdb(10).octets(0).string("k").octets(0x80, 0x70, 0, 0, 0, 'v').bytes();
     InputStream source =
-        new ByteArrayInputStream(promises) {
+        new ByteArrayInputStream(hugeLength) {
           @Override
           public synchronized int read(byte[] to, int offset, int length) {
             assertThat(Pages.mappedBytes() - mapped).isLessThan(1 << 20);
@@ -217,7 +217,7 @@ class RdbReaderTest {
     byte[] file = sample(seed, 8, 120);
     int refused = 0;
     for (int cycle = 0; cycle < Damage.CYCLES; cycle++) {
-      byte[] damaged = Damage.some(random, file);
+      byte[] damaged = Damage.corrupt(random, file);
       // Zero the checksum in half of the cycles, so that only the parser can detect the corruption.
       if (cycle % 2 == 0 && damaged.length > 8) {
         Arrays.fill(damaged, damaged.length - 8, damaged.length, (byte) 0);
@@ -271,7 +271,7 @@ class RdbReaderTest {
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, byte[]> keys = new LinkedHashMap<>();
     for (int i = 0; i < count; i++) {
-      keys.put(i % 4 == 0 ? Integer.toString(i) : "key " + i, Bytes.someValue(random, lengthMax));
+      keys.put(i % 4 == 0 ? Integer.toString(i) : "key " + i, Bytes.randomValue(random, lengthMax));
     }
     return RdbImage.write(keys, true);
   }

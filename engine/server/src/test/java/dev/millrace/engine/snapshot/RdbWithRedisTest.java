@@ -35,7 +35,7 @@ class RdbWithRedisTest {
     SplittableRandom random = new SplittableRandom(seed);
     Map<String, byte[]> keys = new LinkedHashMap<>();
     for (int i = 0; i < 2000; i++) {
-      keys.put(i % 7 == 0 ? Integer.toString(i) : "key:" + i, Bytes.someValue(random, 300));
+      keys.put(i % 7 == 0 ? Integer.toString(i) : "key:" + i, Bytes.randomValue(random, 300));
     }
     keys.put("key repeated ".repeat(20), Bytes.text(random, 1000));
     keys.put("one block exactly", Bytes.text(random, LzfBlocks.BLOCK_BYTES));
@@ -132,7 +132,7 @@ class RdbWithRedisTest {
     try (RealRedis redis = RealRedis.startIn(directory, "--rdbcompression", compression)) {
       RespClient client = redis.client();
       for (int i = 0; i < 1500; i++) {
-        keys.put(i % 5 == 0 ? Integer.toString(-i) : "k" + i, Bytes.someValue(random, 400));
+        keys.put(i % 5 == 0 ? Integer.toString(-i) : "k" + i, Bytes.randomValue(random, 400));
       }
       keys.put("large", Bytes.text(random, 3_000_000));
       keys.forEach((key, value) -> client.text("SET", key, value));
@@ -153,7 +153,7 @@ class RdbWithRedisTest {
       assertThat(image.item(0, "k1").expireAtMillis()).isEqualTo(4_102_444_800_999L);
       assertThat(image.item(0, "k2").expireAtMillis()).isEqualTo(RdbEntry.NONE);
       assertThat(image.item(9, "other").value()).isEqualTo("12");
-      assertThat(image.item(9, "other").stored()).isTrue();
+      assertThat(image.item(9, "other").integerEncoded()).isTrue();
       assertThat(image.sizes.get(0)).containsExactly((long) keys.size(), 1L);
       assertThat(image.functions).startsWith("#!lua name=f");
       assertThat(image.aux).containsEntry("redis-ver", "7.0.15").containsEntry("redis-bits", "64");
@@ -165,7 +165,7 @@ class RdbWithRedisTest {
     SplittableRandom random = new SplittableRandom(74);
     try (RealRedis redis = RealRedis.startIn(directory, "--rdbcompression", "no")) {
       for (int i = 0; i < 500; i++) {
-        byte[] value = Bytes.someValue(random, 30);
+        byte[] value = Bytes.randomValue(random, 30);
         redis.client().text("SET", "k" + i, value);
         try (DumpPayload payload = new DumpPayload();
             Bytes bytes = Bytes.of(value)) {

@@ -28,7 +28,7 @@ class RestoreFuzzTest {
   private static final long SEED = Long.getLong("millrace.fuzz.seed", 1717);
 
   /** The number of fuzz iterations between two leak checks. Each leak check flushes all keys. */
-  private static final int ROUND = 2_000;
+  private static final int LEAK_CHECK_INTERVAL = 2_000;
 
   /** Payloads larger than this are chosen less often, because they are slower to test. */
   private static final int LARGE = 1_000;
@@ -126,7 +126,7 @@ class RestoreFuzzTest {
     try (CommandRunner runner = new CommandRunner(SEED)) {
       for (byte[] body : corpus) {
         if (runner
-            .wire("RESTORE", "k", "0", OldPayloads.sum(body, 9), "REPLACE")
+            .wire("RESTORE", "k", "0", OldPayloads.withFooter(body, 9), "REPLACE")
             .equals("+OK\r\n")) {
           payloads.add(body);
         } else {
@@ -138,16 +138,16 @@ class RestoreFuzzTest {
           CYCLES, SEED, payloads.size(), corpus.size());
       long restored = 0;
       for (long cycle = 0; cycle < CYCLES; cycle++) {
-        if (cycle % ROUND == 0) {
-          empty(runner);
+        if (cycle % LEAK_CHECK_INTERVAL == 0) {
+          flushAndCheckForLeaks(runner);
         }
         byte[] body = payloads.get(random.nextInt(payloads.size()));
         if (body.length > LARGE && random.nextInt(LARGE_ONE_IN) != 0) {
           body = payloads.get(random.nextInt(payloads.size()));
         }
-        byte[] damaged = OldPayloads.sum(Damage.some(random, body), 1 + random.nextInt(12));
+        byte[] damaged = OldPayloads.withFooter(Damage.corrupt(random, body), 1 + random.nextInt(12));
         try {
-          restored += once(runner, damaged) ? 1 : 0;
+          restored += restoreAndUse(runner, damaged) ? 1 : 0;
         } catch (RuntimeException | AssertionError e) {
           throw new AssertionError(
               "cycle %d of seed %d: %s".formatted(cycle, SEED, HexFormat.of().formatHex(damaged)),
@@ -158,11 +158,11 @@ class RestoreFuzzTest {
         }
       }
       assertThat(restored).as("some damage hits contents only").isBetween(CYCLES / 50, CYCLES);
-      empty(runner);
+      flushAndCheckForLeaks(runner);
     }
   }
 
-  private boolean once(CommandRunner runner, byte[] payload) {
+  private boolean restoreAndUse(CommandRunner runner, byte[] payload) {
     long before = runner.keyspace().usedBytes();
     runner.wire("DEL", "k");
     String reply = runner.wire("RESTORE", "k", "0", payload);
@@ -200,7 +200,7 @@ class RestoreFuzzTest {
         .isEqualTo("+OK\r\n");
   }
 
-  private static void empty(CommandRunner runner) {
+  private static void flushAndCheckForLeaks(CommandRunner runner) {
     runner.wire("FLUSHALL");
     // Discard the propagated commands that the runner records, or a long run would fill the heap.
     var _ = runner.takeStreamArguments();

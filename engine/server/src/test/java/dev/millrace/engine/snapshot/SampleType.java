@@ -59,7 +59,7 @@ final class SampleType implements StoredType, ValueLoader {
     to.length(count);
     to.eightBytes(seed);
     for (long i = 0; i < count; i++) {
-      byte[] text = Bytes.someValue(random, i % 50 == 0 ? 400_000 : 80);
+      byte[] text = Bytes.randomValue(random, i % 50 == 0 ? 400_000 : 80);
       try (Region region = new Region(text.length + 1)) {
         Memory.put(region.address(), text, 0, text.length);
         to.string(region.address(), text.length);
@@ -85,7 +85,7 @@ final class SampleType implements StoredType, ValueLoader {
     long seed = from.eightBytes();
     SplittableRandom random = new SplittableRandom(seed);
     for (long i = 0; i < count; i++) {
-      byte[] text = Bytes.someValue(random, i % 50 == 0 ? 400_000 : 80);
+      byte[] text = Bytes.randomValue(random, i % 50 == 0 ? 400_000 : 80);
       from.string();
       require(Memory.bytes(from.address(), (int) from.bytes()), text);
       from.string();

@@ -88,7 +88,7 @@ class SlicedSnapshotModelTest {
   void shouldLeaveNothingBehindWhenCancelledHalfway() throws Exception {
     try (Run run = new Run(40, true)) {
       run.refill();
-      SteppedSnapshot snapshot = run.cut();
+      SteppedSnapshot snapshot = run.startSnapshot();
       for (int i = 0; i < 300; i++) {
         run.write();
       }
@@ -207,13 +207,13 @@ class SlicedSnapshotModelTest {
       commands.refill().forEach(this::run);
     }
 
-    SteppedSnapshot cut() {
+    SteppedSnapshot startSnapshot() {
       return new SteppedSnapshot(
           live.keyspace(), directory.resolve("sliced.rdb"), COPIED_BYTES_MAX, TIGHT);
     }
 
     SteppedSnapshot snapshotUnderWrites(int stepsPerWrite) {
-      SteppedSnapshot snapshot = cut();
+      SteppedSnapshot snapshot = startSnapshot();
       for (int step = 0; snapshot.advance(); step++) {
         for (int i = step % stepsPerWrite == 0 ? 3 : 0; i > 0; i--) {
           write();

@@ -103,7 +103,7 @@ final class SlicedValueCommands {
     return random.nextInt(10) + "x".repeat(random.nextInt(random.nextInt(12) == 0 ? 12_000 : 30));
   }
 
-  private List<Object> some(String command, String key, Object... pattern) {
+  private List<Object> randomMembers(String command, String key, Object... pattern) {
     return members(command, key, random.nextInt(MEMBERS), 1 + random.nextInt(12), pattern);
   }
 
@@ -135,7 +135,7 @@ final class SlicedValueCommands {
     String end = random.nextBoolean() ? "L" : "R";
     int most = random.nextInt(8) == 0 ? MEMBERS / 2 : 10;
     return switch (random.nextInt(11)) {
-      case 0, 1 -> some(end + "PUSH", key, "%s");
+      case 0, 1 -> randomMembers(end + "PUSH", key, "%s");
       case 2 -> List.of(end + "POP", key, random.nextInt(12));
       case 3, 4 -> List.of("LSET", key, random.nextInt(-MEMBERS, MEMBERS), value());
       case 5, 6 ->
@@ -147,7 +147,7 @@ final class SlicedValueCommands {
   }
 
   private List<Object> hash(String key) {
-    return random.nextBoolean() ? some("HDEL", key, "%s") : some("HSET", key, "%s", value());
+    return random.nextBoolean() ? randomMembers("HDEL", key, "%s") : randomMembers("HSET", key, "%s", value());
   }
 
   private List<Object> expireField(String key) {
@@ -158,8 +158,8 @@ final class SlicedValueCommands {
 
   private List<Object> set(String key) {
     return switch (random.nextInt(4)) {
-      case 0 -> some("SADD", key, "%s");
-      case 1 -> some("SREM", key, "%s");
+      case 0 -> randomMembers("SADD", key, "%s");
+      case 1 -> randomMembers("SREM", key, "%s");
       case 2 -> List.of("SMOVE", key, key('s'), member());
       default -> List.of("SPOP", key, random.nextInt(MEMBERS));
     };
@@ -167,8 +167,8 @@ final class SlicedValueCommands {
 
   private List<Object> sortedSet(String key) {
     return switch (random.nextInt(4)) {
-      case 0 -> some("ZADD", key, random.nextInt(20), "%s");
-      case 1 -> some("ZREM", key, "%s");
+      case 0 -> randomMembers("ZADD", key, random.nextInt(20), "%s");
+      case 1 -> randomMembers("ZREM", key, "%s");
       case 2 -> List.of("ZPOPMIN", key, random.nextInt(20));
       default -> List.of("ZREMRANGEBYRANK", key, random.nextInt(MEMBERS), random.nextInt(MEMBERS));
     };

@@ -40,7 +40,7 @@ class SnapshotFileTest {
   private final CompletableFuture<SnapshotOutcome> ended = new CompletableFuture<>();
 
   @AfterEach
-  void shouldHaveGivenAllMemoryBack() {
+  void checkForLeaks() {
     Awaitility.await().until(() -> Pages.mappedBytes() == mappedBefore);
   }
 
@@ -52,7 +52,7 @@ class SnapshotFileTest {
     SnapshotChannel channel = start(SnapshotStore.FILES, Options.DEFAULT);
     for (int i = 0; i < 4000; i++) {
       int database = random.nextInt(16);
-      byte[] value = Bytes.someValue(random, i % 500 == 0 ? 3 * CHUNK : 2000);
+      byte[] value = Bytes.randomValue(random, i % 500 == 0 ? 3 * CHUNK : 2000);
       String key = (i % 9 == 0 ? "k".repeat(random.nextInt(3000)) : "") + i;
       if (i % 3 == 0) {
         long number = random.nextLong() >> random.nextInt(60);
@@ -92,7 +92,7 @@ class SnapshotFileTest {
     }
   }
 
-  private Options atMost(long bytesPerSecond) {
+  private Options rateLimited(long bytesPerSecond) {
     return new Options(
         false,
         true,
@@ -107,7 +107,7 @@ class SnapshotFileTest {
   @Test
   @Tag("long")
   void shouldRespectTheRateLimit() throws Exception {
-    SnapshotChannel channel = start(SnapshotStore.FILES, atMost(1 << 20));
+    SnapshotChannel channel = start(SnapshotStore.FILES, rateLimited(1 << 20));
     byte[] value = Bytes.noise(new SplittableRandom(106), 10_000);
     for (int i = 0; i < 60; i++) {
       assertThat(put(channel, 0, "key" + i, -1, value)).isTrue();
@@ -123,7 +123,7 @@ class SnapshotFileTest {
   @Test
   @Tag("long")
   void l7_shouldLiftTheRateLimitWhenCopyOnWriteEntriesPileUp() throws Exception {
-    SnapshotChannel channel = start(SnapshotStore.FILES, atMost(64 << 10));
+    SnapshotChannel channel = start(SnapshotStore.FILES, rateLimited(64 << 10));
     byte[] value = Bytes.noise(new SplittableRandom(107), 10_000);
     long began = System.nanoTime();
     // This loop would take a minute if the rate limit applied.
@@ -278,8 +278,8 @@ class SnapshotFileTest {
     }
     channel.finish();
     assertThat(outcome().result()).isEqualTo(Result.DONE);
-    assertThat(store.unforcedMax).isBetween(4L << 20, (4L << 20) + (256 << 10));
-    assertThat(store.unforced).isZero();
+    assertThat(store.unsyncedMax).isBetween(4L << 20, (4L << 20) + (256 << 10));
+    assertThat(store.unsynced).isZero();
   }
 
   private SnapshotChannel start(SnapshotStore store, Options options) {
@@ -390,8 +390,8 @@ class SnapshotFileTest {
 
   /** Tracks the number of bytes written but not yet fsynced. */
   private static final class CountingStore implements SnapshotStore {
-    volatile long unforced;
-    volatile long unforcedMax;
+    volatile long unsynced;
+    volatile long unsyncedMax;
 
     @Override
     public Target create(Path path) throws IOException {
@@ -402,8 +402,8 @@ class SnapshotFileTest {
         public int write(ByteBuffer bytes) throws IOException {
           int written = super.write(bytes);
           pending += written;
-          unforced = pending;
-          unforcedMax = Math.max(unforcedMax, pending);
+          unsynced = pending;
+          unsyncedMax = Math.max(unsyncedMax, pending);
           return written;
         }
 
@@ -411,7 +411,7 @@ class SnapshotFileTest {
         public void force() throws IOException {
           super.force();
           pending = 0;
-          unforced = 0;
+          unsynced = 0;
         }
       };
     }

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("server")
 class LeftoverFilesTest {
   /** A process ID that cannot exist, because it exceeds the kernel's limit. */
-  private static final long DEAD = 99_999_999;
+  private static final long DEAD_PID = 99_999_999;
 
   @TempDir Path directory;
 
@@ -36,16 +36,16 @@ class LeftoverFilesTest {
   void shouldDeleteOnlyTemporaryFilesLeftByMillrace() throws IOException {
     List<String> ours =
         List.of(
-            "temp-" + DEAD + "-dump.rdb",
+            "temp-" + DEAD_PID + "-dump.rdb",
             "temp-" + ProcessHandle.current().pid() + "-dump.rdb",
             "temp-digest-123.rdb",
             "temp-1234567890123456789",
             "users.acl.1234567890123456789.tmp");
     List<String> others =
         List.of(
-            "temp-" + DEAD + ".rdb",
-            "temp-1700000000." + DEAD + ".rdb",
-            "temp-" + DEAD + "-other.rdb",
+            "temp-" + DEAD_PID + ".rdb",
+            "temp-1700000000." + DEAD_PID + ".rdb",
+            "temp-" + DEAD_PID + "-other.rdb",
             "temp-" + ProcessHandle.current().parent().orElseThrow().pid() + "-dump.rdb",
             "temp-2024",
             "notes.1234567890123456789.tmp");

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests whether startup loads the AOF or the RDB file when {@code appendonly} is not configured.
  */
 class LeftoverLogTest {
-  private static final long LOGGED = 1_700_000_000;
+  private static final long AOF_MTIME = 1_700_000_000;
   private static final String FOREIGN = "f".repeat(40);
 
   @TempDir private Path directory = Path.of("");
@@ -46,7 +46,7 @@ class LeftoverLogTest {
     Path file = directory.resolve(name);
     Files.createDirectories(file.resolveSibling(""));
     Files.writeString(file, "*1\r\n$4\r\nPING\r\n");
-    Files.setLastModifiedTime(file, FileTime.from(LOGGED, TimeUnit.SECONDS));
+    Files.setLastModifiedTime(file, FileTime.from(AOF_MTIME, TimeUnit.SECONDS));
   }
 
   /**
@@ -55,22 +55,22 @@ class LeftoverLogTest {
   private void rdb(long savedSeconds, String id, long offset) throws IOException {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();
     rdb.writeBytes("REDIS0010".getBytes(StandardCharsets.US_ASCII));
-    String[] told = {
+    String[] aux = {
       "ctime", Long.toString(savedSeconds), "repl-id", id, "repl-offset", Long.toString(offset)
     };
-    for (int i = 0; i < told.length; i++) {
+    for (int i = 0; i < aux.length; i++) {
       if (i % 2 == 0) {
         rdb.write(0xFA);
       }
-      rdb.write(told[i].length());
-      rdb.writeBytes(told[i].getBytes(StandardCharsets.US_ASCII));
+      rdb.write(aux[i].length());
+      rdb.writeBytes(aux[i].getBytes(StandardCharsets.US_ASCII));
     }
     rdb.write(0xFF);
     rdb.writeBytes(new byte[8]);
     Files.write(directory.resolve("dump.rdb"), rdb.toByteArray());
   }
 
-  private List<String> kept() throws IOException {
+  private List<String> fileNames() throws IOException {
     try (Stream<Path> files = Files.list(directory)) {
       return files.map(file -> file.getFileName().toString().replaceAll("\\d+$", "")).toList();
     }
@@ -80,10 +80,10 @@ class LeftoverLogTest {
   void shouldPreferANewerRdbFileAndRenameTheAof() throws Exception {
     for (String log : List.of("appendonlydir/appendonly.aof.1.incr.aof", "appendonly.aof")) {
       redisLog(log);
-      rdb(LOGGED + 1, FOREIGN, 14);
-      LeftoverLog.putAside(Environment.SYSTEM, configured());
+      rdb(AOF_MTIME + 1, FOREIGN, 14);
+      LeftoverLog.renameIfStale(Environment.SYSTEM, configured());
       String place = log.replaceAll("/.*", "");
-      assertThat(kept()).contains(place + ".old-").doesNotContain(place);
+      assertThat(fileNames()).contains(place + ".old-").doesNotContain(place);
     }
   }
 
@@ -91,11 +91,11 @@ class LeftoverLogTest {
   void shouldPreferTheAofIfItIsNewerOrAppendonlyIsSet() throws Exception {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
     // Startup uses the save time stored in the RDB, not the file's modification time.
-    rdb(LOGGED, FOREIGN, 14);
-    LeftoverLog.putAside(Environment.SYSTEM, configured());
-    rdb(LOGGED + 1000, FOREIGN, 14);
-    LeftoverLog.putAside(Environment.SYSTEM, configured("--appendonly", "yes"));
-    assertThat(kept()).containsExactlyInAnyOrder("appendonlydir", "dump.rdb");
+    rdb(AOF_MTIME, FOREIGN, 14);
+    LeftoverLog.renameIfStale(Environment.SYSTEM, configured());
+    rdb(AOF_MTIME + 1000, FOREIGN, 14);
+    LeftoverLog.renameIfStale(Environment.SYSTEM, configured("--appendonly", "yes"));
+    assertThat(fileNames()).containsExactlyInAnyOrder("appendonlydir", "dump.rdb");
   }
 
   @Test
@@ -107,18 +107,18 @@ class LeftoverLogTest {
     }
     long later = System.currentTimeMillis() / 1000 + 1000;
     rdb(later, id.toString(), 0);
-    LeftoverLog.putAside(Environment.SYSTEM, config);
-    assertThat(kept()).contains("appendonlydir");
+    LeftoverLog.renameIfStale(Environment.SYSTEM, config);
+    assertThat(fileNames()).contains("appendonlydir");
     // This RDB has a higher offset than the AOF, so it was saved while the AOF was off. Startup
     // must therefore prefer the RDB.
     rdb(later, id.toString(), 1);
-    LeftoverLog.putAside(Environment.SYSTEM, config);
-    assertThat(kept()).doesNotContain("appendonlydir");
+    LeftoverLog.renameIfStale(Environment.SYSTEM, config);
+    assertThat(fileNames()).doesNotContain("appendonlydir");
     // Without an RDB file, the AOF is always kept.
     Files.delete(directory.resolve("dump.rdb"));
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
-    LeftoverLog.putAside(Environment.SYSTEM, config);
-    assertThat(kept()).contains("appendonlydir");
+    LeftoverLog.renameIfStale(Environment.SYSTEM, config);
+    assertThat(fileNames()).contains("appendonlydir");
   }
 
   @Test
@@ -131,12 +131,12 @@ class LeftoverLogTest {
     Files.setLastModifiedTime(rdb, FileTime.from(saved));
 
     setAofTime(saved.plusMillis(1));
-    LeftoverLog.putAside(Environment.SYSTEM, config);
-    assertThat(kept()).contains("appendonlydir");
+    LeftoverLog.renameIfStale(Environment.SYSTEM, config);
+    assertThat(fileNames()).contains("appendonlydir");
 
     setAofTime(saved.minusMillis(1));
-    LeftoverLog.putAside(Environment.SYSTEM, config);
-    assertThat(kept()).doesNotContain("appendonlydir");
+    LeftoverLog.renameIfStale(Environment.SYSTEM, config);
+    assertThat(fileNames()).doesNotContain("appendonlydir");
   }
 
   private void setAofTime(Instant written) throws IOException {

@@ -28,13 +28,13 @@ class LoadingAtStartTest {
   @Test
   void shouldReplyLoadingUntilTheRdbFileIsLoaded() throws Exception {
     fill("--appendonly", "no");
-    answersLoading("--appendonly", "no");
+    assertRepliesLoading("--appendonly", "no");
   }
 
   @Test
   void shouldReplyLoadingUntilTheAofIsReplayed() throws Exception {
     fill("--appendonly", "yes");
-    answersLoading("--appendonly", "yes");
+    assertRepliesLoading("--appendonly", "yes");
   }
 
   @Test
@@ -86,7 +86,7 @@ class LoadingAtStartTest {
     }
   }
 
-  private void answersLoading(String... persistence) throws Exception {
+  private void assertRepliesLoading(String... persistence) throws Exception {
     Starting starting = new Starting(persistence);
     try (RespClient client = starting.client()) {
       for (String command : List.of("GET key:1", "SET key:1 x", "PING", "DBSIZE", "SAVE", "SYNC")) {

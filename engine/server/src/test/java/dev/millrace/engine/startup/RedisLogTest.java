@@ -43,7 +43,7 @@ class RedisLogTest {
   private static final String MANIFEST = "appendonly.aof.manifest";
   private static final String LAST = "appendonly.aof.2.incr.aof";
   private static final String[] DEBUG = {"--enable-debug-command", "yes"};
-  private static final String[] LOGGED = {"--appendonly", "yes", "--save", ""};
+  private static final String[] WITH_AOF = {"--appendonly", "yes", "--save", ""};
 
   @TempDir static Path original;
   private static String originalDigest = "";
@@ -51,7 +51,7 @@ class RedisLogTest {
   @TempDir Path directory;
 
   @BeforeAll
-  static void logByDefault() {
+  static void writeDefaultAof() {
     originalDigest = writeRedisAof(original);
   }
 
@@ -68,16 +68,16 @@ class RedisLogTest {
             directory, "--aof-use-rdb-preamble", preamble, "--aof-timestamp-enabled", "yes");
     Map<String, String> before = contents(directory.resolve("appendonlydir"));
 
-    try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
-      assertHolds(server, digest);
-      assertThat(contents(aside("appendonlydir"))).isEqualTo(before);
+    try (InProcessServer server = InProcessServer.start(directory, WITH_AOF)) {
+      assertDataset(server, digest);
+      assertThat(contents(renamedAof("appendonlydir"))).isEqualTo(before);
       server.client().text("SET", "written", "since");
       assertThat(server.infoNumber("replication", "master_repl_offset")).isPositive();
     }
-    try (InProcessServer again = InProcessServer.start(directory, LOGGED)) {
+    try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {
       assertThat(again.client().text("GET", "written")).isEqualTo("since");
       again.client().text("DEL", "written");
-      assertHolds(again, digest);
+      assertDataset(again, digest);
     }
   }
 
@@ -95,11 +95,11 @@ class RedisLogTest {
     OldLogs.delete(log);
     byte[] bytes = Files.readAllBytes(single);
 
-    try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
-      assertHolds(server, digest);
+    try (InProcessServer server = InProcessServer.start(directory, WITH_AOF)) {
+      assertDataset(server, digest);
     }
     assertThat(single).doesNotExist();
-    assertThat(aside("appendonly.aof")).hasBinaryContent(bytes);
+    assertThat(renamedAof("appendonly.aof")).hasBinaryContent(bytes);
   }
 
   @ParameterizedTest
@@ -113,11 +113,11 @@ class RedisLogTest {
     Path copy = Files.createDirectory(directory.resolve("copy"));
     copy(log, copy.resolve("appendonlydir"));
     Files.copy(directory.resolve("appendonly.aof"), copy.resolve("appendonly.aof"));
-    try (RealRedis redis = RealRedis.startIn(copy, LOGGED)) {
+    try (RealRedis redis = RealRedis.startIn(copy, WITH_AOF)) {
       assertThat(redis.client().text("GET", "k")).isEqualTo("v");
     }
     for (int start = 0; start < 2; start++) {
-      try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
+      try (InProcessServer server = InProcessServer.start(directory, WITH_AOF)) {
         assertThat(server.client().text("GET", "k")).isEqualTo("v");
       }
     }
@@ -147,20 +147,20 @@ class RedisLogTest {
     started.join();
     assertThat(server.stop().isClean()).isTrue();
 
-    try (InProcessServer again = InProcessServer.start(crashed, LOGGED)) {
-      assertHolds(again, originalDigest);
+    try (InProcessServer again = InProcessServer.start(crashed, WITH_AOF)) {
+      assertDataset(again, originalDigest);
     }
     try (Stream<Path> left = Files.list(crashed)) {
       assertThat(left).as("the log, and the redis-server's").hasSize(2);
     }
 
     // Simulate a crash after the Redis AOF was renamed, but before the imported AOF took its place.
-    Path aside = aside("appendonlydir");
+    Path renamedAof = renamedAof("appendonlydir");
     Files.move(
-        directory.resolve("appendonlydir"), aside.resolveSibling(aside.getFileName() + ".import"));
-    try (InProcessServer again = InProcessServer.start(directory, LOGGED)) {
-      assertHolds(again, originalDigest);
-      assertThat(aside("appendonlydir")).isEqualTo(aside);
+        directory.resolve("appendonlydir"), renamedAof.resolveSibling(renamedAof.getFileName() + ".import"));
+    try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {
+      assertDataset(again, originalDigest);
+      assertThat(renamedAof("appendonlydir")).isEqualTo(renamedAof);
     }
   }
 
@@ -195,7 +195,7 @@ class RedisLogTest {
         // The truncated AOF may lack the DEL of an expired key. Each server then has to expire that
         // key itself, so wait until the digests match.
         await().untilAsserted(() -> assertThat(server.digest()).isEqualTo(redis.digest()));
-        assertThat(contents(aside("appendonlydir"))).isEqualTo(damaged);
+        assertThat(contents(renamedAof("appendonlydir"))).isEqualTo(damaged);
       }
     } else {
       assertThatThrownBy(() -> RealRedis.startIn(copy, arguments).close());
@@ -210,11 +210,11 @@ class RedisLogTest {
   @ParameterizedTest
   @CsvSource({"no, no", "yes, no", "no, yes"})
   void shouldLoadAMillraceAofModifiedByRedis(String rewritten, String timestamps) throws Exception {
-    try (InProcessServer server = InProcessServer.start(directory, LOGGED)) {
+    try (InProcessServer server = InProcessServer.start(directory, WITH_AOF)) {
       server.client().text("SET", "first", "ours");
     }
     try (RealRedis redis =
-        RealRedis.startIn(directory, with(LOGGED, "--aof-timestamp-enabled", timestamps))) {
+        RealRedis.startIn(directory, with(WITH_AOF, "--aof-timestamp-enabled", timestamps))) {
       redis.client().text("SET", "then", "theirs");
       if (rewritten.equals("yes")) {
         redis.client().text("BGREWRITEAOF");
@@ -223,7 +223,7 @@ class RedisLogTest {
       redis.client().text("SET", "last", "theirs");
       redis.stop();
     }
-    try (InProcessServer again = InProcessServer.start(directory, LOGGED)) {
+    try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {
       assertThat(again.client().call("EXISTS", "first", "then", "last")).isEqualTo(3L);
     }
   }
@@ -236,16 +236,16 @@ class RedisLogTest {
     try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
       assertThat(server.client().text("DBSIZE")).isEqualTo("0");
       assertThat(server.client().text("DEBUG", "LOADAOF")).isEqualTo("OK");
-      assertHolds(server, originalDigest);
+      assertDataset(server, originalDigest);
       assertThat(contents(log)).isEqualTo(before);
       server.client().text("FLUSHALL");
       server.client().text("SET", "k", "v");
       server.client().text("CONFIG", "SET", "appendonly", "yes");
-      await().until(() -> contents(log).keySet().stream().anyMatch(RedisManifest::isOurs));
+      await().until(() -> contents(log).keySet().stream().anyMatch(RedisManifest::isMillraceFile));
       await().until(() -> server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
-      assertThat(contents(aside("appendonlydir"))).isEqualTo(before);
+      assertThat(contents(renamedAof("appendonlydir"))).isEqualTo(before);
     }
-    try (InProcessServer again = InProcessServer.start(directory, LOGGED)) {
+    try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {
       assertThat(again.client().text("GET", "k")).isEqualTo("v");
       assertThat(again.client().text("DBSIZE")).isEqualTo("1");
     }
@@ -260,7 +260,7 @@ class RedisLogTest {
    * dataset digest.
    */
   private static String writeRedisAof(Path directory, String... arguments) {
-    try (RealRedis redis = RealRedis.startIn(directory, with(with(LOGGED, DEBUG), arguments))) {
+    try (RealRedis redis = RealRedis.startIn(directory, with(with(WITH_AOF, DEBUG), arguments))) {
       RespClient client = redis.client();
       fill(client, "before");
       client.text("FUNCTION", "LOAD", library("early"));
@@ -326,7 +326,7 @@ class RedisLogTest {
     client.text("SELECT", "0");
   }
 
-  private static void assertHolds(Peer server, String digest) {
+  private static void assertDataset(Peer server, String digest) {
     RespClient client = server.client();
     assertThat(server.digest()).isEqualTo(digest);
     assertThat(client.call("PEXPIRETIME", "after:list:large")).isEqualTo(4102444800123L);
@@ -365,7 +365,7 @@ class RedisLogTest {
     Files.writeString(file, text, StandardCharsets.US_ASCII, StandardOpenOption.APPEND);
   }
 
-  private Path aside(String log) throws IOException {
+  private Path renamedAof(String log) throws IOException {
     return Objects.requireNonNull(find(log + "\\.redis-\\d+"));
   }
 

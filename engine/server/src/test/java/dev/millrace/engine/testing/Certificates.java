@@ -22,19 +22,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Certificates {
   private final Path directory;
-  private final X509Bundle authority;
+  private final X509Bundle ca;
 
   /** Creates a CA that writes its files to {@code directory}. */
   public Certificates(Path directory) throws Exception {
     this.directory = directory;
-    this.authority =
+    this.ca =
         new CertificateBuilder()
             .subject("CN=authority")
             .setIsCertificateAuthority(true)
             .ecp256()
             .buildSelfSigned();
     Files.createDirectories(directory);
-    Files.writeString(authorityFile(), authority.getRootCertificatePEM());
+    Files.writeString(caFile(), ca.getRootCertificatePEM());
   }
 
   /**
@@ -48,7 +48,7 @@ public final class Certificates {
         .notBefore(now.minus(100, ChronoUnit.DAYS))
         .notAfter(now.plus(days, ChronoUnit.DAYS))
         .ecp256()
-        .buildIssuedBy(authority);
+        .buildIssuedBy(ca);
   }
 
   /** Writes a certificate and its private key, overwriting existing files. */
@@ -58,7 +58,7 @@ public final class Certificates {
   }
 
   /** The CA certificate file. */
-  public Path authorityFile() {
+  public Path caFile() {
     return directory.resolve("authority.pem");
   }
 
@@ -76,12 +76,12 @@ public final class Certificates {
    * Returns the arguments that make Millrace or Redis serve TLS on {@code port} with a certificate
    * from this CA.
    */
-  public String[] serving(int port, String... more) throws Exception {
+  public String[] serverArguments(int port, String... more) throws Exception {
     write("server", issue("server", 10));
     List<String> all = new ArrayList<>(List.of("--tls-port", Integer.toString(port)));
     all.addAll(List.of("--tls-cert-file", certificateFile("server").toString()));
     all.addAll(List.of("--tls-key-file", keyFile("server").toString()));
-    all.addAll(List.of("--tls-ca-cert-file", authorityFile().toString()));
+    all.addAll(List.of("--tls-ca-cert-file", caFile().toString()));
     all.addAll(Arrays.asList(more));
     return all.toArray(String[]::new);
   }
@@ -89,12 +89,12 @@ public final class Certificates {
   /**
    * Opens a TLS connection to a local server whose certificate this CA issued.
    *
-   * @param shown the client certificate, or null for none
+   * @param clientCertificate the client certificate, or null for none
    */
-  public SSLSocket connect(int port, @Nullable X509Bundle shown) throws Exception {
+  public SSLSocket connect(int port, @Nullable X509Bundle clientCertificate) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
-    KeyManager[] keys = shown == null ? null : shown.toKeyManagerFactory().getKeyManagers();
-    context.init(keys, authority.toTrustManagerFactory().getTrustManagers(), null);
+    KeyManager[] keys = clientCertificate == null ? null : clientCertificate.toKeyManagerFactory().getKeyManagers();
+    context.init(keys, ca.toTrustManagerFactory().getTrustManagers(), null);
     SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout(20_000);

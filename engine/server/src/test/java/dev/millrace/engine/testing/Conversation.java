@@ -15,7 +15,7 @@ import java.util.Locale;
  *
  * <p>After each command, every client sends a PING, whose reply marks the end of that client's
  * pending messages. Inside MULTI the PING would be queued, so the comparison waits until the
- * transaction ends. A blocked client ({@link #begin}) is polled with CLIENT LIST instead, and
+ * transaction ends. A blocked client ({@link #sendBlocking}) is polled with CLIENT LIST instead, and
  * compared once it is unblocked.
  *
  * <p>Owned by: the test's thread.
@@ -23,20 +23,20 @@ import java.util.Locale;
 public final class Conversation implements AutoCloseable {
   private final InProcessServer ours;
   private final RealRedis real;
-  private final List<Talker> talkers = new ArrayList<>();
+  private final List<ClientPair> pairs = new ArrayList<>();
   private int fences;
 
-  private static final class Talker {
+  private static final class ClientPair {
     final RespClient ours;
     final RespClient real;
     boolean inMulti;
     final String ourId;
     final String realId;
     boolean silent;
-    boolean gone;
-    boolean waits;
+    boolean closed;
+    boolean blocked;
 
-    Talker(RespClient ours, RespClient real) {
+    ClientPair(RespClient ours, RespClient real) {
       this.ours = ours;
       this.real = real;
       this.ourId = ours.text("CLIENT", "ID");
@@ -62,17 +62,17 @@ public final class Conversation implements AutoCloseable {
 
   /** Opens another connection to each server and returns the client's index. */
   public int connect() {
-    talkers.add(new Talker(RespClient.connect(ours.port()), RespClient.connect(real.port())));
-    return talkers.size() - 1;
+    pairs.add(new ClientPair(RespClient.connect(ours.port()), RespClient.connect(real.port())));
+    return pairs.size() - 1;
   }
 
   /** Closes a client's connections and waits until both servers have noticed. */
   public void disconnect(int client) {
-    Talker talker = talkers.get(client);
-    long before = talkers.stream().filter(each -> !each.gone).count();
-    talker.ours.close();
-    talker.real.close();
-    talker.gone = true;
+    ClientPair pair = pairs.get(client);
+    long before = pairs.stream().filter(each -> !each.closed).count();
+    pair.ours.close();
+    pair.real.close();
+    pair.closed = true;
     awaitClients(ours, before);
     awaitClients(real, before);
   }
@@ -100,22 +100,22 @@ public final class Conversation implements AutoCloseable {
 
   /** The client's CLIENT ID on Millrace. */
   public String ourId(int client) {
-    return talkers.get(client).ourId;
+    return pairs.get(client).ourId;
   }
 
   /** The client's CLIENT ID on redis-server. */
   public String realId(int client) {
-    return talkers.get(client).realId;
+    return pairs.get(client).realId;
   }
 
   /** A client's connection to Millrace. */
   public RespClient ours(int client) {
-    return talkers.get(client).ours;
+    return pairs.get(client).ours;
   }
 
   /** A client's connection to redis-server. */
   public RespClient real(int client) {
-    return talkers.get(client).real;
+    return pairs.get(client).real;
   }
 
   /**
@@ -126,40 +126,40 @@ public final class Conversation implements AutoCloseable {
     for (String line : script.strip().split("\n")) {
       String trimmed = line.strip();
       int blank = trimmed.indexOf(' ');
-      boolean mayWait = trimmed.charAt(blank - 1) == '*';
-      int client = Integer.parseInt(trimmed.substring(0, mayWait ? blank - 1 : blank));
+      boolean mayBlock = trimmed.charAt(blank - 1) == '*';
+      int client = Integer.parseInt(trimmed.substring(0, mayBlock ? blank - 1 : blank));
       Object[] command = trimmed.substring(blank + 1).split("\\|", -1);
-      if (mayWait) {
-        begin(client, command);
+      if (mayBlock) {
+        sendBlocking(client, command);
       } else {
-        say(client, command);
+        call(client, command);
       }
     }
   }
 
   /** Sends a command that may block. Other clients can run commands in the meantime. */
-  public void begin(int client, Object... command) {
-    Talker talker = talkers.get(client);
-    talker.ours.send(command);
-    talker.real.send(command);
-    awaitDone(talker.ours, ours, talker.ourId);
-    awaitDone(talker.real, real, talker.realId);
-    talker.waits = true;
-    compareWaiting(client + " " + Arrays.toString(command));
+  public void sendBlocking(int client, Object... command) {
+    ClientPair pair = pairs.get(client);
+    pair.ours.send(command);
+    pair.real.send(command);
+    awaitDone(pair.ours, ours, pair.ourId);
+    awaitDone(pair.real, real, pair.realId);
+    pair.blocked = true;
+    compareBlocked(client + " " + Arrays.toString(command));
   }
 
   /** Whether the client is blocked on both servers. */
-  public boolean waits(int client) {
-    return talkers.get(client).waits;
+  public boolean blocked(int client) {
+    return pairs.get(client).blocked;
   }
 
   /** Waits until the client's blocking command has timed out on both servers. */
-  public void awaitEnd(int client) {
-    Talker talker = talkers.get(client);
-    while (isBlocked(ours, talker.ourId) || isBlocked(real, talker.realId)) {
+  public void awaitTimeout(int client) {
+    ClientPair pair = pairs.get(client);
+    while (isBlocked(ours, pair.ourId) || isBlocked(real, pair.realId)) {
       Thread.onSpinWait();
     }
-    compareWaiting("the end of " + client + "'s wait");
+    compareBlocked("the end of " + client + "'s wait");
   }
 
   private static void awaitDone(RespClient client, Peer peer, String id) {
@@ -173,20 +173,20 @@ public final class Conversation implements AutoCloseable {
     return line.matches("(?s).* flags=[a-zA-Z]*b[a-zA-Z]* .*");
   }
 
-  private void compareWaiting(String after) {
-    for (int i = 0; i < talkers.size(); i++) {
-      Talker each = talkers.get(i);
-      if (each.waits && !each.gone) {
+  private void compareBlocked(String after) {
+    for (int i = 0; i < pairs.size(); i++) {
+      ClientPair each = pairs.get(i);
+      if (each.blocked && !each.closed) {
         boolean our = isBlocked(ours, each.ourId);
         boolean their = isBlocked(real, each.realId);
         assertThat(our).as("client %d waits after %s", i, after).isEqualTo(their);
         if (!our) {
-          each.waits = false;
+          each.blocked = false;
           String fence = "fence-" + fences++;
           String got = upTo(each.ours, fence);
-          assertThat(normal(got))
+          assertThat(normalize(got))
               .as("client %d after %s", i, after)
-              .isEqualTo(normal(upTo(each.real, fence)));
+              .isEqualTo(normalize(upTo(each.real, fence)));
         }
       }
     }
@@ -197,44 +197,44 @@ public final class Conversation implements AutoCloseable {
    *
    * @return Millrace's reply and any other messages it sent to this client
    */
-  public String say(int client, Object... command) {
-    Talker talker = talkers.get(client);
+  public String call(int client, Object... command) {
+    ClientPair pair = pairs.get(client);
     String name = command[0].toString().toUpperCase(Locale.ROOT);
-    boolean wasSilent = talker.silent;
-    talker.silent = silenceAfter(talker, name, command);
-    talker.ours.send(command);
-    talker.real.send(command);
+    boolean wasSilent = pair.silent;
+    pair.silent = silenceAfter(pair, name, command);
+    pair.ours.send(command);
+    pair.real.send(command);
     StringBuilder our = new StringBuilder();
     StringBuilder their = new StringBuilder();
-    if (!wasSilent && !talker.silent) {
-      our.append(answer(talker.ours, talker.inMulti));
-      their.append(answer(talker.real, talker.inMulti));
+    if (!wasSilent && !pair.silent) {
+      our.append(readReply(pair.ours, pair.inMulti));
+      their.append(readReply(pair.real, pair.inMulti));
     }
     if (name.equals("MULTI") && their.toString().contains("+OK")) {
-      talker.inMulti = true;
+      pair.inMulti = true;
     } else if (name.equals("EXEC") || name.equals("DISCARD") || name.equals("RESET")) {
-      talker.inMulti = false;
+      pair.inMulti = false;
     }
-    String shown = client + " " + Arrays.toString(command);
+    String description = client + " " + Arrays.toString(command);
     // Start with the client that sent the command, because any mismatch originates there.
-    for (int next = 0; next < talkers.size(); next++) {
-      int i = (client + next) % talkers.size();
-      Talker each = talkers.get(i);
-      if (!each.inMulti && !each.silent && !each.gone && !each.waits) {
+    for (int next = 0; next < pairs.size(); next++) {
+      int i = (client + next) % pairs.size();
+      ClientPair each = pairs.get(i);
+      if (!each.inMulti && !each.silent && !each.closed && !each.blocked) {
         String fence = "fence-" + fences++;
-        String before = each == talker ? our.toString() : "";
-        String beforeTheirs = each == talker ? their.toString() : "";
+        String before = each == pair ? our.toString() : "";
+        String beforeTheirs = each == pair ? their.toString() : "";
         String got = before + upTo(each.ours, fence);
         String wanted = beforeTheirs + upTo(each.real, fence);
-        if (each == talker) {
+        if (each == pair) {
           our.append(got.substring(before.length()));
         }
-        assertThat(normal(got)).as("client %d after %s", i, shown).isEqualTo(normal(wanted));
-      } else if (each == talker) {
-        assertThat(normal(our.toString())).as(shown).isEqualTo(normal(their.toString()));
+        assertThat(normalize(got)).as("client %d after %s", i, description).isEqualTo(normalize(wanted));
+      } else if (each == pair) {
+        assertThat(normalize(our.toString())).as(description).isEqualTo(normalize(their.toString()));
       }
     }
-    compareWaiting(shown);
+    compareBlocked(description);
     return our.toString();
   }
 
@@ -242,7 +242,7 @@ public final class Conversation implements AutoCloseable {
    * Reads the reply to a command, which ensures that the command has run. Inside MULTI, also reads
    * any push messages that precede the reply.
    */
-  private static String answer(RespClient client, boolean inMulti) {
+  private static String readReply(RespClient client, boolean inMulti) {
     StringBuilder all = new StringBuilder();
     String next;
     do {
@@ -252,11 +252,11 @@ public final class Conversation implements AutoCloseable {
     return all.toString();
   }
 
-  private static boolean silenceAfter(Talker talker, String name, Object[] command) {
+  private static boolean silenceAfter(ClientPair pair, String name, Object[] command) {
     if (name.equals("CLIENT") && command[1].toString().equalsIgnoreCase("REPLY")) {
       return command[2].toString().equalsIgnoreCase("OFF");
     }
-    return talker.silent && !name.equals("RESET");
+    return pair.silent && !name.equals("RESET");
   }
 
   private static String upTo(RespClient client, String fence) {
@@ -265,15 +265,15 @@ public final class Conversation implements AutoCloseable {
     while (true) {
       String next = client.readWire();
       // An unauthenticated client gets NOAUTH instead of the PING reply.
-      boolean isAnswer = next.contains(fence) && !next.startsWith("+1");
-      if (isAnswer || next.startsWith("-NOAUTH")) {
+      boolean isReply = next.contains(fence) && !next.startsWith("+1");
+      if (isReply || next.startsWith("-NOAUTH")) {
         return before.toString();
       }
       before.append(next);
     }
   }
 
-  private static String normal(String wire) {
+  private static String normalize(String wire) {
     return wire.replaceAll("\\+\\d+\\.\\d{6} \\[(\\d+) [^\\]]*\\]", "+T [$1 A]")
         .replaceAll("\"fence-\\d+\"", "F")
         .replaceAll("(tracking-redir-broken\r\n):\\d+", "$1")
@@ -282,9 +282,9 @@ public final class Conversation implements AutoCloseable {
 
   @Override
   public void close() {
-    for (Talker talker : talkers) {
-      talker.ours.close();
-      talker.real.close();
+    for (ClientPair pair : pairs) {
+      pair.ours.close();
+      pair.real.close();
     }
     real.close();
     ours.close();

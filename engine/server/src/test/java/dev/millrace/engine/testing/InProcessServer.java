@@ -55,12 +55,12 @@ public final class InProcessServer implements Peer, AutoCloseable {
 
   /** Starts a server in a new temporary directory, which {@link #close} deletes. */
   public static InProcessServer start(String... arguments) {
-    return started(new InProcessServer(null, ServerParts::found, arguments));
+    return started(new InProcessServer(null, ServerParts::load, arguments));
   }
 
   /** Starts a server in this directory, on a free port, with the plugins on the class path. */
   public static InProcessServer start(Path directory, String... arguments) {
-    return started(new InProcessServer(directory, ServerParts::found, arguments));
+    return started(new InProcessServer(directory, ServerParts::load, arguments));
   }
 
   /** Starts a server with the given plugins. */
@@ -118,7 +118,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
   /** Creates a server with the configuration that {@link #start} uses, but does not start it. */
   public static Server prepare(Path directory, int port, Runnable onFatal, String... arguments)
       throws IOException {
-    return prepare(directory, port, ServerParts.found(), onFatal, () -> {}, arguments);
+    return prepare(directory, port, ServerParts.load(), onFatal, () -> {}, arguments);
   }
 
   private static Server prepare(
@@ -188,7 +188,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
     end(true);
   }
 
-  private void end(boolean isLogWanted) {
+  private void end(boolean requireCleanStop) {
     Server ending = server;
     server = null;
     clients.forEach(RespClient::close);
@@ -197,7 +197,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
       throw new IllegalStateException("a thread of the server died: see the test's output");
     }
     try {
-      if (ending != null && !ending.stop().isClean() && isLogWanted) {
+      if (ending != null && !ending.stop().isClean() && requireCleanStop) {
         throw new IllegalStateException("the log could not be brought to disk");
       }
     } catch (IOException e) {

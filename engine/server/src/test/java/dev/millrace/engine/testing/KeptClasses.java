@@ -101,15 +101,15 @@ final class KeptClasses {
       throws IOException, InterruptedException {
     String name = "kept-" + Integer.toHexString(program.hashCode());
     for (String jar : jars) {
-      Path servers = Path.of(jar);
-      if (servers.getFileName().toString().matches("millrace-engine-" + JAR)) {
-        Kept kept = new Kept(servers.resolveSibling(name));
-        if (kept.isCurrent()) {
-          return kept.before(jars);
+      Path serverJar = Path.of(jar);
+      if (serverJar.getFileName().toString().matches("millrace-engine-" + JAR)) {
+        AotCache shared = new AotCache(serverJar.resolveSibling(name));
+        if (shared.isCurrent()) {
+          return shared.jvmOptions(jars);
         }
       }
     }
-    Kept own = new Kept(CLASSES.resolveSibling(name).toAbsolutePath());
+    AotCache own = new AotCache(CLASSES.resolveSibling(name).toAbsolutePath());
     // Other test processes wait on the lock while one builds the cache.
     try (FileChannel channel =
             FileChannel.open(
@@ -119,13 +119,13 @@ final class KeptClasses {
         own.make(jars, program, main);
       }
     }
-    return own.before(jars);
+    return own.jvmOptions(jars);
   }
 
   /** An AOT cache file and the list of jars that it was built from. */
-  private record Kept(Path stem) {
-    Path file(String ending) {
-      return stem.resolveSibling(stem.getFileName() + ending);
+  private record AotCache(Path stem) {
+    Path file(String suffix) {
+      return stem.resolveSibling(stem.getFileName() + suffix);
     }
 
     /**
@@ -134,7 +134,7 @@ final class KeptClasses {
      */
     boolean isCurrent() throws IOException {
       return Files.exists(file(".jars"))
-          && Files.readAllLines(file(".jars")).equals(described(jars()));
+          && Files.readAllLines(file(".jars")).equals(withTimestamps(jars()));
     }
 
     private List<String> jars() throws IOException {
@@ -143,7 +143,7 @@ final class KeptClasses {
           .toList();
     }
 
-    private static List<String> described(List<String> jars) {
+    private static List<String> withTimestamps(List<String> jars) {
       return jars.stream().map(jar -> new File(jar).lastModified() + " " + jar).toList();
     }
 
@@ -151,7 +151,7 @@ final class KeptClasses {
      * Returns the JVM options that use this cache. The jars that the cache was built from come
      * first on the class path, as the JVM requires. The given jars follow.
      */
-    List<String> before(List<String> jars) throws IOException {
+    List<String> jvmOptions(List<String> jars) throws IOException {
       Set<String> all = new LinkedHashSet<>(jars());
       all.addAll(jars);
       return List.of(
@@ -177,13 +177,13 @@ final class KeptClasses {
       try (ServerProcess server =
           new ServerProcess(
               "millrace", port, new ProcessBuilder(command), directory.resolve("log"))) {
-        server.awaitAnswer();
+        server.awaitReady();
         Rehearsal.of(port);
         server.process().destroy();
         server.process().waitFor(SHUTDOWN_SECONDS, TimeUnit.SECONDS);
         Files.deleteIfExists(file(".jars"));
         Files.move(fresh, file(".aot"), StandardCopyOption.REPLACE_EXISTING);
-        Files.write(file(".jars"), described(jars));
+        Files.write(file(".jars"), withTimestamps(jars));
       } finally {
         ServerProcess.delete(directory);
       }

@@ -98,9 +98,9 @@ public final class LiveServer extends ProcessPeer {
    *
    * @throws IllegalStateException if it starts or exits with status 0
    */
-  public static String refusal(Path directory, String... arguments) {
+  public static String startupFailure(Path directory, String... arguments) {
     try (LiveServer server = new LiveServer(directory, testFlags(), List.of(arguments))) {
-      return server.awaitRefusal();
+      return server.awaitStartupFailure();
     }
   }
 
@@ -113,7 +113,7 @@ public final class LiveServer extends ProcessPeer {
   public void shutdown() {
     try (RespClient last = RespClient.connect(port())) {
       last.send("SHUTDOWN");
-      awaitEnd();
+      awaitExit();
     }
   }
 
@@ -141,7 +141,7 @@ public final class LiveServer extends ProcessPeer {
   }
 
   private void launch() {
-    List<String> command = new ArrayList<>(Signals.heedingInterrupts());
+    List<String> command = new ArrayList<>(Signals.defaultSigintPrefix());
     command.addAll(program(jvmFlags));
     command.addAll(List.of("--port", Integer.toString(port()), "--bind", "127.0.0.1"));
     command.addAll(List.of("--dir", directory().toString(), "--enable-debug-command", "yes"));
@@ -198,7 +198,7 @@ public final class LiveServer extends ProcessPeer {
         || flag.startsWith("-Dio.netty.leakDetection");
   }
 
-  private String awaitRefusal() {
+  private String awaitStartupFailure() {
     try {
       launch();
     } catch (IllegalStateException e) {

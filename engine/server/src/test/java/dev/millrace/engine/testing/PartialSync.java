@@ -23,7 +23,7 @@ public final class PartialSync implements AutoCloseable {
 
   private final Socket socket = new Socket();
   private final InputStream in;
-  private final String answer;
+  private final String reply;
 
   private PartialSync(int port, String id, long offset) throws IOException {
     // A small buffer, so that the server is still sending when the link breaks.
@@ -35,14 +35,14 @@ public final class PartialSync implements AutoCloseable {
     line();
     // PSYNC takes the 1-based offset of the next byte.
     send("PSYNC " + id + " " + (offset + 1) + "\r\n");
-    answer = line();
+    reply = line();
   }
 
   /**
    * Connects and sends PSYNC, like a replica that has this replication ID and has already received
    * {@code offset} bytes of the replication stream.
    */
-  public static PartialSync ask(int port, String id, long offset) {
+  public static PartialSync request(int port, String id, long offset) {
     try {
       return new PartialSync(port, id, offset);
     } catch (IOException e) {
@@ -51,8 +51,8 @@ public final class PartialSync implements AutoCloseable {
   }
 
   /** The master's reply to PSYNC, such as {@code +CONTINUE …}. */
-  public String answer() {
-    return answer;
+  public String reply() {
+    return reply;
   }
 
   /** Reads the next bytes of the replication stream. */

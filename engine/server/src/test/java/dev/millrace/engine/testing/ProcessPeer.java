@@ -89,7 +89,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
   final void launch(List<String> command) {
     try {
       server = new ServerProcess(name, port, new ProcessBuilder(command), logFile());
-      server.awaitAnswer();
+      server.awaitReady();
     } catch (IOException e) {
       throw new IllegalStateException(e.getMessage(), e);
     } catch (InterruptedException e) {
@@ -112,13 +112,13 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
   /** Sends SIGTERM and waits for the process to exit. */
   public void stop() {
     terminate();
-    awaitEnd();
+    awaitExit();
   }
 
   /** Waits for the process to exit after a shutdown request. */
-  public void awaitEnd() {
+  public void awaitExit() {
     ServerProcess stopping = running();
-    boolean stopped = stopping.awaitEnd();
+    boolean stopped = stopping.awaitExit();
     forget();
     if (!stopped) {
       throw new IllegalStateException(name + " does not stop:\n" + log());
@@ -128,7 +128,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
   /** Waits for the process to exit and returns its exit status. */
   public int awaitExitStatus() {
     ServerProcess stopping = running();
-    awaitEnd();
+    awaitExit();
     return stopping.exitStatus();
   }
 

@@ -29,12 +29,12 @@ public final class RawReplica implements AutoCloseable {
   private final ByteArrayOutputStream stream = new ByteArrayOutputStream();
   private final Thread reader;
 
-  private RawReplica(int port, boolean old) throws IOException {
+  private RawReplica(int port, boolean legacy) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setSoTimeout((int) TimeUnit.SECONDS.toMillis(CONNECT_SECONDS));
     in = new BufferedInputStream(socket.getInputStream(), 1 << 16);
-    acknowledges = !old;
-    if (old) {
+    acknowledges = !legacy;
+    if (legacy) {
       send("SYNC\r\n");
       startOffset = -1;
     } else {
@@ -61,9 +61,9 @@ public final class RawReplica implements AutoCloseable {
     return open(port, true);
   }
 
-  private static RawReplica open(int port, boolean old) {
+  private static RawReplica open(int port, boolean legacy) {
     try {
-      RawReplica replica = new RawReplica(port, old);
+      RawReplica replica = new RawReplica(port, legacy);
       replica.reader.start();
       return replica;
     } catch (IOException e) {
@@ -137,7 +137,7 @@ public final class RawReplica implements AutoCloseable {
   }
 
   /** Sends an inline command that a well-behaved replica would not send. */
-  public void say(String command) throws IOException {
+  public void sendInline(String command) throws IOException {
     send(command + "\r\n");
   }
 

@@ -38,28 +38,28 @@ public final class ScriptedMaster implements AutoCloseable {
   public static final class Link {
     private final Socket socket;
     private final InputStream in;
-    private final List<String> asked;
+    private final List<String> received;
 
-    Link(Socket socket, List<String> asked) throws IOException {
-      this(socket, new BufferedInputStream(socket.getInputStream()), asked);
+    Link(Socket socket, List<String> received) throws IOException {
+      this(socket, new BufferedInputStream(socket.getInputStream()), received);
     }
 
-    private Link(Socket socket, InputStream in, List<String> asked) {
+    private Link(Socket socket, InputStream in, List<String> received) {
       this.socket = socket;
       this.in = in;
-      this.asked = asked;
+      this.received = received;
     }
 
     /**
      * Performs the handshake: replies to PING, REPLCONF and HELLO, and rejects INFO. Returns the
      * PSYNC or SYNC command that follows.
      */
-    public String shakeHands() throws IOException {
-      return shakeHands("*2\r\n$6\r\nserver\r\n$5\r\nredis\r\n");
+    public String handshake() throws IOException {
+      return handshake("*2\r\n$6\r\nserver\r\n$5\r\nredis\r\n");
     }
 
     /** Performs the handshake with a custom reply to HELLO. */
-    public String shakeHands(String hello) throws IOException {
+    public String handshake(String hello) throws IOException {
       while (true) {
         String command = command();
         if (command.startsWith("PING")) {
@@ -107,7 +107,7 @@ public final class ScriptedMaster implements AutoCloseable {
         }
       }
       String command = String.join(" ", words);
-      asked.add(command);
+      received.add(command);
       return command;
     }
 
@@ -140,22 +140,22 @@ public final class ScriptedMaster implements AutoCloseable {
     }
 
     /** Reads commands until the replica disconnects. */
-    public void stay() throws IOException {
+    public void readUntilClosed() throws IOException {
       while (true) {
         command();
       }
     }
   }
 
-  private final ServerSocket listening;
+  private final ServerSocket serverSocket;
   private final Queue<Script> scripts = new ConcurrentLinkedQueue<>();
-  private final List<String> asked = new CopyOnWriteArrayList<>();
+  private final List<String> received = new CopyOnWriteArrayList<>();
   private final Thread thread;
   private final List<Socket> open = new CopyOnWriteArrayList<>();
   private final List<Thread> serving = new CopyOnWriteArrayList<>();
 
   private ScriptedMaster() throws IOException {
-    listening = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
+    serverSocket = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
     thread = Thread.ofPlatform().daemon().name("scripted-master").start(this::serve);
   }
 
@@ -175,10 +175,10 @@ public final class ScriptedMaster implements AutoCloseable {
    */
   public static Script fullSync(String id, long offset, byte[] rdb) {
     return link -> {
-      link.shakeHands();
+      link.handshake();
       link.send("+FULLRESYNC " + id + " " + offset + "\r\n");
       link.sendDataset(rdb);
-      link.stay();
+      link.readUntilClosed();
     };
   }
 
@@ -189,23 +189,23 @@ public final class ScriptedMaster implements AutoCloseable {
 
   /** The listening port on 127.0.0.1. */
   public int port() {
-    return listening.getLocalPort();
+    return serverSocket.getLocalPort();
   }
 
   /** All commands received so far. */
-  public List<String> asked() {
-    return List.copyOf(asked);
+  public List<String> received() {
+    return List.copyOf(received);
   }
 
   /** The SYNC and PSYNC commands received so far. */
-  public List<String> syncsAsked() {
-    return asked().stream().filter(each -> each.contains("SYNC")).toList();
+  public List<String> syncRequests() {
+    return received().stream().filter(each -> each.contains("SYNC")).toList();
   }
 
   private void serve() {
-    while (!listening.isClosed()) {
+    while (!serverSocket.isClosed()) {
       try {
-        Socket socket = listening.accept();
+        Socket socket = serverSocket.accept();
         open.add(socket);
         serving.add(Thread.ofPlatform().daemon().name("scripted").start(() -> serve(socket)));
       } catch (IOException e) {
@@ -216,7 +216,7 @@ public final class ScriptedMaster implements AutoCloseable {
 
   private void serve(Socket socket) {
     try (socket) {
-      Link link = new Link(socket, asked);
+      Link link = new Link(socket, received);
       Script script = link.isProbe() ? null : scripts.poll();
       if (script == null) {
         return;
@@ -236,7 +236,7 @@ public final class ScriptedMaster implements AutoCloseable {
   @Override
   public void close() {
     try {
-      listening.close();
+      serverSocket.close();
       thread.join();
       for (Socket socket : open) {
         socket.close();

@@ -37,13 +37,13 @@ public final class Signals {
    * Returns a command prefix that restores default SIGINT handling. A test JVM started as a
    * background job ignores SIGINT, and so would its child processes.
    */
-  static List<String> heedingInterrupts() {
+  static List<String> defaultSigintPrefix() {
     boolean ignored = (Long.parseUnsignedLong(status("SigIgn:"), 16) & 1L << (SIGINT - 1)) != 0;
     return ignored ? List.of("env", "--default-signal=INT") : List.of();
   }
 
   /** The CPU affinity list of this process. */
-  public static String processors() {
+  public static String cpuList() {
     return status("Cpus_allowed_list:");
   }
 
@@ -62,10 +62,10 @@ public final class Signals {
   /**
    * Pins all current and future threads of a process to the given CPUs.
    *
-   * @param processors a CPU list in the format of {@link #processors}
+   * @param cpuList a CPU list in the format of {@link #cpuList}
    */
-  public static void confine(long processId, String processors) {
-    run("taskset", "-acp", processors, Long.toString(processId));
+  public static void pinToCpus(long processId, String cpuList) {
+    run("taskset", "-acp", cpuList, Long.toString(processId));
   }
 
   private static void run(String... command) {

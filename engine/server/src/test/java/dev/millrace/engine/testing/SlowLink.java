@@ -28,11 +28,11 @@ public final class SlowLink implements AutoCloseable {
   private final ServerSocket listener;
   private final int target;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
-  private final AtomicLong carried = new AtomicLong();
+  private final AtomicLong forwarded = new AtomicLong();
   private volatile long bytesPerSecond;
-  private volatile long endsAt = Long.MAX_VALUE;
-  private volatile boolean silent;
-  private volatile String silentFor = "";
+  private volatile long failAtBytes = Long.MAX_VALUE;
+  private volatile boolean blackholed;
+  private volatile String blackholedAddress = "";
   private final ByteArrayOutputStream record = new ByteArrayOutputStream();
   private volatile boolean recording;
 
@@ -76,53 +76,53 @@ public final class SlowLink implements AutoCloseable {
   }
 
   /** Bytes forwarded from the server so far. */
-  public long carriedBytes() {
-    return carried.get();
+  public long forwardedBytes() {
+    return forwarded.get();
   }
 
   /**
    * Closes all connections once this many more bytes have been forwarded from the server. Then
-   * refuses new connections until {@link #mend}.
+   * refuses new connections until {@link #heal}.
    */
   public void failAfter(long bytes) {
-    endsAt = carried.get() + bytes;
+    failAtBytes = forwarded.get() + bytes;
     if (bytes == 0) {
-      cut();
+      closeConnections();
     }
   }
 
   /** Clears all faults and accepts connections again. */
-  public void mend() {
-    silent = false;
-    silentFor = "";
-    endsAt = Long.MAX_VALUE;
+  public void heal() {
+    blackholed = false;
+    blackholedAddress = "";
+    failAtBytes = Long.MAX_VALUE;
   }
 
   /**
    * Drops all traffic in both directions without closing connections, so both ends must detect the
-   * failure themselves. Refuses new connections until {@link #mend}.
+   * failure themselves. Refuses new connections until {@link #heal}.
    */
-  public void fallSilent() {
-    silent = true;
-    endsAt = 0;
+  public void blackhole() {
+    blackholed = true;
+    failAtBytes = 0;
   }
 
-  /** Like {@link #fallSilent}, but affects only connections from this IP address. */
-  public void fallSilentFor(String source) {
-    silentFor = source;
+  /** Like {@link #blackhole}, but affects only connections from this IP address. */
+  public void blackholeFrom(String source) {
+    blackholedAddress = source;
   }
 
-  private boolean isSilentFor(Socket socket) {
-    return socket.getInetAddress().getHostAddress().equals(silentFor);
+  private boolean isBlackholed(Socket socket) {
+    return socket.getInetAddress().getHostAddress().equals(blackholedAddress);
   }
 
   private boolean hasFailed() {
-    return carried.get() >= endsAt;
+    return forwarded.get() >= failAtBytes;
   }
 
   /** Closes all current connections. New connections are still accepted. */
-  public void cut() {
-    sockets.forEach(SlowLink::end);
+  public void closeConnections() {
+    sockets.forEach(SlowLink::closeSocket);
   }
 
   @Override
@@ -132,15 +132,15 @@ public final class SlowLink implements AutoCloseable {
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
-    cut();
+    closeConnections();
   }
 
   private void accept() {
     while (!listener.isClosed()) {
       try {
         Socket client = listener.accept();
-        if (hasFailed() || isSilentFor(client)) {
-          end(client);
+        if (hasFailed() || isBlackholed(client)) {
+          closeSocket(client);
           continue;
         }
         Socket server = new Socket();
@@ -155,7 +155,7 @@ public final class SlowLink implements AutoCloseable {
         Thread.ofPlatform().daemon().start(() -> forward(server, client, true));
       } catch (IOException e) {
         // The listener was closed, or the server is down. Disconnect all clients.
-        cut();
+        closeConnections();
       }
     }
   }
@@ -174,13 +174,13 @@ public final class SlowLink implements AutoCloseable {
           left = perSlice;
         }
         left = Math.min(left, perSlice); // the speed may have been lowered meanwhile
-        int most = limited ? (int) Math.min(buffer.length, left) : buffer.length;
-        most = limited ? Math.clamp(endsAt - carried.get(), 1, most) : most;
-        int n = in.read(buffer, 0, most);
+        int maxBytes = limited ? (int) Math.min(buffer.length, left) : buffer.length;
+        maxBytes = limited ? Math.clamp(failAtBytes - forwarded.get(), 1, maxBytes) : maxBytes;
+        int n = in.read(buffer, 0, maxBytes);
         if (n < 0) {
           break;
         }
-        if (silent || isSilentFor(limited ? to : from)) {
+        if (blackholed || isBlackholed(limited ? to : from)) {
           // Drop the data, but leave both sockets open.
           continue;
         }
@@ -190,9 +190,9 @@ public final class SlowLink implements AutoCloseable {
         out.write(buffer, 0, n);
         left -= n;
         if (limited) {
-          carried.addAndGet(n);
+          forwarded.addAndGet(n);
           if (hasFailed()) {
-            cut();
+            closeConnections();
           }
         }
       }
@@ -201,8 +201,8 @@ public final class SlowLink implements AutoCloseable {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     } finally {
-      end(from);
-      end(to);
+      closeSocket(from);
+      closeSocket(to);
     }
   }
 
@@ -213,7 +213,7 @@ public final class SlowLink implements AutoCloseable {
     return next;
   }
 
-  private static void end(Socket socket) {
+  private static void closeSocket(Socket socket) {
     try {
       socket.close();
     } catch (IOException e) {

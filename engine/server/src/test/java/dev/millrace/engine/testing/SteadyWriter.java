@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * scheduled time to avoid coordinated omission, so a stall counts against every write that it
  * delays.
  *
- * <p>Owned by: its own thread; results are handed to the test by {@link #window} and {@link #end}.
+ * <p>Owned by: its own thread; results are handed to the test by {@link #window} and {@link #stop}.
  */
 public final class SteadyWriter implements AutoCloseable {
   private final RespClient client;
@@ -23,7 +23,7 @@ public final class SteadyWriter implements AutoCloseable {
   private final Thread thread;
   private long[] latencies = new long[1024];
   private int measured;
-  private volatile boolean ending;
+  private volatile boolean stopping;
   private volatile long acknowledged;
   private volatile @Nullable RuntimeException failure;
 
@@ -44,7 +44,7 @@ public final class SteadyWriter implements AutoCloseable {
   private void run() {
     long due = System.nanoTime();
     try {
-      while (!ending) {
+      while (!stopping) {
         Object reply = client.call("INCR", key);
         if (!(reply instanceof Long value) || value != acknowledged + 1) {
           throw new IllegalStateException(
@@ -105,15 +105,15 @@ public final class SteadyWriter implements AutoCloseable {
   /** Stops the writer, and throws if any write failed. */
   @Override
   public void close() {
-    end();
+    stop();
   }
 
   /**
    * Same as {@link #close}. Use this method to stop the writer early, inside a try-with-resources
    * block.
    */
-  public void end() {
-    ending = true;
+  public void stop() {
+    stopping = true;
     try {
       thread.join();
     } catch (InterruptedException e) {
@@ -124,9 +124,9 @@ public final class SteadyWriter implements AutoCloseable {
   }
 
   private void rethrow() {
-    RuntimeException why = failure;
-    if (why != null) {
-      throw new IllegalStateException("the writer was stopped", why);
+    RuntimeException cause = failure;
+    if (cause != null) {
+      throw new IllegalStateException("the writer was stopped", cause);
     }
   }
 }

@@ -29,7 +29,7 @@ public final class StreamLoad {
   public Object[] common() {
     String key = any(KEYS);
     String group = key + " " + any(GROUPS);
-    return words(
+    return arguments(
         switch (random.nextInt(16)) {
           case 0 -> "XGROUP CREATE " + group + any(" 0", " $") + " MKSTREAM";
           case 1, 2, 3, 4 ->
@@ -58,11 +58,11 @@ public final class StreamLoad {
     String key = any(KEYS);
     String references = any(" KEEPREF", " DELREF", " ACKED");
     return switch (random.nextInt(16)) {
-      case 0 -> words("XDELEX " + key + references + " IDS 2" + id() + id());
+      case 0 -> arguments("XDELEX " + key + references + " IDS 2" + id() + id());
       case 1, 2 ->
-          words("XACKDEL " + key + " " + any(GROUPS) + references + " IDS 3" + id() + id() + id());
-      case 3 -> words("XTRIM " + key + trim() + references);
-      case 4 -> words("XADD " + key + references + trim() + " " + ++newest + "-0 n 1");
+          arguments("XACKDEL " + key + " " + any(GROUPS) + references + " IDS 3" + id() + id() + id());
+      case 3 -> arguments("XTRIM " + key + trim() + references);
+      case 4 -> arguments("XADD " + key + references + trim() + " " + ++newest + "-0 n 1");
       default -> common();
     };
   }
@@ -73,11 +73,11 @@ public final class StreamLoad {
    * references.
    */
   public static boolean isPropagatedExactlyByRedis(Object[] command) {
-    List<Object> words = List.of(command);
-    boolean approximateId = words.contains("MINID") && words.contains("~");
-    return words.contains("DELREF")
-        ? !approximateId && !words.contains("XDELEX")
-        : !(approximateId && words.contains("ACKED"));
+    List<Object> arguments = List.of(command);
+    boolean approximateId = arguments.contains("MINID") && arguments.contains("~");
+    return arguments.contains("DELREF")
+        ? !approximateId && !arguments.contains("XDELEX")
+        : !(approximateId && arguments.contains("ACKED"));
   }
 
   /**
@@ -86,7 +86,7 @@ public final class StreamLoad {
    */
   public Object[] releasing() {
     String key = any(KEYS);
-    return words(
+    return arguments(
         random.nextInt(3) > 0
             ? "XNACK "
                 + key
@@ -159,7 +159,7 @@ public final class StreamLoad {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  private static Object[] words(String line) {
+  private static Object[] arguments(String line) {
     return line.split(" ", -1);
   }
 }

@@ -106,35 +106,35 @@ class ServerEngineTest {
     return tls;
   }
 
-  private SSLContext clients(@Nullable X509Bundle shown) throws Exception {
+  private SSLContext clientContext(@Nullable X509Bundle certificate) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
     context.init(
-        shown == null ? null : shown.toKeyManagerFactory().getKeyManagers(),
+        certificate == null ? null : certificate.toKeyManagerFactory().getKeyManagers(),
         client.toTrustManagerFactory().getTrustManagers(),
         null);
     return context;
   }
 
-  private static SSLEngine engineOf(SSLContext clients) {
+  private static SSLEngine engineOf(SSLContext clientContext) {
     // Pass a host name, because the JDK client resumes no sessions without one.
-    return clients.createSSLEngine("server", 6380);
+    return clientContext.createSSLEngine("server", 6380);
   }
 
   /** Does a handshake and sends a byte each way; returns the client's session. */
   private static SSLSession ping(Tls tls, SSLEngine client) throws SSLException {
-    try (Conversation talk = new Conversation(client, tls.serverEngine())) {
-      ping(talk);
+    try (Conversation connection = new Conversation(client, tls.serverEngine())) {
+      ping(connection);
       return client.getSession();
     }
   }
 
-  private static void ping(Conversation talk) throws SSLException {
-    talk.settle();
-    talk.client.send(new byte[] {1});
-    talk.server.send(new byte[] {2});
-    talk.settle();
-    assertThat(talk.server.received.toByteArray()).endsWith(1);
-    assertThat(talk.client.received.toByteArray()).endsWith(2);
+  private static void ping(Conversation connection) throws SSLException {
+    connection.settle();
+    connection.client.send(new byte[] {1});
+    connection.server.send(new byte[] {2});
+    connection.settle();
+    assertThat(connection.server.received.toByteArray()).endsWith(1);
+    assertThat(connection.client.received.toByteArray()).endsWith(2);
   }
 
   private void assertRefused(Tls tls, SSLEngine client) {
@@ -146,21 +146,21 @@ class ServerEngineTest {
   void shouldExchangeDataAfterTheHandshake(Variant variant) throws Exception {
     byte[] bytes = new byte[200_000];
     new SplittableRandom(1).nextBytes(bytes);
-    try (Conversation talk =
-        new Conversation(engineOf(clients(client)), read(variant).serverEngine())) {
-      talk.settle();
-      assertThat(talk.server.tasks).isPositive();
-      assertThat(talk.client.engine.getSession().getProtocol()).isEqualTo(variant.protocol);
+    try (Conversation connection =
+        new Conversation(engineOf(clientContext(client)), read(variant).serverEngine())) {
+      connection.settle();
+      assertThat(connection.server.tasks).isPositive();
+      assertThat(connection.client.engine.getSession().getProtocol()).isEqualTo(variant.protocol);
 
-      talk.client.send(bytes);
-      talk.server.send(bytes);
-      talk.settle();
-      assertThat(talk.server.received.toByteArray()).isEqualTo(bytes);
-      assertThat(talk.client.received.toByteArray()).isEqualTo(bytes);
+      connection.client.send(bytes);
+      connection.server.send(bytes);
+      connection.settle();
+      assertThat(connection.server.received.toByteArray()).isEqualTo(bytes);
+      assertThat(connection.client.received.toByteArray()).isEqualTo(bytes);
 
-      talk.server.engine.closeOutbound();
-      talk.settle();
-      assertThat(talk.client.engine.isInboundDone()).isTrue();
+      connection.server.engine.closeOutbound();
+      connection.settle();
+      assertThat(connection.client.engine.isInboundDone()).isTrue();
     }
   }
 
@@ -170,17 +170,17 @@ class ServerEngineTest {
     X509Bundle expired = certificates.issue("client", -1);
     X509Bundle foreign = new Certificates(directory.resolve("others")).issue("client", 10);
     Tls required = read(variant);
-    assertRefused(required, engineOf(clients(null)));
-    assertRefused(required, engineOf(clients(expired)));
-    assertRefused(required, engineOf(clients(foreign)));
+    assertRefused(required, engineOf(clientContext(null)));
+    assertRefused(required, engineOf(clientContext(expired)));
+    assertRefused(required, engineOf(clientContext(foreign)));
 
     Tls optional = read(variant, "tls-auth-clients", "optional");
-    assertThat(ping(optional, engineOf(clients(null))).getLocalCertificates()).isNull();
-    assertThat(ping(optional, engineOf(clients(client))).getLocalCertificates()).isNotEmpty();
-    assertRefused(optional, engineOf(clients(foreign)));
+    assertThat(ping(optional, engineOf(clientContext(null))).getLocalCertificates()).isNull();
+    assertThat(ping(optional, engineOf(clientContext(client))).getLocalCertificates()).isNotEmpty();
+    assertRefused(optional, engineOf(clientContext(foreign)));
 
     Tls off = read(variant, "tls-auth-clients", "no", "tls-ca-cert-file", "");
-    assertThat(ping(off, engineOf(clients(foreign))).getLocalCertificates()).isNull();
+    assertThat(ping(off, engineOf(clientContext(foreign))).getLocalCertificates()).isNull();
   }
 
   private static CertificateBuilder authority(String name) {
@@ -194,7 +194,7 @@ class ServerEngineTest {
       String encoded =
           Base64.getMimeEncoder().encodeToString(authority.getCertificate().getEncoded());
       Files.writeString(
-          certificates.authorityFile(),
+          certificates.caFile(),
           "-----BEGIN CERTIFICATE-----\n" + encoded + "\n-----END CERTIFICATE-----\n",
           StandardOpenOption.APPEND);
     }
@@ -211,10 +211,10 @@ class ServerEngineTest {
     trust(expired);
     Tls tls = read(variant);
 
-    ping(tls, engineOf(clients(client)));
-    assertRefused(tls, engineOf(clients(expired)));
+    ping(tls, engineOf(clientContext(client)));
+    assertRefused(tls, engineOf(clientContext(expired)));
     assertRefused(
-        tls, engineOf(clients(new CertificateBuilder().subject("CN=c").buildIssuedBy(expired))));
+        tls, engineOf(clientContext(new CertificateBuilder().subject("CN=c").buildIssuedBy(expired))));
   }
 
   @ParameterizedTest
@@ -230,7 +230,7 @@ class ServerEngineTest {
     trust(middle, root);
     client = root;
 
-    assertThat(ping(read(variant), engineOf(clients(root))).getPeerCertificates())
+    assertThat(ping(read(variant), engineOf(clientContext(root))).getPeerCertificates())
         .containsExactly(server.getCertificate(), middle.getCertificate(), root.getCertificate());
   }
 
@@ -240,7 +240,7 @@ class ServerEngineTest {
     Tls tls = read(variant);
     for (String name :
         List.of("my_host", "host.", "::1", "host:6379", "-a", "a..b", "größe", "x".repeat(255))) {
-      SSLEngine engine = clients(client).createSSLEngine();
+      SSLEngine engine = clientContext(client).createSSLEngine();
       SSLParameters parameters = engine.getSSLParameters();
       parameters.setServerNames(
           List.of(new SNIServerName(0, name.getBytes(StandardCharsets.UTF_8)) {}));
@@ -273,14 +273,14 @@ class ServerEngineTest {
   @EnumSource
   void shouldRejectDisabledTlsVersionsAndPlaintext(Variant variant) throws Exception {
     Tls tls = read(variant);
-    SSLEngine other = engineOf(clients(client));
+    SSLEngine other = engineOf(clientContext(client));
     other.setEnabledProtocols(
         new String[] {variant.protocol.equals("TLSv1.2") ? "TLSv1.3" : "TLSv1.2"});
     assertRefused(tls, other);
 
-    try (Conversation talk = new Conversation(engineOf(clients(client)), tls.serverEngine())) {
+    try (Conversation connection = new Conversation(engineOf(clientContext(client)), tls.serverEngine())) {
       ByteBuffer plain = ByteBuffer.wrap("PING\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII));
-      assertThatThrownBy(() -> talk.server.engine.unwrap(plain, ByteBuffer.allocate(20_000)))
+      assertThatThrownBy(() -> connection.server.engine.unwrap(plain, ByteBuffer.allocate(20_000)))
           .isInstanceOf(SSLException.class);
     }
   }
@@ -298,7 +298,7 @@ class ServerEngineTest {
   }
 
   private SSLEngine offering(String... ciphers) throws Exception {
-    SSLEngine engine = engineOf(clients(client));
+    SSLEngine engine = engineOf(clientContext(client));
     engine.setEnabledCipherSuites(ciphers);
     return engine;
   }
@@ -353,7 +353,7 @@ class ServerEngineTest {
     Tls tls = read(name, value);
     assertThat(tls.engineName()).isEqualTo("java");
     assertThat(tls.engineReason()).contains(reason);
-    assertThat(ping(tls, engineOf(clients(client))).getProtocol()).isEqualTo("TLSv1.3");
+    assertThat(ping(tls, engineOf(clientContext(client))).getProtocol()).isEqualTo("TLSv1.3");
   }
 
   @ParameterizedTest
@@ -376,7 +376,7 @@ class ServerEngineTest {
             "tls-ca-cert-file",
             "both.pem");
     assertThat(tls.engineName()).isEqualTo(engine);
-    assertThat(ping(tls, engineOf(clients(client))).getLocalCertificates()).isNotEmpty();
+    assertThat(ping(tls, engineOf(clientContext(client))).getLocalCertificates()).isNotEmpty();
     assertThat(read("tls-ca-cert-file", "both.pem").engineName()).isEqualTo(engine);
   }
 
@@ -385,19 +385,19 @@ class ServerEngineTest {
   void shouldFreeAReplacedContextWhenItsLastConnectionCloses(String protocol) throws Exception {
     Tls tls = read("tls-protocols", protocol);
     BoringSsl boringSsl = Objects.requireNonNull(tls.boringSsl());
-    assertRefused(tls, engineOf(clients(null)));
+    assertRefused(tls, engineOf(clientContext(null)));
     assertThat(boringSsl.references()).isOne();
 
-    try (Conversation talk = new Conversation(engineOf(clients(client)), tls.serverEngine())) {
+    try (Conversation connection = new Conversation(engineOf(clientContext(client)), tls.serverEngine())) {
       tls.close();
-      ping(talk);
+      ping(connection);
       assertThat(boringSsl.references()).isOne();
     }
     assertThat(boringSsl.references()).isZero();
-    assertThat(ping(tls, engineOf(clients(client))).getProtocol()).isEqualTo(protocol);
+    assertThat(ping(tls, engineOf(clientContext(client))).getProtocol()).isEqualTo(protocol);
   }
 
-  private static boolean boringSslServesAStorm(Tls tls) {
+  private static boolean usesBoringSslForBursts(Tls tls) {
     // Use release() to tell the engines apart. It returns true only for a BoringSSL engine, because
     // a JDK engine has no native memory to release.
     return ReferenceCountUtil.release(tls.stormEngine());
@@ -410,16 +410,16 @@ class ServerEngineTest {
     Tls auto = read("tls-engine", "auto");
     Tls java = read("tls-engine", "java");
     for (int i = 0; i < StormEngine.CLIENTS_MIN; i++) {
-      assertThat(boringSslServesAStorm(auto)).isFalse();
-      ping(auto, engineOf(clients(client)));
-      ping(java, engineOf(clients(client)));
+      assertThat(usesBoringSslForBursts(auto)).isFalse();
+      ping(auto, engineOf(clientContext(client)));
+      ping(java, engineOf(clientContext(client)));
     }
-    assertThat(boringSslServesAStorm(auto)).isTrue();
-    assertThat(boringSslServesAStorm(java)).isFalse();
+    assertThat(usesBoringSslForBursts(auto)).isTrue();
+    assertThat(usesBoringSslForBursts(java)).isFalse();
 
     CertificateBuilder edwards = new CertificateBuilder().algorithm(Algorithm.ed25519);
-    ping(auto, engineOf(clients(edwards.subject("CN=client").buildIssuedBy(authority))));
-    assertThat(boringSslServesAStorm(auto)).isFalse();
+    ping(auto, engineOf(clientContext(edwards.subject("CN=client").buildIssuedBy(authority))));
+    assertThat(usesBoringSslForBursts(auto)).isFalse();
   }
 
   @Test
@@ -448,7 +448,7 @@ class ServerEngineTest {
             "both.key",
             "tls-ca-cert-file",
             "both.pem");
-    assertThat(ping(tls, engineOf(clients(client))).getLocalCertificates()).isNotEmpty();
+    assertThat(ping(tls, engineOf(clientContext(client))).getLocalCertificates()).isNotEmpty();
     assertThat(tls.engineReason()).contains("set tls-engine boringssl");
   }
 }

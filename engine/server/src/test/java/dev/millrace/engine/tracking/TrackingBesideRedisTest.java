@@ -44,16 +44,16 @@ class TrackingBesideRedisTest {
    * @param client the index of the client that sends the command
    * @param of the index of the client whose ID is inserted
    */
-  private void withId(int client, int of, String... words) {
+  private void withId(int client, int of, String... arguments) {
     for (int side = 0; side < 2; side++) {
-      RespClient speaks = side == 0 ? conversation.ours(client) : conversation.real(client);
-      RespClient asked = side == 0 ? conversation.ours(of) : conversation.real(of);
-      String id = asked.text("CLIENT", "ID");
+      RespClient sender = side == 0 ? conversation.ours(client) : conversation.real(client);
+      RespClient target = side == 0 ? conversation.ours(of) : conversation.real(of);
+      String id = target.text("CLIENT", "ID");
       List<Object> command = new ArrayList<>();
-      for (String word : words) {
-        command.add(word.equals("ID") ? id : word);
+      for (String argument : arguments) {
+        command.add(argument.equals("ID") ? id : argument);
       }
-      assertThat(speaks.text(command.toArray())).isEqualTo("OK");
+      assertThat(sender.text(command.toArray())).isEqualTo("OK");
     }
   }
 
@@ -157,10 +157,10 @@ class TrackingBesideRedisTest {
   @Test
   void shouldTrackTheKeysOfAScriptThatReads() {
     conversation.play("1 CLIENT|TRACKING|on");
-    conversation.say(1, "EVAL", "return redis.call('get','a')", "2", "a", "b");
+    conversation.call(1, "EVAL", "return redis.call('get','a')", "2", "a", "b");
     conversation.play("0 MSET|a|1|b|2");
-    conversation.say(1, "EVAL", "return redis.call('set','a',1)", "2", "a", "b");
-    conversation.say(1, "EVAL", "return 1", "1", "a");
+    conversation.call(1, "EVAL", "return redis.call('set','a',1)", "2", "a", "b");
+    conversation.call(1, "EVAL", "return 1", "1", "a");
     conversation.play("0 MSET|a|1|b|2");
   }
 
@@ -216,7 +216,7 @@ class TrackingBesideRedisTest {
         0 SET|user:1|a
         """);
     conversation.disconnect(1);
-    conversation.say(0, "SET", "user:1", "a");
+    conversation.call(0, "SET", "user:1", "a");
     assertThat(conversation.ours().infoNumber("stats", "tracking_total_prefixes")).isZero();
   }
 
@@ -272,7 +272,7 @@ class TrackingBesideRedisTest {
   void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
-    List<String> said = new ArrayList<>();
+    List<String> history = new ArrayList<>();
     try {
       for (int i = 0; i < Integer.getInteger("millrace.differential", 1500); i++) {
         int client = random.nextInt(5);
@@ -280,15 +280,15 @@ class TrackingBesideRedisTest {
         while (command.contains("K")) {
           command = command.replaceFirst("K", String.valueOf((char) ('a' + random.nextInt(6))));
         }
-        said.add(client + " " + command);
-        conversation.say(client, (Object[]) command.split("\\|", -1));
+        history.add(client + " " + command);
+        conversation.call(client, (Object[]) command.split("\\|", -1));
       }
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError(
           "seed "
               + seed
               + "; the end was "
-              + said.subList(Math.max(0, said.size() - 20), said.size()),
+              + history.subList(Math.max(0, history.size() - 20), history.size()),
           e);
     }
   }
@@ -359,13 +359,13 @@ class TrackingBesideRedisTest {
         List.of(
             List.of(conversation.ours(0), conversation.ours(1)),
             List.of(conversation.real(0), conversation.real(1)))) {
-      RespClient asking = clients.get(0);
+      RespClient admin = clients.get(0);
       clients.get(1).text("CLIENT", "TRACKING", "on");
       for (int i = 0; i < 300; i++) {
         clients.get(1).call("GET", "key:" + i);
       }
-      asking.text("CONFIG", "SET", "tracking-table-max-keys", "10");
-      await().until(() -> asking.text("INFO", "stats").contains("\r\ntracking_total_keys:10\r\n"));
+      admin.text("CONFIG", "SET", "tracking-table-max-keys", "10");
+      await().until(() -> admin.text("INFO", "stats").contains("\r\ntracking_total_keys:10\r\n"));
       assertThat(clients.get(1).readWire()).startsWith(">2\r\n$10\r\ninvalidate");
     }
   }

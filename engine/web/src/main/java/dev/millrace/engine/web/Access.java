@@ -48,12 +48,12 @@ record Access(String boundHost, boolean isLoopback, Supplier<byte[]> password) {
   }
 
   private static byte[] passwordIn(String authorization) {
-    String[] words = authorization.split(" +", 2);
+    String[] tokens = authorization.split(" +", 2);
     String password = "";
-    if (words.length == 2 && words[0].equalsIgnoreCase("Bearer")) {
-      password = words[1];
-    } else if (words.length == 2 && words[0].equalsIgnoreCase("Basic")) {
-      password = basicPassword(words[1]);
+    if (tokens.length == 2 && tokens[0].equalsIgnoreCase("Bearer")) {
+      password = tokens[1];
+    } else if (tokens.length == 2 && tokens[0].equalsIgnoreCase("Basic")) {
+      password = basicPassword(tokens[1]);
     }
     return password.getBytes(StandardCharsets.ISO_8859_1);
   }

@@ -68,15 +68,15 @@ record ConfigMetrics(InfoReply info, Reply config) implements Metrics.Source {
   }
 
   /** Each client class has four tokens: its name, hard limit, soft limit and seconds. */
-  private static void bufferLimits(Exposition out, String[] words) {
+  private static void bufferLimits(Exposition out, String[] tokens) {
     String name = "redis_config_client_output_buffer_limit_";
     String help = "From the directive client-output-buffer-limit.";
-    for (int i = 0; i + 3 < words.length; i += 4) {
-      Labels hard = labels("class", words[i], "limit", "hard");
-      Labels soft = labels("class", words[i], "limit", "soft");
-      out.gauge(name + "bytes", help, hard, Double.parseDouble(words[i + 1]));
-      out.gauge(name + "bytes", help, soft, Double.parseDouble(words[i + 2]));
-      out.gauge(name + "overcome_seconds", help, soft, Double.parseDouble(words[i + 3]));
+    for (int i = 0; i + 3 < tokens.length; i += 4) {
+      Labels hard = labels("class", tokens[i], "limit", "hard");
+      Labels soft = labels("class", tokens[i], "limit", "soft");
+      out.gauge(name + "bytes", help, hard, Double.parseDouble(tokens[i + 1]));
+      out.gauge(name + "bytes", help, soft, Double.parseDouble(tokens[i + 2]));
+      out.gauge(name + "overcome_seconds", help, soft, Double.parseDouble(tokens[i + 3]));
     }
   }
 }

@@ -28,19 +28,19 @@ final class Inspector {
   }
 
   /** Why the server is not ready; empty if it is. */
-  Optional<String> obstacle(Purpose purpose) {
-    return obstacle(
+  Optional<String> unreadyReason(Purpose purpose) {
+    return unreadyReason(
         purpose,
         InfoReply.parse(run("INFO", "persistence", "replication", "consensus", "voter").text()));
   }
 
-  private Optional<String> obstacle(Purpose purpose, InfoReply info) {
-    return new Readiness(server).obstacle(purpose, info, clusterInfo());
+  private Optional<String> unreadyReason(Purpose purpose, InfoReply info) {
+    return new Readiness(server).unreadyReason(purpose, info, clusterInfo());
   }
 
   /** CLUSTER INFO, or an empty reply outside a cluster. */
   private InfoReply clusterInfo() {
-    boolean isNode = mode().keepsData() && server.config().cluster.enabled.value();
+    boolean isNode = mode().hasDataset() && server.config().cluster.enabled.value();
     return InfoReply.parse(isNode ? run("CLUSTER", "INFO").text() : "");
   }
 
@@ -59,9 +59,9 @@ final class Inspector {
     sources.add(
         new HealthMetrics(
             startedMillis,
-            obstacle(Purpose.READS, info).isEmpty(),
-            obstacle(Purpose.WRITES, info).isEmpty()));
-    if (mode().keepsData()) {
+            unreadyReason(Purpose.READS, info).isEmpty(),
+            unreadyReason(Purpose.WRITES, info).isEmpty()));
+    if (mode().hasDataset()) {
       sources.add(
           new CommandMetrics(
               info,
@@ -93,9 +93,9 @@ final class Inspector {
     InfoReply info = InfoReply.parse(run("INFO", "everything").text());
     return new PageState(
         info,
-        obstacle(Purpose.READS, info),
-        mode().keepsData() ? run("MILLRACE", "LOG") : Reply.NONE,
-        mode().keepsData() ? run("MILLRACE", "RESYNCS", "8") : Reply.NONE,
+        unreadyReason(Purpose.READS, info),
+        mode().hasDataset() ? run("MILLRACE", "LOG") : Reply.NONE,
+        mode().hasDataset() ? run("MILLRACE", "RESYNCS", "8") : Reply.NONE,
         mode() == Mode.SENTINEL ? run("SENTINEL", "MASTERS") : Reply.NONE);
   }
 
@@ -106,6 +106,6 @@ final class Inspector {
   private Reply run(String... arguments) {
     List<byte[]> command =
         Stream.of(arguments).map(each -> each.getBytes(StandardCharsets.ISO_8859_1)).toList();
-    return Reply.parse(server.commands().answer(command));
+    return Reply.parse(server.commands().query(command));
   }
 }

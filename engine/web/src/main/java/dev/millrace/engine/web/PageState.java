@@ -10,13 +10,13 @@ import java.util.function.Function;
 /**
  * The content of {@code /state}: the fields that the status page shows, and no others.
  *
- * @param obstacle why the server is not ready
+ * @param unreadyReason why the server is not ready
  * @param log the reply to MILLRACE LOG
  * @param resyncs the reply to MILLRACE RESYNCS
  * @param masters the reply to SENTINEL MASTERS
  */
 record PageState(
-    InfoReply info, Optional<String> obstacle, Reply log, Reply resyncs, Reply masters) {
+    InfoReply info, Optional<String> unreadyReason, Reply log, Reply resyncs, Reply masters) {
   private static final int ROWS_MAX = 100;
   private static final int COMMANDS_MAX = 10;
   private static final String SERVER_FIELDS =
@@ -29,7 +29,7 @@ record PageState(
   Response response(History history) {
     Map<String, Object> state = new LinkedHashMap<>();
     state.put("server", select(info::text, SERVER_FIELDS));
-    obstacle.ifPresent(reason -> state.put("obstacle", DisplayName.of(reason)));
+    unreadyReason.ifPresent(reason -> state.put("obstacle", DisplayName.of(reason)));
     if (!log.entries().isEmpty()) {
       addData(state);
       state.put("history", history.points());

@@ -123,7 +123,7 @@ final class PrefixScan {
         }
         // Stop if a full sync, rollback or repair is replacing the AOF. That operation cannot
         // proceed until this scan ends.
-        if (disk.log() != log || disk.state().isOver() || source.remainingBytes() == 0) {
+        if (disk.log() != log || disk.state().isTerminal() || source.remainingBytes() == 0) {
           throw new IOException("it is being replaced");
         }
         SegmentPiece piece = source.next(Math.min(CHUNK_BYTES, to - source.offset()));
@@ -135,7 +135,7 @@ final class PrefixScan {
             .readFully(chunk.clear().limit((int) piece.bytes()), piece.filePosition())) {
           throw new IOException("unexpected end of file in " + piece.file().name());
         }
-        writes.take(chunk.array(), chunk.limit());
+        writes.decode(chunk.array(), chunk.limit());
         source.advance(piece.bytes());
         percent = 100 * (source.offset() - from) / (to - from);
       }

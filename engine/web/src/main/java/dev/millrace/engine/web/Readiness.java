@@ -52,8 +52,8 @@ final class Readiness {
   }
 
   /** Why the server is not ready; empty if it is. */
-  Optional<String> obstacle(Purpose purpose, InfoReply info, InfoReply cluster) {
-    if (purpose == Purpose.WRITES && !server.config().mode().keepsData()) {
+  Optional<String> unreadyReason(Purpose purpose, InfoReply info, InfoReply cluster) {
+    if (purpose == Purpose.WRITES && !server.config().mode().hasDataset()) {
       return Optional.of("This is a Sentinel or a voter: it holds no data.");
     }
     OwnCommands commands = server.commands();
@@ -74,9 +74,9 @@ final class Readiness {
         .map(field -> UNREADY_FIELDS.get(field) + " (" + field + ").")
         .or(() -> clusterFault(cluster))
         .or(() -> probes.stream().map(commands::refusal).filter(Objects::nonNull).findFirst())
-        .or(() -> asReplica(purpose))
-        .or(() -> asClusterReplica(cluster))
-        .or(() -> purpose == Purpose.MEMBERSHIP ? asMember(info) : Optional.empty())
+        .or(() -> checkReplica(purpose))
+        .or(() -> checkClusterReplica(cluster))
+        .or(() -> purpose == Purpose.MEMBERSHIP ? checkMember(info) : Optional.empty())
         .or(() -> delay(purpose, info));
   }
 
@@ -91,13 +91,13 @@ final class Readiness {
         : Optional.empty();
   }
 
-  static Optional<String> asClusterReplica(InfoReply cluster) {
+  static Optional<String> checkClusterReplica(InfoReply cluster) {
     return cluster.has("cluster_replica_syncing")
         ? Optional.of("This replica has not caught up with its master yet, and cannot replace it.")
         : Optional.empty();
   }
 
-  static Optional<String> asMember(InfoReply info) {
+  static Optional<String> checkMember(InfoReply info) {
     if (info.text(IN_SYNC).equals("0")) {
       return Optional.of(
           "This node is neither a working leader nor an in-sync replica (consensus_state:"
@@ -132,18 +132,18 @@ final class Readiness {
               : "Writes are paused for a failover or a shutdown.");
     }
     boolean repliesWait = server.config().persistence.appendfsync.text().equals("always");
-    if ((repliesWait && isLong(info, "aof_current_fsync_microseconds"))
-        || (purpose == Purpose.WRITES && isLong(info, "write_stall_current_microseconds"))) {
+    if ((repliesWait && exceedsDiskLimit(info, "aof_current_fsync_microseconds"))
+        || (purpose == Purpose.WRITES && exceedsDiskLimit(info, "write_stall_current_microseconds"))) {
       return Optional.of("Clients have been waiting for the disk for more than 5 s.");
     }
     return Optional.empty();
   }
 
-  private static boolean isLong(InfoReply info, String field) {
+  private static boolean exceedsDiskLimit(InfoReply info, String field) {
     return info.has(field) && info.number(field) > DISK_MICROS_MAX;
   }
 
-  private Optional<String> asReplica(Purpose purpose) {
+  private Optional<String> checkReplica(Purpose purpose) {
     LinkStatus link = server.role().link();
     if (link != null && purpose == Purpose.WRITES) {
       return Optional.of("This server is a replica.");

@@ -57,7 +57,7 @@ final class Routes {
   private final Response page;
   private final History history = new History();
   private final SharedQuery<String> ping;
-  private final Map<Purpose, SharedQuery<Optional<String>>> obstacles =
+  private final Map<Purpose, SharedQuery<Optional<String>>> readiness =
       new EnumMap<>(Purpose.class);
   private final SharedQuery<Metrics> metrics;
   private final SharedQuery<PageState> state;
@@ -75,8 +75,8 @@ final class Routes {
     Executor executor = server.executor();
     ping = new SharedQuery<>(executor, inspector::ping, TIMEOUT);
     for (Purpose purpose : Purpose.values()) {
-      obstacles.put(
-          purpose, new SharedQuery<>(executor, () -> inspector.obstacle(purpose), TIMEOUT));
+      readiness.put(
+          purpose, new SharedQuery<>(executor, () -> inspector.unreadyReason(purpose), TIMEOUT));
     }
     metrics = new SharedQuery<>(executor, inspector::metrics, TIMEOUT);
     state = new SharedQuery<>(executor, inspector::pageState, TIMEOUT);
@@ -133,9 +133,9 @@ final class Routes {
               "Unknown role: use /readyz, /readyz?role=master or /readyz?role=member"));
     }
     return render(
-        Objects.requireNonNull(obstacles.get(purpose)),
-        obstacle ->
-            obstacle
+        Objects.requireNonNull(readiness.get(purpose)),
+        unreadyReason ->
+            unreadyReason
                 .map(reason -> Response.line(SERVICE_UNAVAILABLE, reason))
                 .orElseGet(() -> Response.line(OK, "ready")));
   }

@@ -23,7 +23,7 @@ public final class WebPart implements ServerPart {
   private @Nullable WebServer server;
 
   @Override
-  public boolean joins(Mode mode) {
+  public boolean appliesTo(Mode mode) {
     return true;
   }
 
@@ -36,13 +36,13 @@ public final class WebPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext around) throws IOException {
+  public void initialize(PartContext context) throws IOException {
     // The port is null if an embedding program started the server without declaring plugin
     // directives.
     if (port != null && port.intValue() != 0) {
       server =
           new WebServer(
-              around,
+              context,
               Objects.requireNonNull(address).value(),
               port.intValue(),
               Objects.requireNonNull(password)::bytes,

@@ -52,7 +52,7 @@ final class WebServer implements AutoCloseable {
       throw new IOException(
           "cannot listen on http-port " + port + " at " + host + ": " + e.getMessage(), e);
     }
-    if (server.config().mode().keepsData()) {
+    if (server.config().mode().hasDataset()) {
       var _ = loop.scheduleWithFixedDelay(routes::sample, 1, 1, TimeUnit.SECONDS);
       var _ = loop.scheduleWithFixedDelay(writes::tick, 1, 1, TimeUnit.SECONDS);
     }

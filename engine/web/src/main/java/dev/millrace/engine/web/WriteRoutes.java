@@ -41,13 +41,13 @@ final class WriteRoutes implements AutoCloseable {
       Executors.newCachedThreadPool(Thread.ofPlatform().name("http-aof").daemon().factory());
   private CompletableFuture<Response> rate = completedFuture(Response.json(Map.of()));
   private @Nullable Job job;
-  private int unaskedSeconds;
+  private int secondsSincePoll;
 
   private record Job(
       PrefixScan.Period period, PrefixScan scan, CompletableFuture<Response> result) {}
 
   @FunctionalInterface
-  private interface Reading {
+  private interface AofQuery {
     Object of(SegmentedLog log) throws IOException;
   }
 
@@ -103,7 +103,7 @@ final class WriteRoutes implements AutoCloseable {
     if (!job.period().equals(period)) {
       return completedFuture(Response.json(Map.of("waiting", true)));
     }
-    unaskedSeconds = 0;
+    secondsSincePoll = 0;
     return job.result()
         .copy()
         .completeOnTimeout(
@@ -114,7 +114,7 @@ final class WriteRoutes implements AutoCloseable {
 
   /** Called once a second. */
   void tick() {
-    if (job != null && ++unaskedSeconds > ABANDONED_SECONDS) {
+    if (job != null && ++secondsSincePoll > ABANDONED_SECONDS) {
       job.scan().cancel();
     }
   }
@@ -124,7 +124,7 @@ final class WriteRoutes implements AutoCloseable {
     return text.matches("\\d{1,11}") ? Long.parseLong(text) : -1;
   }
 
-  private CompletableFuture<Response> read(Reading reading) {
+  private CompletableFuture<Response> read(AofQuery query) {
     SegmentedLog aof = disk.log();
     if (aof == null || aof.isInMemory()) {
       return completedFuture(Response.line(SERVICE_UNAVAILABLE, "There is no AOF on disk"));
@@ -132,7 +132,7 @@ final class WriteRoutes implements AutoCloseable {
     return CompletableFuture.supplyAsync(
         () -> {
           try {
-            return Response.json(reading.of(aof));
+            return Response.json(query.of(aof));
           } catch (IOException e) {
             return Response.line(SERVICE_UNAVAILABLE, "Cannot read the AOF: " + FileTrouble.of(e));
           }

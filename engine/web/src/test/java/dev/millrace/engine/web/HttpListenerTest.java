@@ -65,7 +65,7 @@ class HttpListenerTest {
   }
 
   /** Reads until EOF. Returns an empty string if the server resets the connection. */
-  private static String rest(Socket socket) throws IOException {
+  private static String readToEnd(Socket socket) throws IOException {
     try {
       return new String(socket.getInputStream().readAllBytes(), US_ASCII);
     } catch (SocketException reset) {
@@ -83,30 +83,30 @@ class HttpListenerTest {
       send("GET / HTTP/1.1\r\n");
     }
 
-    assertThat(rest(send("GET / HTTP/1.1\r\n\r\n"))).endsWith("fine\n");
-    assertThat(rest(oldest)).isEmpty();
+    assertThat(readToEnd(send("GET / HTTP/1.1\r\n\r\n"))).endsWith("fine\n");
+    assertThat(readToEnd(oldest)).isEmpty();
     slow.complete(FINE);
-    assertThat(rest(waiting)).endsWith("fine\n");
+    assertThat(readToEnd(waiting)).endsWith("fine\n");
   }
 
   @Test
   void shouldCloseAConnectionAtTheEndOfItsLifetime() throws IOException {
     listen(Duration.ofMillis(50));
 
-    assertThat(rest(send(""))).isEmpty();
+    assertThat(readToEnd(send(""))).isEmpty();
   }
 
   @Test
   void l7_shouldRefuseOversizedAndMalformedRequests() throws IOException {
     listen(FOREVER);
 
-    assertThat(rest(send("GET /" + "a".repeat(5000) + " HTTP/1.1\r\n\r\n")))
+    assertThat(readToEnd(send("GET /" + "a".repeat(5000) + " HTTP/1.1\r\n\r\n")))
         .startsWith("HTTP/1.1 414");
-    assertThat(rest(send("GET / HTTP/1.1\r\nA: " + "a".repeat(32 * 1024) + "\r\n\r\n")))
+    assertThat(readToEnd(send("GET / HTTP/1.1\r\nA: " + "a".repeat(32 * 1024) + "\r\n\r\n")))
         .startsWith("HTTP/1.1 431");
-    assertThat(rest(send("SET key value\r\n"))).startsWith("HTTP/1.1 400");
+    assertThat(readToEnd(send("SET key value\r\n"))).startsWith("HTTP/1.1 400");
     String endlessBody = "GET /slow HTTP/1.1\r\nContent-Length: 999999999\r\n\r\n";
-    assertThat(rest(send(endlessBody + "a".repeat(64 * 1024)))).isEmpty();
+    assertThat(readToEnd(send(endlessBody + "a".repeat(64 * 1024)))).isEmpty();
   }
 
   @Test
@@ -116,10 +116,10 @@ class HttpListenerTest {
     client.shutdownOutput();
     slowRequested.await();
 
-    assertThat(rest(send("HEAD / HTTP/1.1\r\n\r\n")))
+    assertThat(readToEnd(send("HEAD / HTTP/1.1\r\n\r\n")))
         .contains("Content-Length: 5")
         .endsWith("\r\n\r\n");
     slow.complete(FINE);
-    assertThat(rest(client)).endsWith("fine\n");
+    assertThat(readToEnd(client)).endsWith("fine\n");
   }
 }

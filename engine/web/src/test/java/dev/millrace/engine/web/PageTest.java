@@ -41,7 +41,7 @@ class PageTest {
             LiveServer.startLean(
                 "--http-port", Integer.toString(http), "--aof-segment-size", "1mb");
         ProcessPeer replica = LiveServer.startLean()) {
-      leaveAs(master, "10.0.0.7");
+      addAbsentReplica(master, "10.0.0.7");
       replica.client().text("REPLICAOF", "127.0.0.1", master.port());
       await().until(() -> replica.client().text("INFO", "replication").contains("link_status:up"));
       for (int i = 0; i < KEYS; i++) {
@@ -57,9 +57,9 @@ class PageTest {
           .contains("<td class=\"number\" data-heading=\"calls\">3,000</td>", " min ago")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
           .contains("<dt>keys</dt><dd>3,000</dd>", "<span id=\"trouble\" role=\"status\"></span>");
-      takePicturesUnderLoad(master, address);
+      takeScreenshotsUnderLoad(master, address);
 
-      leaveAs(master, "<i>host</i>");
+      addAbsentReplica(master, "<i>host</i>");
       assertThat(browse("--dump-dom", address))
           .contains(">&lt;i&gt;host&lt;/i&gt;:6379</td>")
           .doesNotContain("<i>");
@@ -87,7 +87,7 @@ class PageTest {
     }
   }
 
-  private void takePicturesUnderLoad(ProcessPeer master, String address) throws Exception {
+  private void takeScreenshotsUnderLoad(ProcessPeer master, String address) throws Exception {
     Process load =
         new ProcessBuilder(
                 Program.require("redis-benchmark").toString(),
@@ -112,11 +112,11 @@ class PageTest {
     try {
       // Run the load long enough to fill the charts.
       Thread.sleep(Duration.ofSeconds(20));
-      for (String colours : List.of("light", "dark")) {
-        Path picture = pictures().resolve("page-" + colours + ".png");
+      for (String theme : List.of("light", "dark")) {
+        Path picture = pictures().resolve("page-" + theme + ".png");
         Files.deleteIfExists(picture);
         browse(
-            "--blink-settings=preferredColorScheme=" + (colours.equals("dark") ? 0 : 1),
+            "--blink-settings=preferredColorScheme=" + (theme.equals("dark") ? 0 : 1),
             "--screenshot=" + picture,
             address);
         assertThat(picture).isNotEmptyFile();
@@ -130,7 +130,7 @@ class PageTest {
    * Makes the master list a disconnected replica at this IP address, by sending PSYNC and then
    * disconnecting.
    */
-  private static void leaveAs(ProcessPeer master, String ip) {
+  private static void addAbsentReplica(ProcessPeer master, String ip) {
     try (RespClient replica = RespClient.connect(master.port())) {
       replica.text("REPLCONF", "ip-address", ip, "listening-port", 6379);
       replica.text("PSYNC", master.infoField("replication", "master_replid"), master.offset() + 1);
@@ -142,7 +142,7 @@ class PageTest {
     return Path.of(System.getProperty("millrace.pictures", "target")).toAbsolutePath();
   }
 
-  private String browse(String... what) {
+  private String browse(String... arguments) {
     List<String> command =
         new ArrayList<>(
             List.of(
@@ -162,7 +162,7 @@ class PageTest {
       // Chromium does not start as root without this flag.
       command.add("--no-sandbox");
     }
-    command.addAll(List.of(what));
+    command.addAll(List.of(arguments));
     return Program.run(profile, command.toArray(String[]::new)).outputOfSuccess();
   }
 }

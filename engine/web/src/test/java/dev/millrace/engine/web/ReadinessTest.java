@@ -23,32 +23,32 @@ class ReadinessTest {
 
   @Test
   void shouldNotBeReadyAsAClusterReplicaBeforeItsFirstSync() {
-    assertThat(Readiness.asClusterReplica(info("cluster_state:ok", "cluster_replica_syncing:1")))
+    assertThat(Readiness.checkClusterReplica(info("cluster_state:ok", "cluster_replica_syncing:1")))
         .isPresent();
-    assertThat(Readiness.asClusterReplica(info("cluster_state:ok"))).isEmpty();
+    assertThat(Readiness.checkClusterReplica(info("cluster_state:ok"))).isEmpty();
   }
 
   @Test
   void aFollowerShouldBeReadyOnlyWhenInSync() {
     assertThat(
-            Readiness.asMember(
+            Readiness.checkMember(
                 info("master_link_status:up", "consensus_state:following", "consensus_in_sync:0")))
         .get()
         .asString()
         .contains("consensus_state:following");
-    assertThat(Readiness.asMember(info("master_link_status:up", "consensus_in_sync:1"))).isEmpty();
+    assertThat(Readiness.checkMember(info("master_link_status:up", "consensus_in_sync:1"))).isEmpty();
   }
 
   @Test
   void aConnectedButStaleReplicaShouldNotBeReady() {
     assertThat(
-            Readiness.asMember(
+            Readiness.checkMember(
                 info("master_link_status:up", "master_data_stale:1", "master_data_age_ms:53000")))
         .get()
         .asString()
         .contains("53000");
     assertThat(
-            Readiness.asMember(
+            Readiness.checkMember(
                 info("master_link_status:up", "master_data_stale:0", "master_data_age_ms:3600000")))
         .as("a delayed replica")
         .isEmpty();

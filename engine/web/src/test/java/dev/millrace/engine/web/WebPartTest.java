@@ -155,9 +155,9 @@ class WebPartTest {
   void aStuckReplicaShouldNotBeReady() throws Exception {
     try (ScriptedMaster master =
         ScriptedMaster.start(link -> {
-          link.shakeHands();
+          link.handshake();
           link.send("+CONTINUE\r\n*1\r\n$6\r\nNOSUCH\r\n");
-          link.stay();
+          link.readUntilClosed();
         })) {
       server.follow(master.port());
       await().until(() -> get("/readyz").statusCode() == 503);
@@ -212,10 +212,10 @@ class WebPartTest {
   @Test
   void shouldNotBeReadyAsAReplicaThatHasNeverSynced() throws Exception {
     server.close();
-    String nobody = Integer.toString(ServerProcess.freePort());
+    String unusedPort = Integer.toString(ServerProcess.freePort());
     server =
         LiveServer.startLean(
-            "--http-port", Integer.toString(port), "--replicaof", "127.0.0.1", nobody);
+            "--http-port", Integer.toString(port), "--replicaof", "127.0.0.1", unusedPort);
 
     assertThat(get("/readyz").statusCode()).isEqualTo(503);
     await().until(() -> get("/readyz").body().contains("has never synced"));

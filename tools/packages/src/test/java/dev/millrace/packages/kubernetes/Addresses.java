@@ -19,7 +19,7 @@ final class Addresses {
   private final Map<String, Integer> previous = new HashMap<>();
 
   /** Allocates an address and returns its last octet. */
-  synchronized int take(String pod) {
+  synchronized int allocate(String pod) {
     int host = used.nextClearBit(2);
     if (host == previous.getOrDefault(pod, 0)) {
       host = used.nextClearBit(host + 1);

@@ -49,16 +49,16 @@ final class ApiObjects {
   /**
    * Finds a Kubernetes object by name.
    *
-   * @param user the object that refers to it, such as the pod that mounts a Secret. Only that
+   * @param referrer the object that refers to it, such as the pod that mounts a Secret. Only that
    *     object's namespace is searched.
    */
-  <T> Optional<T> find(Class<T> kind, HasMetadata user, String name) {
-    String key = user.getMetadata().getNamespace() + "/" + name;
+  <T> Optional<T> find(Class<T> kind, HasMetadata referrer, String name) {
+    String key = referrer.getMetadata().getNamespace() + "/" + name;
     return Optional.ofNullable(requireNonNull(stores.get(kind)).getByKey(key)).map(kind::cast);
   }
 
-  <T> T require(Class<T> kind, HasMetadata user, String name) throws Missing {
-    return find(kind, user, name).orElseThrow(() -> new Missing(kind.getSimpleName() + " " + name));
+  <T> T require(Class<T> kind, HasMetadata referrer, String name) throws Missing {
+    return find(kind, referrer, name).orElseThrow(() -> new Missing(kind.getSimpleName() + " " + name));
   }
 
   List<EndpointSlice> slices(Service service) {

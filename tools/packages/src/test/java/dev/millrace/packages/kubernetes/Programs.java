@@ -34,12 +34,12 @@ final class Programs {
   }
 
   /** Returns the built package with the given file suffix. */
-  static Path packaged(String ending) throws IOException {
+  static Path packaged(String suffix) throws IOException {
     try (Stream<Path> files = Files.list(BuildDirectory.PATH.toAbsolutePath())) {
       return files
-          .filter(file -> file.toString().endsWith(ending))
+          .filter(file -> file.toString().endsWith(suffix))
           .findFirst()
-          .orElseThrow(() -> new IOException("No package ends in " + ending + ": run with -Plong"));
+          .orElseThrow(() -> new IOException("No package ends in " + suffix + ": run with -Plong"));
     }
   }
 

@@ -19,7 +19,7 @@ final class Sandbox implements AutoCloseable {
 
   Sandbox(Pod pod, Addresses addresses, Path directory) throws IOException {
     this.addresses = addresses;
-    host = addresses.take(Cache.metaNamespaceKeyFunc(pod));
+    host = addresses.allocate(Cache.metaNamespaceKeyFunc(pod));
     hostName = requireNonNullElse(pod.getSpec().getHostname(), pod.getMetadata().getName());
     holder =
         new ProcessBuilder(

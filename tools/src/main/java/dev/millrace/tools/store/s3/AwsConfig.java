@@ -93,7 +93,7 @@ final class AwsConfig {
     return Optional.of(url);
   }
 
-  String authoritiesFile() {
+  String caFile() {
     return first(options.authorities, variable("AWS_CA_BUNDLE"), property("ca_bundle"));
   }
 

@@ -65,15 +65,15 @@ final class Clients {
         Apache5HttpClient.builder()
             .connectionTimeout(CONNECT_TIMEOUT)
             .connectionAcquisitionTimeout(timeout)
-            .socketTimeout(timeout.multipliedBy(TransferDeadline.STRETCH_MAX))
+            .socketTimeout(timeout.multipliedBy(TransferDeadline.MULTIPLIER_MAX))
             .proxyConfiguration(
                 proxy(
                     config,
                     endpoint.orElse(
                         URI.create(
                             "https://" + service + "." + config.region() + ".amazonaws.com"))));
-    if (!config.authoritiesFile().isEmpty()) {
-      TrustManager[] trusted = trusting(Path.of(config.authoritiesFile()));
+    if (!config.caFile().isEmpty()) {
+      TrustManager[] trusted = trustManagers(Path.of(config.caFile()));
       http.tlsTrustManagersProvider(() -> trusted);
     }
     endpoint.ifPresent(client::endpointOverride);
@@ -117,18 +117,18 @@ final class Clients {
     return proxy.endpoint(URI.create(url.getScheme() + "://" + url.getHost() + ":" + port)).build();
   }
 
-  private static TrustManager[] trusting(Path file) throws IOException {
+  private static TrustManager[] trustManagers(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
-      KeyStore authorities = KeyStore.getInstance(KeyStore.getDefaultType());
-      authorities.load(null, null);
+      KeyStore trustStore = KeyStore.getInstance(KeyStore.getDefaultType());
+      trustStore.load(null, null);
       for (Certificate each : CertificateFactory.getInstance("X.509").generateCertificates(in)) {
-        authorities.setCertificateEntry("ca" + authorities.size(), each);
+        trustStore.setCertificateEntry("ca" + trustStore.size(), each);
       }
-      if (authorities.size() == 0) {
+      if (trustStore.size() == 0) {
         throw new CertificateException("it contains none");
       }
       TrustManagerFactory factory = TrustManagerFactory.getInstance("PKIX");
-      factory.init(authorities);
+      factory.init(trustStore);
       return factory.getTrustManagers();
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(

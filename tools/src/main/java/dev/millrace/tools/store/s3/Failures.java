@@ -57,7 +57,7 @@ record Failures(String endpoint, String region, String origin) {
       case CONDITION_FAILED -> new StoreException(kind, address + " was changed by another writer");
       case UNAVAILABLE, PERMANENT -> {
         String message =
-            quote(Objects.requireNonNullElse(reply.awsErrorDetails().errorMessage(), ""), keys);
+            redact(Objects.requireNonNullElse(reply.awsErrorDetails().errorMessage(), ""), keys);
         String cause =
             kind == Kind.UNAVAILABLE ? endpoint + " is unavailable" : causeOf(reply, permission);
         yield StoreException.replied(
@@ -85,9 +85,9 @@ record Failures(String endpoint, String region, String origin) {
     if (status == 412) {
       return Kind.CONDITION_FAILED;
     }
-    boolean passes =
+    boolean isTransient =
         status == 408 || status == 409 || status == 429 || (status >= 500 && status != 501);
-    return passes || reply.isThrottlingException() || TRANSIENT.contains(codeOf(reply))
+    return isTransient || reply.isThrottlingException() || TRANSIENT.contains(codeOf(reply))
         ? Kind.UNAVAILABLE
         : Kind.PERMANENT;
   }
@@ -164,7 +164,7 @@ record Failures(String endpoint, String region, String origin) {
       }
     }
     String reason =
-        quote(Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()), keys);
+        redact(Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()), keys);
     return new StoreException(
         kind, address + ": the request to " + endpoint + " failed: " + reason + advice);
   }
@@ -197,7 +197,7 @@ record Failures(String endpoint, String region, String origin) {
    * The access key ID is removed too, because the user may have entered the secret key in its
    * place.
    */
-  private static String quote(String text, AwsCredentials keys) {
+  private static String redact(String text, AwsCredentials keys) {
     String safe =
         keys instanceof AwsSessionCredentials session
             ? text.replace(session.sessionToken(), "***")

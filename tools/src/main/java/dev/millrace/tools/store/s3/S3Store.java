@@ -98,7 +98,7 @@ public final class S3Store implements ObjectStore {
             size::get,
             signed ->
                 client.getObject(
-                    reading(name, signed).build(),
+                    getRequest(name, signed).build(),
                     (reply, body) -> {
                       size.set(Objects.requireNonNullElse(reply.contentLength(), 0L));
                       return content(name, reply, body, OBJECT_BYTES_MAX);
@@ -113,13 +113,13 @@ public final class S3Store implements ObjectStore {
         signed -> {
           try {
             return client.getObject(
-                reading(name, signed)
+                getRequest(name, signed)
                     .range("bytes=" + position + "-" + (position + length - 1))
                     .build(),
                 (reply, body) -> {
                   String range = Objects.requireNonNullElse(reply.contentRange(), "bytes 0-");
                   if (!range.startsWith("bytes " + position + "-")) {
-                    throw unlikeS3(name, "other bytes than the requested range");
+                    throw invalidReply(name, "other bytes than the requested range");
                   }
                   return content(name, reply, body, length);
                 });
@@ -129,7 +129,7 @@ public final class S3Store implements ObjectStore {
             }
             // The range begins after the object's end. A 416 reply has no ETag, so fetch the ETag
             // separately.
-            return new Content(new byte[0], tagOf(name, signed));
+            return new Content(new byte[0], etagOf(name, signed));
           }
         });
   }
@@ -199,7 +199,7 @@ public final class S3Store implements ObjectStore {
       // A real listing always has this field. Without the check, the SDK would treat unrelated XML
       // or an empty body as an empty listing.
       if (page.isTruncated() == null) {
-        throw unlikeS3(prefix, "no listing");
+        throw invalidReply(prefix, "no listing");
       }
       for (S3Object object : page.contents()) {
         // Skip the directory markers that web consoles create.
@@ -217,7 +217,7 @@ public final class S3Store implements ObjectStore {
         return entries;
       }
       if (page.nextContinuationToken() == null || page.nextContinuationToken().equals(token)) {
-        throw unlikeS3(prefix, "a partial listing that cannot be continued");
+        throw invalidReply(prefix, "a partial listing that cannot be continued");
       }
       if (entries.size() >= ENTRIES_MAX) {
         throw new StoreException(
@@ -294,7 +294,7 @@ public final class S3Store implements ObjectStore {
           return result;
         } catch (ApiCallTimeoutException timeout) {
           if (size.getAsLong() < TransferDeadline.LARGE_BYTES
-              || !replies(name, signed)
+              || !isResponsive(name, signed)
               || !deadline.extend(allowed)) {
             throw timeout;
           }
@@ -303,23 +303,23 @@ public final class S3Store implements ObjectStore {
     };
   }
 
-  private boolean replies(String name, AwsRequestOverrideConfiguration signed) {
+  private boolean isResponsive(String name, AwsRequestOverrideConfiguration signed) {
     try {
-      var _ = tagOf(name, signed);
+      var _ = etagOf(name, signed);
       return true;
     } catch (SdkException failure) {
       return failure instanceof S3Exception;
     }
   }
 
-  private String tagOf(String name, AwsRequestOverrideConfiguration signed) {
+  private String etagOf(String name, AwsRequestOverrideConfiguration signed) {
     return client
         .headObject(
             head -> head.bucket(address.bucket()).key(keyOf(name)).overrideConfiguration(signed))
         .eTag();
   }
 
-  private GetObjectRequest.Builder reading(String name, AwsRequestOverrideConfiguration signed) {
+  private GetObjectRequest.Builder getRequest(String name, AwsRequestOverrideConfiguration signed) {
     return GetObjectRequest.builder()
         .bucket(address.bucket())
         .key(keyOf(name))
@@ -335,7 +335,7 @@ public final class S3Store implements ObjectStore {
     String version = version(name, reply.eTag());
     Long length = reply.contentLength();
     if (length == null || length > Math.min(bytesMax, OBJECT_BYTES_MAX)) {
-      throw unlikeS3(name, length == null ? "no Content-Length" : "more bytes than expected");
+      throw invalidReply(name, length == null ? "no Content-Length" : "more bytes than expected");
     }
     byte[] bytes = new byte[length.intValue()];
     if (body.readNBytes(bytes, 0, bytes.length) < bytes.length) {
@@ -346,12 +346,12 @@ public final class S3Store implements ObjectStore {
 
   private String version(String name, @Nullable String tag) throws StoreException {
     if (tag == null) {
-      throw unlikeS3(name, "no ETag");
+      throw invalidReply(name, "no ETag");
     }
     return tag;
   }
 
-  private StoreException unlikeS3(String name, String what) {
+  private StoreException invalidReply(String name, String what) {
     return new StoreException(
         Kind.PERMANENT,
         addressOf(name)

@@ -14,18 +14,18 @@ final class TransferDeadline {
    */
   static final int LARGE_BYTES = 256 << 10;
 
-  static final int STRETCH_MAX = 64;
+  static final int MULTIPLIER_MAX = 64;
   private static final int STEP = 4;
 
   private final Duration configured;
-  private int stretch = 1;
+  private int multiplier = 1;
 
   TransferDeadline(Duration configured) {
     this.configured = configured;
   }
 
   synchronized Duration current() {
-    return configured.multipliedBy(stretch);
+    return configured.multipliedBy(multiplier);
   }
 
   /**
@@ -36,8 +36,8 @@ final class TransferDeadline {
    */
   synchronized boolean extend(Duration missed) {
     // Do nothing if a parallel transfer that also timed out has already extended the timeout.
-    while (current().compareTo(missed) <= 0 && stretch < STRETCH_MAX) {
-      stretch *= STEP;
+    while (current().compareTo(missed) <= 0 && multiplier < MULTIPLIER_MAX) {
+      multiplier *= STEP;
     }
     return current().compareTo(missed) > 0;
   }
@@ -50,7 +50,7 @@ final class TransferDeadline {
     // Estimate how long the worst case would take at this speed: four parallel transfers of 8 MiB,
     // or 128 * LARGE_BYTES in total. Reset the timeout if the configured value allows for that.
     if (taken.multipliedBy(128L * LARGE_BYTES).dividedBy(bytes).compareTo(configured) < 0) {
-      stretch = 1;
+      multiplier = 1;
     }
   }
 }

@@ -25,7 +25,7 @@ final class BaseFilter implements RdbVisitor, AutoCloseable {
    * The maximum number of elements for a single RESTORE. A larger collection is split across
    * several commands.
    */
-  private static final int ELEMENTS_WHOLE = CommandWriter.ARGUMENTS / 2;
+  private static final int RESTORE_ELEMENTS_MAX = CommandWriter.ARGUMENTS / 2;
 
   private static final byte[] FUNCTION = ascii("FUNCTION");
   private static final byte[] LOAD = ascii("LOAD");
@@ -103,10 +103,10 @@ final class BaseFilter implements RdbVisitor, AutoCloseable {
 
   private void write(RdbEntry key, long entry) {
     boolean small =
-        parts.elements(entry) <= ELEMENTS_WHOLE
+        parts.elements(entry) <= RESTORE_ELEMENTS_MAX
             && payload.encode(entry, transit.stored(), false)
             && payload.length() <= CommandWriter.BYTES;
-    if (small || !parts.divides(entry)) {
+    if (small || !parts.isSplittable(entry)) {
       restore(key);
     } else {
       parts.write(entry);

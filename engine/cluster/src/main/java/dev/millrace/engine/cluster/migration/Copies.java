@@ -28,7 +28,7 @@ public final class Copies implements AutoCloseable {
   private static final byte[] MSET = ascii("MSET");
   private static final byte[] DEL = ascii("DEL");
   private static final byte[] UNLINK = ascii("UNLINK");
-  private static final int KEYS_AT_ONCE = 100;
+  private static final int KEYS_PER_BATCH = 100;
 
   private final Keyspace keyspace;
   private final OwnCommands commands;
@@ -57,7 +57,7 @@ public final class Copies implements AutoCloseable {
    * Records that another master owns these slots, by writing one marker key per slot range. All
    * local keys in the slots then count as copies, including keys that arrive later.
    */
-  public void keep(BitSet copied) {
+  public void mark(BitSet copied) {
     List<byte[]> command = new ArrayList<>(List.of(MSET));
     for (SlotRange range : SlotRange.of(copied)) {
       command.add(CopyMarks.name(range.first()));
@@ -71,18 +71,18 @@ public final class Copies implements AutoCloseable {
    * Called when this node has become the owner of these slots. Deletes their marker keys, so that
    * their data no longer counts as a copy.
    */
-  void end(BitSet whole) {
+  void unmark(BitSet owned) {
     List<byte[]> command = new ArrayList<>(List.of(DEL));
-    SlotRange.of(whole).forEach(range -> command.add(CopyMarks.name(range.first())));
+    SlotRange.of(owned).forEach(range -> command.add(CopyMarks.name(range.first())));
     commands.run(0, command);
-    slots.andNot(whole);
+    slots.andNot(owned);
   }
 
   /** Rebuilds the slot set from the marker keys in the dataset. */
-  void find() {
+  void loadMarkers() {
     slots.clear();
     for (int first = 0; first < SlotHashing.SLOTS; first++) {
-      long mark = keyspace.slots().keys(first) == 0 ? 0 : marking(first);
+      long mark = keyspace.slots().keys(first) == 0 ? 0 : markerEntry(first);
       if (mark != 0 && Entry.isInt(mark)) {
         int last = Math.clamp(Entry.longValue(mark), first, SlotHashing.SLOTS - 1);
         slots.set(first, last + 1);
@@ -95,18 +95,18 @@ public final class Copies implements AutoCloseable {
    * them.
    */
   boolean areMarked(BitSet copied) {
-    return SlotRange.of(copied).stream().allMatch(range -> marking(range.first()) != 0);
+    return SlotRange.of(copied).stream().allMatch(range -> markerEntry(range.first()) != 0);
   }
 
   /**
    * Looks up the {@link CopyMarks} key of the range that starts at this slot. Returns its entry, or
    * 0.
    */
-  private long marking(int slot) {
+  private long markerEntry(int slot) {
     byte[] mark = CopyMarks.name(slot);
     Memory.put(name.address(), mark, 0, mark.length);
     long hash = keyspace.hash(name.address(), mark.length);
-    return keyspace.database(0).present(name.address(), mark.length, hash);
+    return keyspace.database(0).findIncludingExpired(name.address(), mark.length, hash);
   }
 
   /**
@@ -142,9 +142,9 @@ public final class Copies implements AutoCloseable {
     List<byte[]> command = new ArrayList<>(List.of(UNLINK));
     keyspace
         .slots()
-        .some(
+        .forEachUpTo(
             slot,
-            KEYS_AT_ONCE,
+            KEYS_PER_BATCH,
             entry -> {
               byte[] key = Memory.bytes(Entry.keyAddress(entry), Entry.keyLength(entry));
               if (!Arrays.equals(key, mark)) {

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the thread that reads from the migration source, unless noted otherwise.
  */
 final class Delivery {
-  private static final int PORTIONS = 8;
+  private static final int BATCHES = 8;
 
   /** The retry interval while batches are held back because the journal or replicas lag. */
   private static final long POLL_MILLIS = 1;
@@ -31,13 +31,13 @@ final class Delivery {
    * A queue entry: either a command batch, or a source replication offset to record once the
    * earlier batches have run.
    */
-  private record Step(@Nullable RequestBuffer portion, long offset) {}
+  private record Step(@Nullable RequestBuffer batch, long offset) {}
 
   private final TargetNode target;
   private final List<RequestBuffer> all = new ArrayList<>();
-  private final BlockingQueue<RequestBuffer> free = new ArrayBlockingQueue<>(PORTIONS);
+  private final BlockingQueue<RequestBuffer> free = new ArrayBlockingQueue<>(BATCHES);
   private final Queue<Step> steps = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger left = new AtomicInteger();
+  private final AtomicInteger pending = new AtomicInteger();
   private final AtomicBoolean submitted = new AtomicBoolean();
   private volatile long offset;
   private volatile @Nullable RuntimeException failure;
@@ -47,7 +47,7 @@ final class Delivery {
 
   Delivery(TargetNode target) {
     this.target = target;
-    for (int i = 0; i < PORTIONS; i++) {
+    for (int i = 0; i < BATCHES; i++) {
       all.add(new RequestBuffer());
     }
   }
@@ -58,8 +58,8 @@ final class Delivery {
    * @return an empty buffer for the next batch
    * @throws RuntimeException if an earlier batch failed
    */
-  RequestBuffer hand(RequestBuffer portion) {
-    add(new Step(portion, 0));
+  RequestBuffer enqueue(RequestBuffer batch) {
+    add(new Step(batch, 0));
     while (true) {
       requireSuccess();
       RequestBuffer next = waiting(() -> free.poll(POLL_MILLIS, TimeUnit.MILLISECONDS));
@@ -73,7 +73,7 @@ final class Delivery {
 
   /** Records {@code streamOffset} as applied, once all queued batches have run. */
   void reached(long streamOffset) {
-    if (left.get() == 0) {
+    if (pending.get() == 0) {
       offset = streamOffset;
     } else {
       add(new Step(null, streamOffset));
@@ -81,7 +81,7 @@ final class Delivery {
   }
 
   private void add(Step step) {
-    left.incrementAndGet();
+    pending.incrementAndGet();
     steps.add(step);
     submit();
   }
@@ -114,7 +114,7 @@ final class Delivery {
   }
 
   private void await() {
-    while (left.get() > 0) {
+    while (pending.get() > 0) {
       submit();
       Boolean _ =
           waiting(() -> {
@@ -154,7 +154,7 @@ final class Delivery {
    * thread.
    */
   long offset() {
-    if (left.get() > 0) {
+    if (pending.get() > 0) {
       submit();
     }
     return offset;
@@ -175,31 +175,31 @@ final class Delivery {
     }
     boolean ran = false;
     for (Step step = steps.peek(); step != null; step = steps.peek()) {
-      RequestBuffer portion = step.portion;
-      if (ran && portion != null) {
+      RequestBuffer batch = step.batch;
+      if (ran && batch != null) {
         submit();
         return;
       }
       steps.remove();
-      if (portion != null) {
-        run(portion);
+      if (batch != null) {
+        run(batch);
         ran = true;
       } else if (failure == null) {
         offset = step.offset;
       }
-      left.decrementAndGet();
+      pending.decrementAndGet();
     }
   }
 
-  private void run(RequestBuffer portion) {
+  private void run(RequestBuffer batch) {
     if (failure == null) {
       try {
-        target.run(portion);
+        target.run(batch);
       } catch (RuntimeException e) {
         failure = e;
       }
     }
-    free.add(portion);
+    free.add(batch);
   }
 
   /** Frees the buffers once the executor has finished with them. */

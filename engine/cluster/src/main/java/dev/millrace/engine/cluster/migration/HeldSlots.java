@@ -33,7 +33,7 @@ public final class HeldSlots implements HeldWrites {
    * for every handoff, because they may touch any slot.
    */
   @Override
-  public boolean has(Client client, Request request, Command command) {
+  public boolean mustWait(Client client, Request request, Command command) {
     int slot = slots.slot(client, request, command);
     if (slot == SlotFinder.NONE || command.has(CommandFlag.NO_MANDATORY_KEYS)) {
       return !command.has(CommandFlag.PUBSUB);

@@ -26,7 +26,7 @@ public final class Imports {
   private static final Logger LOG = LoggerFactory.getLogger(Imports.class);
 
   /** The number of migrations retained for STATUS. */
-  private static final int KEPT = 32;
+  private static final int RETAINED_TASKS = 32;
 
   private static final int FIELDS = 12;
 
@@ -128,7 +128,7 @@ public final class Imports {
     if (source == null) {
       throw new CommandError("ERR all slots must belong to the same other master");
     }
-    if (slots.stream().anyMatch(slot -> cluster.slots().comingFrom(slot) != null)) {
+    if (slots.stream().anyMatch(slot -> cluster.slots().importingFrom(slot) != null)) {
       // Refuse, because the import would first delete the keys that MIGRATE has already moved here.
       throw new CommandError(
           "ERR a slot is being imported with MIGRATE; finish that with redis-cli --cluster fix");
@@ -137,7 +137,7 @@ public final class Imports {
     leftovers.moving(slots);
     Task task = new Task(newId.get(), slots, source.id(), System.currentTimeMillis());
     tasks.addFirst(task);
-    if (tasks.size() > KEPT) {
+    if (tasks.size() > RETAINED_TASKS) {
       tasks.removeLast();
     }
     TargetNode target = new TargetNode(cluster, server, copies, fromReplica);
@@ -163,20 +163,20 @@ public final class Imports {
   }
 
   /** Replies with the status of one migration, or of all if {@code id} is null. */
-  void tell(Call call, @Nullable String id) {
-    List<Task> told = chosen(id);
-    call.reply().array(told.size());
-    told.forEach(task -> tell(call.reply(), task));
+  void replyStatus(Call call, @Nullable String id) {
+    List<Task> selected = chosen(id);
+    call.reply().array(selected.size());
+    selected.forEach(task -> replyStatus(call.reply(), task));
   }
 
-  private void tell(ReplyWriter reply, Task task) {
+  private void replyStatus(ReplyWriter reply, Task task) {
     reply.map(FIELDS);
     field(reply, "id", task.id());
     field(reply, "slots", task.ranges());
     field(reply, "source", task.source());
     field(reply, "dest", cluster.nodes().self().id());
     field(reply, "operation", "import");
-    field(reply, "state", task.stage().word());
+    field(reply, "state", task.stage().label());
     field(reply, "last_error", task.lastError());
     number(reply, "retries", task.retries());
     number(reply, "create_time", task.createdMillis());

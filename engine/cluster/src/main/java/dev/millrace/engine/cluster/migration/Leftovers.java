@@ -23,14 +23,14 @@ final class Leftovers {
 
   /**
    * The slots for which this node has asked for confirmation that the owner will keep them. Once
-   * confirmed, a slot is also added to {@link #certain}, and its leftover keys may be deleted.
+   * confirmed, a slot is also added to {@link #confirmed}, and its leftover keys may be deleted.
    */
   private final BitSet asked = new BitSet();
 
-  private final BitSet certain = new BitSet();
+  private final BitSet confirmed = new BitSet();
   private BitSet moving = new BitSet();
   private boolean wasMaster;
-  private boolean deletes;
+  private boolean deleting;
 
   Leftovers(Cluster cluster, Copies copies, Executor executor) {
     this.cluster = cluster;
@@ -47,14 +47,14 @@ final class Leftovers {
   void tick() {
     boolean isMaster = cluster.nodes().self().isMaster();
     if (isMaster && !wasMaster) {
-      copies.find();
+      copies.loadMarkers();
     }
     wasMaster = isMaster;
     BitSet left = copies.all();
     left.andNot(moving);
     asked.and(left);
-    certain.and(left);
-    if (isMaster && !left.isEmpty() && !deletes) {
+    confirmed.and(left);
+    if (isMaster && !left.isEmpty() && !deleting) {
       unmarkOwnedSlots(left);
       confirmOwners(left);
       deleteSome();
@@ -69,7 +69,7 @@ final class Leftovers {
     BitSet ours = cluster.slots().of(cluster.nodes().self());
     ours.and(left);
     if (!ours.isEmpty()) {
-      copies.end(ours);
+      copies.unmark(ours);
       left.andNot(ours);
     }
   }
@@ -83,36 +83,36 @@ final class Leftovers {
         all.and(left);
         all.set(slot);
         asked.or(all);
-        cluster.whenCertain(owner, () -> onOwnerConfirmed(owner, all));
+        cluster.whenOwnershipConfirmed(owner, () -> onOwnerConfirmed(owner, all));
         left.andNot(all);
       }
     }
   }
 
-  private void onOwnerConfirmed(Node owner, BitSet about) {
-    about.stream()
+  private void onOwnerConfirmed(Node owner, BitSet requested) {
+    requested.stream()
         .filter(slot -> cluster.slots().owner(slot) == owner && asked.get(slot))
-        .forEach(certain::set);
+        .forEach(confirmed::set);
     // Any slot that is still unconfirmed has changed owner since the request. Forget that request,
     // so that a later tick asks about the new owner.
-    about.andNot(certain);
-    asked.andNot(about);
+    requested.andNot(confirmed);
+    asked.andNot(requested);
   }
 
   /** Deletes one batch, then yields to other executor work. */
   private void deleteSome() {
-    deletes = false;
+    deleting = false;
     if (!cluster.nodes().self().isMaster()) {
       return;
     }
-    certain.andNot(moving);
-    for (int slot = certain.length() - 1; slot >= 0; slot = certain.previousSetBit(slot - 1)) {
+    confirmed.andNot(moving);
+    for (int slot = confirmed.length() - 1; slot >= 0; slot = confirmed.previousSetBit(slot - 1)) {
       if (copies.has(slot) && copies.deleteSome(slot)) {
-        deletes = true;
+        deleting = true;
         executor.execute(this::deleteSome);
         return;
       }
-      certain.clear(slot);
+      confirmed.clear(slot);
     }
   }
 }

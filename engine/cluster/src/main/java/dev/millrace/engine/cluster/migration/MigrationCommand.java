@@ -41,7 +41,7 @@ public final class MigrationCommand implements CommandHandler {
   public void run(Call call) {
     switch (call.text(2).toLowerCase(Locale.ROOT)) {
       case "import" -> begin(call);
-      case "status" -> imports.tell(call, id(call));
+      case "status" -> imports.replyStatus(call, id(call));
       case "cancel" -> imports.cancel(call, id(call));
       case "hold" -> hold(call);
       case "reserve" -> reserve(call);
@@ -89,7 +89,7 @@ public final class MigrationCommand implements CommandHandler {
     } else {
       cluster.handoffs().pause(call.client().id(), slots, millis);
     }
-    cluster.settle();
+    cluster.updateAndSave();
     call.reply().integer(imports.offset());
   }
 
@@ -104,6 +104,6 @@ public final class MigrationCommand implements CommandHandler {
     }
     cluster.handoffs().reserve(call.client().id(), epoch, call.longArgument(3));
     call.reply().integer(epoch);
-    cluster.settle();
+    cluster.updateAndSave();
   }
 }

@@ -37,7 +37,7 @@ final class Move implements Runnable {
    * This node requests the write pause only if it can reach the source's current offset within this
    * time, so that the pause will be short.
    */
-  private static final long CLOSE_MILLIS = 20;
+  private static final long CATCH_UP_MILLIS = 20;
 
   /**
    * How long this node waits for its own replicas to acknowledge the imported data. If they take
@@ -65,8 +65,8 @@ final class Move implements Runnable {
   private final Retries retries = new Retries(nowMillis());
   private @Nullable Source source;
   private @Nullable MasterLink link;
-  private @Nullable SourceQuestions questions;
-  private String linkTrouble = "";
+  private @Nullable SourceQuestions control;
+  private String linkError = "";
 
   Move(Task task, TargetNode target, SlotFinder finder, MasterLinkSettings settings) {
     this.task = task;
@@ -86,21 +86,21 @@ final class Move implements Runnable {
     } catch (InterruptedException | RuntimeException e) {
       fail(String.valueOf(e.getMessage()));
     } finally {
-      unlink();
+      disconnect();
       feed.close();
     }
   }
 
   private void step() throws InterruptedException {
     Source owner = target.sourceOf(task.slots());
-    RuntimeException refusal = feed.refusal();
-    String hopeless = retries.failure(task.lastError(), feed.copies(), nowMillis());
+    RuntimeException refusal = feed.fatalError();
+    String giveUpReason = retries.failure(task.lastError(), feed.fullSyncs(), nowMillis());
     if (owner == null) {
       fail("the slots no longer belong to a single other master");
     } else if (refusal != null) {
       fail(String.valueOf(refusal.getMessage()));
-    } else if (hopeless != null) {
-      fail(hopeless);
+    } else if (giveUpReason != null) {
+      fail(giveUpReason);
     } else {
       MasterLink open = follow(owner);
       try {
@@ -119,7 +119,7 @@ final class Move implements Runnable {
   private void retry(String why) throws InterruptedException {
     LOG.info("Retrying the migration of slots {}: {}", task.ranges(), why);
     task.retry(why);
-    closeQuestions();
+    closeControl();
     Thread.sleep(ThreadLocalRandom.current().nextLong(POLL_MILLIS, RETRY_MILLIS_MAX));
   }
 
@@ -127,10 +127,10 @@ final class Move implements Runnable {
   private MasterLink follow(Source owner) {
     MasterLink open = link;
     if (owner.equals(source) && open != null) {
-      String trouble = open.downReason();
-      if (!trouble.equals(linkTrouble)) {
-        linkTrouble = trouble;
-        task.retry(trouble);
+      String error = open.downReason();
+      if (!error.equals(linkError)) {
+        linkError = error;
+        task.retry(error);
       }
       return open;
     }
@@ -139,19 +139,19 @@ final class Move implements Runnable {
         task.ranges(),
         owner.stream().host(),
         owner.stream().port());
-    unlink();
+    disconnect();
     source = owner;
-    linkTrouble = "";
+    linkError = "";
     task.source(owner.id());
-    MasterLink made = new MasterLink(owner.stream(), feed, settings, new ReplicationCounters());
-    link = made;
+    MasterLink created = new MasterLink(owner.stream(), feed, settings, new ReplicationCounters());
+    link = created;
     retries.progressed(nowMillis());
-    made.start();
-    return made;
+    created.start();
+    return created;
   }
 
-  private void unlink() {
-    closeQuestions();
+  private void disconnect() {
+    closeControl();
     MasterLink open = link;
     link = null;
     if (open != null) {
@@ -164,9 +164,9 @@ final class Move implements Runnable {
     }
   }
 
-  private void closeQuestions() {
-    SourceQuestions open = questions;
-    questions = null;
+  private void closeControl() {
+    SourceQuestions open = control;
+    control = null;
     if (open != null) {
       try {
         open.close();
@@ -179,7 +179,7 @@ final class Move implements Runnable {
   private void advance(Source owner, MasterLink open) throws IOException, InterruptedException {
     RuntimeException failure = feed.failure();
     if (failure != null && open.isConnected()) {
-      open.breakOff(String.valueOf(failure.getMessage()));
+      open.disconnect(String.valueOf(failure.getMessage()));
       Thread.sleep(POLL_MILLIS);
       return;
     }
@@ -197,10 +197,10 @@ final class Move implements Runnable {
       throw copyAgain("this node was flushed during the import");
     }
     task.stage(Stage.FOLLOWING);
-    SourceQuestions asked = ask(owner);
-    if (isCaughtUp(asked)) {
+    SourceQuestions connection = controlConnection(owner);
+    if (isCaughtUp(connection)) {
       task.stage(Stage.TAKING_OVER);
-      takeOver(owner, asked);
+      takeOver(owner, connection);
     } else {
       Thread.sleep(POLL_MILLIS);
     }
@@ -208,16 +208,16 @@ final class Move implements Runnable {
 
   /** Makes the next attempt start with a full sync. */
   private IOException copyAgain(String why) {
-    unlink();
+    disconnect();
     feed.discard();
     return new IOException(why);
   }
 
-  private SourceQuestions ask(Source owner) throws IOException {
-    SourceQuestions open = questions;
+  private SourceQuestions controlConnection(Source owner) throws IOException {
+    SourceQuestions open = control;
     if (open == null) {
       open = new SourceQuestions(owner.address(), task.slots(), settings);
-      questions = open;
+      control = open;
     }
     return open;
   }
@@ -225,15 +225,15 @@ final class Move implements Runnable {
   /**
    * Whether this node and its replicas lag the source so little that the write pause will be short.
    */
-  private boolean isCaughtUp(SourceQuestions asked) throws IOException, InterruptedException {
-    long end = asked.offset();
-    boolean applied = isApplied(end, nowMillis() + CLOSE_MILLIS);
-    retries.lags(Math.max(0, end - feed.offset()), nowMillis());
+  private boolean isCaughtUp(SourceQuestions connection) throws IOException, InterruptedException {
+    long end = connection.offset();
+    boolean applied = isApplied(end, nowMillis() + CATCH_UP_MILLIS);
+    retries.recordLag(Math.max(0, end - feed.offset()), nowMillis());
     if (!applied) {
       task.waitsFor("this node has not caught up with the source's writes");
       return false;
     }
-    if (!isReplicated(target.askReplicas(), nowMillis() + REPLICAS_MILLIS)) {
+    if (!isReplicated(target.requestAcks(), nowMillis() + REPLICAS_MILLIS)) {
       task.waitsFor(REPLICAS_BEHIND);
       if (target.isSyncingReplica()) {
         retries.progressed(nowMillis());
@@ -244,14 +244,14 @@ final class Move implements Runnable {
   }
 
   private boolean isApplied(long offset, long deadlineMillis) throws InterruptedException {
-    return holdsBy(deadlineMillis, () -> feed.offset() >= offset) && feed.hasBase();
+    return awaitCondition(deadlineMillis, () -> feed.offset() >= offset) && feed.hasBase();
   }
 
   private boolean isReplicated(long offset, long deadlineMillis) throws InterruptedException {
-    return holdsBy(deadlineMillis, () -> target.isReplicated(offset));
+    return awaitCondition(deadlineMillis, () -> target.isReplicated(offset));
   }
 
-  private static boolean holdsBy(long deadlineMillis, BooleanSupplier condition)
+  private static boolean awaitCondition(long deadlineMillis, BooleanSupplier condition)
       throws InterruptedException {
     while (!condition.getAsBoolean()) {
       if (nowMillis() > deadlineMillis) {
@@ -267,37 +267,37 @@ final class Move implements Runnable {
    *
    * @throws IOException if the handoff must be retried
    */
-  private void takeOver(Source owner, SourceQuestions asked)
+  private void takeOver(Source owner, SourceQuestions connection)
       throws IOException, InterruptedException {
     target.saveNodeFile();
     long epoch = target.reserveEpochs();
-    if (!holdsBy(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
+    if (!awaitCondition(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
       throw new IOException("a majority of the masters has not replied on the cluster bus");
     }
     long start = nowMillis();
-    long end = asked.pauseWrites(PAUSE_MILLIS);
+    long end = connection.pauseWrites(PAUSE_MILLIS);
     try {
       if (!isApplied(end, start + CLAIM_MILLIS)) {
         throw new IOException("timed out waiting for the source's last write");
       }
-      long copied = target.askReplicas();
+      long copied = target.requestAcks();
       if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);
       }
-      asked.reserve(epoch, PAUSE_MILLIS);
+      connection.reserve(epoch, PAUSE_MILLIS);
       CompletableFuture<Outcome> decided = target.claim(task.slots(), owner, copied);
       if (decided == null) {
         throw new IOException("the cluster or the copied keys changed during the handoff");
       }
-      finish(decided, asked, start);
+      finish(decided, connection, start);
     } finally {
-      resumeWrites(asked);
+      resumeWrites(connection);
     }
   }
 
-  private void finish(CompletableFuture<Outcome> decided, SourceQuestions asked, long startMillis)
+  private void finish(CompletableFuture<Outcome> decided, SourceQuestions connection, long startMillis)
       throws IOException, InterruptedException {
-    long pausedUntil = keepPaused(decided, asked, startMillis + PAUSE_MILLIS);
+    long pausedUntil = keepPaused(decided, connection, startMillis + PAUSE_MILLIS);
     long decidedMillis = nowMillis();
     if (decided.join() == Outcome.LOST) {
       // The takeover failed. This node stopped applying the source's writes when the takeover
@@ -305,7 +305,7 @@ final class Move implements Runnable {
       throw copyAgain("the source kept the slots under a greater epoch");
     }
     task.writesHeld(decidedMillis - startMillis);
-    if (!asked.isFenced() && decidedMillis > pausedUntil) {
+    if (!connection.isFenced() && decidedMillis > pausedUntil) {
       fail(
           "this node owns the slots, but the source's write pause expired first: writes that the"
               + " source accepted after it may be lost");
@@ -326,14 +326,14 @@ final class Move implements Runnable {
    * only if the source confirms it before the previous pause ends. Otherwise the source may have
    * accepted writes in between.
    */
-  private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions asked, long until)
+  private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions connection, long until)
       throws InterruptedException {
     long pausedUntil = until;
-    while (!holdsBy(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
+    while (!awaitCondition(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
       task.waitsFor("the source has not confirmed that it has given up the slots");
       long sent = nowMillis();
       try {
-        asked.extendPause(PAUSE_MILLIS);
+        connection.extendPause(PAUSE_MILLIS);
         pausedUntil = nowMillis() <= pausedUntil ? sent + PAUSE_MILLIS : pausedUntil;
       } catch (IOException e) {
         LOG.debug("Cannot extend the source's write pause: {}", e.toString());
@@ -347,9 +347,9 @@ final class Move implements Runnable {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
-  private void resumeWrites(SourceQuestions asked) {
+  private void resumeWrites(SourceQuestions connection) {
     try {
-      asked.resumeWrites();
+      connection.resumeWrites();
     } catch (IOException e) {
       LOG.debug(
           "Cannot tell the source to resume writes; it resumes them after its timeout: {}",

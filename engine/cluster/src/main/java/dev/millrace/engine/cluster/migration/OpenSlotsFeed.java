@@ -55,7 +55,7 @@ public final class OpenSlotsFeed {
 
   /** Called when CLUSTER SETSLOT has changed a slot on this master. */
   public void changed(int slot) {
-    if (server.replication().replicas().haveComeBefore()) {
+    if (server.replication().replicas().anyEverAttached()) {
       announce(slot);
     }
   }
@@ -89,8 +89,8 @@ public final class OpenSlotsFeed {
   }
 
   private void announce(int slot) {
-    Node target = cluster.slots().movingTo(slot);
-    Node source = cluster.slots().comingFrom(slot);
+    Node target = cluster.slots().migratingTo(slot);
+    Node source = cluster.slots().importingFrom(slot);
     if (target != null) {
       send(PREFIX + slot + " migrating " + target.id());
     } else if (source != null) {
@@ -151,7 +151,7 @@ public final class OpenSlotsFeed {
       cluster.masterImports().removeIfEnded(arguments);
     } else {
       noteFullSync(link);
-      cluster.masterImports().heard(arguments);
+      cluster.masterImports().onSyncSlots(arguments);
       cluster.changes().save(_ -> {});
     }
   }

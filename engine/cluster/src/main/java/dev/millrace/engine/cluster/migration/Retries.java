@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the migration thread.
  */
 final class Retries {
-  static final int COPIES_MAX = 5;
+  static final int FULL_SYNCS_MAX = 5;
   static final long STALLED_MILLIS_MAX = 60_000;
 
   /** Matches the errors that are not retried, because only an operator can fix them. */
@@ -31,7 +31,7 @@ final class Retries {
   }
 
   /** Records the target's lag behind the source. A new minimum counts as progress. */
-  void lags(long bytes, long nowMillis) {
+  void recordLag(long bytes, long nowMillis) {
     if (bytes < smallestLag) {
       smallestLag = bytes;
       progressMillis = nowMillis;
@@ -41,14 +41,14 @@ final class Retries {
   /**
    * Returns the reason to give up on the import, or null to keep trying.
    *
-   * @param copies how many full syncs were started
+   * @param fullSyncs how many full syncs were started
    */
-  @Nullable String failure(String lastError, int copies, long nowMillis) {
+  @Nullable String failure(String lastError, int fullSyncs, long nowMillis) {
     if (PERMANENT.matcher(lastError).find()) {
       return lastError;
     }
-    if (copies > COPIES_MAX) {
-      return "giving up after " + COPIES_MAX + " full syncs: " + lastError;
+    if (fullSyncs > FULL_SYNCS_MAX) {
+      return "giving up after " + FULL_SYNCS_MAX + " full syncs: " + lastError;
     }
     if (nowMillis - progressMillis >= STALLED_MILLIS_MAX) {
       return "no progress for " + STALLED_MILLIS_MAX / 1000 + " seconds: " + lastError;

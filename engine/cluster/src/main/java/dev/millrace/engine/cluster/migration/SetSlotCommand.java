@@ -44,10 +44,10 @@ public final class SetSlotCommand implements CommandHandler {
     changes.requireMaster();
     int slot = SlotArguments.slot(call, 2);
     switch (call.text(3).toLowerCase(Locale.ROOT) + " " + call.argc()) {
-      case "migrating 5" -> changes.moveSlot(slot, call.text(4));
-      case "importing 5" -> changes.takeSlot(slot, call.text(4));
-      case "node 5" -> changes.giveSlot(slot, call.text(4));
-      case "stable 4" -> changes.keepSlot(slot);
+      case "migrating 5" -> changes.setMigrating(slot, call.text(4));
+      case "importing 5" -> changes.setImporting(slot, call.text(4));
+      case "node 5" -> changes.setOwner(slot, call.text(4));
+      case "stable 4" -> changes.setStable(slot);
       default ->
           throw new CommandError(
               "ERR Invalid CLUSTER SETSLOT action or number of arguments. Try CLUSTER HELP");

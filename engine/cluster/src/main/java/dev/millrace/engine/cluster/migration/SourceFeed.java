@@ -35,15 +35,15 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private final CommandWriter out;
   private final StreamFilter stream;
   private ReplicationId history = ReplicationId.random(new SplittableRandom());
-  private final AtomicInteger copies = new AtomicInteger();
+  private final AtomicInteger fullSyncs = new AtomicInteger();
   private volatile boolean hasBase;
-  private volatile @Nullable RuntimeException refusal;
+  private volatile @Nullable RuntimeException fatalError;
 
   SourceFeed(BitSet slots, SlotFinder finder, TargetNode target) {
     this.slots = slots;
     this.target = target;
     this.delivery = new Delivery(target);
-    this.out = new CommandWriter(target.lookup(), delivery.restart(), delivery::hand);
+    this.out = new CommandWriter(target.lookup(), delivery.restart(), delivery::enqueue);
     this.stream =
         new StreamFilter(
             slots,
@@ -57,7 +57,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
               target.begin(slots);
               // The slots are now empty on both nodes, so the local copy is complete without
               // another RDB.
-              target.hasBase();
+              target.markBaseLoaded();
             });
   }
 
@@ -72,8 +72,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   /** How many full syncs were started. */
-  int copies() {
-    return copies.get();
+  int fullSyncs() {
+    return fullSyncs.get();
   }
 
   /**
@@ -89,8 +89,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   /** The error that makes a retry pointless, or null. */
-  @Nullable RuntimeException refusal() {
-    return refusal;
+  @Nullable RuntimeException fatalError() {
+    return fatalError;
   }
 
   @Override
@@ -110,7 +110,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
       throws IOException {
     target.sourceDialect(
         MasterDialect.ofStream(
-            open.askForHello(), target.config().persistence.jsonSourceDialect.value()));
+            open.requestHello(), target.config().persistence.jsonSourceDialect.value()));
   }
 
   /**
@@ -119,7 +119,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
    * sync.
    */
   @Override
-  public MasterLink.Position meet(MasterLink link, MasterLink.Position here, MasterHistory master) {
+  public MasterLink.Position choosePosition(MasterLink link, MasterLink.Position here, MasterHistory master) {
     return here;
   }
 
@@ -129,20 +129,20 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   @Override
-  public void continued(MasterLink link, @Nullable ReplicationId id) {
+  public void onPartialResync(MasterLink link, @Nullable ReplicationId id) {
     if (id != null) {
       history = id;
     }
   }
 
   @Override
-  public MasterLink.Copy copy(MasterLink link, ReplicationId id, long from, long bytes) {
+  public MasterLink.Copy startFullSync(MasterLink link, ReplicationId id, long from, long bytes) {
     hasBase = false;
-    copies.incrementAndGet();
+    fullSyncs.incrementAndGet();
     return new MasterLink.Copy() {
       @Override
       public void receive(ReadableByteChannel rdb) throws IOException {
-        take(rdb);
+        loadRdb(rdb);
       }
 
       @Override
@@ -150,7 +150,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
         history = id;
         stream.begin(from);
         delivery.reached(from);
-        target.hasBase();
+        target.markBaseLoaded();
         hasBase = true;
       }
 
@@ -159,7 +159,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     };
   }
 
-  private void take(ReadableByteChannel rdb) throws IOException {
+  private void loadRdb(ReadableByteChannel rdb) throws IOException {
     long start = System.nanoTime();
     try (BaseFilter filter = new BaseFilter(slots, out, target.config().encodings);
         RdbReader reader = new RdbReader(rdb, 1, target.config().persistence.rdbchecksum.value())) {
@@ -174,7 +174,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
     } catch (RdbFormatException e) {
       throw new UnloadableCopyException(String.valueOf(e.getMessage()), e);
     } catch (TargetNode.OutOfRoomException e) {
-      refusal = e;
+      fatalError = e;
       throw e;
     }
   }
@@ -186,14 +186,14 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
       out.flush();
       delivery.reached(stream.offset());
     } catch (TargetNode.OutOfRoomException e) {
-      refusal = e;
+      fatalError = e;
       throw e;
-    } catch (CancellationException over) {
-      throw over;
+    } catch (CancellationException cancelled) {
+      throw cancelled;
     } catch (IOException | RuntimeException e) {
       // It is unknown how much was applied, so start over with a full sync.
       hasBase = false;
-      link.breakOff(String.valueOf(e.getMessage()));
+      link.disconnect(String.valueOf(e.getMessage()));
     } finally {
       done.run();
     }

@@ -68,7 +68,7 @@ final class SourceQuestions implements AutoCloseable {
 
   private long offsetFromInfo() throws IOException {
     kind = Kind.STOCK;
-    String info = connection.askForText(INFO_BYTES_MAX, "INFO", "replication");
+    String info = connection.requestText(INFO_BYTES_MAX, "INFO", "replication");
     Matcher found = OFFSET.matcher(info == null ? "" : info);
     if (!found.find()) {
       throw new IOException(
@@ -85,7 +85,7 @@ final class SourceQuestions implements AutoCloseable {
     if (kind == Kind.STOCK) {
       return OptionalLong.empty();
     }
-    String reply = connection.ask(request);
+    String reply = connection.request(request);
     if (reply.matches(":\\d{1,18}")) {
       return OptionalLong.of(Long.parseLong(reply.substring(1)));
     }
@@ -105,7 +105,7 @@ final class SourceQuestions implements AutoCloseable {
     if (offset.isPresent()) {
       return offset.getAsLong();
     }
-    String reply = connection.ask("CLIENT", "PAUSE", Long.toString(millis), "WRITE");
+    String reply = connection.request("CLIENT", "PAUSE", Long.toString(millis), "WRITE");
     if (!reply.startsWith("+")) {
       throw new IOException("the source refused CLIENT PAUSE: " + reply);
     }
@@ -145,18 +145,18 @@ final class SourceQuestions implements AutoCloseable {
    * Whether the error reply shows that the server lacks the command or expects different arguments,
    * as stock servers do.
    */
-  private static boolean isUnknown(String answer) {
-    return answer.matches("(?i)-ERR (unknown|syntax|wrong number).*");
+  private static boolean isUnknown(String reply) {
+    return reply.matches("(?i)-ERR (unknown|syntax|wrong number).*");
   }
 
   private String[] hold(long millis) {
-    List<String> words = new ArrayList<>(List.of("CLUSTER", "MIGRATION", "HOLD"));
-    words.add(Long.toString(millis));
+    List<String> arguments = new ArrayList<>(List.of("CLUSTER", "MIGRATION", "HOLD"));
+    arguments.add(Long.toString(millis));
     for (SlotRange range : SlotRange.of(slots)) {
-      words.add(Integer.toString(range.first()));
-      words.add(Integer.toString(range.last()));
+      arguments.add(Integer.toString(range.first()));
+      arguments.add(Integer.toString(range.last()));
     }
-    return words.toArray(String[]::new);
+    return arguments.toArray(String[]::new);
   }
 
   /**

@@ -27,15 +27,15 @@ enum Stage {
   FAILED("failed"),
   CANCELED("canceled");
 
-  private final String word;
+  private final String label;
 
-  Stage(String word) {
-    this.word = word;
+  Stage(String label) {
+    this.label = label;
   }
 
   /** The name shown by CLUSTER MIGRATION STATUS. */
-  String word() {
-    return word;
+  String label() {
+    return label;
   }
 
   /** Whether this is a terminal stage. */

@@ -38,7 +38,7 @@ final class StreamFilter implements AutoCloseable {
   private final BitSet slots;
   private final SlotFinder finder;
   private final CommandWriter out;
-  private final Runnable whenEmptied;
+  private final Runnable onFlush;
   private final StreamDecoder decoder;
   private final StreamDecoder.Target take = this::take;
   private final RequestBuffer unit = new RequestBuffer(UNIT_BYTES);
@@ -50,18 +50,18 @@ final class StreamFilter implements AutoCloseable {
   /**
    * Creates a filter for the given slots; call {@link #begin} next.
    *
-   * @param whenEmptied deletes the local keys of the slots when the source is flushed
+   * @param onFlush deletes the local keys of the slots when the source is flushed
    */
   StreamFilter(
       BitSet slots,
       SlotFinder finder,
       CommandLookup lookup,
       CommandWriter out,
-      Runnable whenEmptied) {
+      Runnable onFlush) {
     this.slots = slots;
     this.finder = finder;
     this.out = out;
-    this.whenEmptied = whenEmptied;
+    this.onFlush = onFlush;
     this.decoder = new StreamDecoder(lookup);
   }
 
@@ -85,7 +85,7 @@ final class StreamFilter implements AutoCloseable {
    * @throws IOException if they are malformed, or a command cannot be assigned to a slot
    */
   void take(byte[] bytes, int length) throws IOException {
-    decoder.take(bytes, 0, length, take);
+    decoder.decode(bytes, 0, length, take);
   }
 
   private void take(Request request) throws IOException {
@@ -131,7 +131,7 @@ final class StreamFilter implements AutoCloseable {
     } else if (request.is(0, FLUSHALL) || request.is(0, FLUSHDB)) {
       unit.clear();
       out.flush();
-      whenEmptied.run();
+      onFlush.run();
     } else if (request.is(0, SELECT)) {
       if (!request.is(1, ZERO)) {
         throw new IOException("the source has keys in database " + request.text(1));

@@ -41,9 +41,9 @@ final class TargetNode {
 
   // Executor thread only. In order: the source's RDB and all later writes were applied; this node
   // has announced that it owns the slots; the migration has ended.
-  private boolean whole;
+  private boolean complete;
   private boolean claimed;
-  private boolean over;
+  private boolean ended;
 
   /**
    * Creates the target of one migration.
@@ -78,10 +78,10 @@ final class TargetNode {
   }
 
   /** Runs a query on the executor and waits for the result. */
-  <T> T ask(Supplier<T> question) {
-    return executor.ask(() -> {
+  <T> T ask(Supplier<T> query) {
+    return executor.query(() -> {
       requireActive();
-      return question.get();
+      return query.get();
     });
   }
 
@@ -95,7 +95,7 @@ final class TargetNode {
 
   /** Ends the migration and rejects any further work for it. Executor thread. */
   void end() {
-    over = true;
+    ended = true;
   }
 
   /**
@@ -126,7 +126,7 @@ final class TargetNode {
   }
 
   private static boolean isReachable(Node node) {
-    return node.address().port() != 0 && !node.isOutOfOrder();
+    return node.address().port() != 0 && !node.isFailing();
   }
 
   private static ReplicaOf address(Node node, Config config) {
@@ -144,7 +144,7 @@ final class TargetNode {
    * paused. Executor thread.
    */
   boolean hasRoom() {
-    return over || (server.replication().hasRoom() && !server.clients().pauses().holdsWrites());
+    return ended || (server.replication().hasRoom() && !server.clients().pauses().holdsWrites());
   }
 
   /**
@@ -153,13 +153,13 @@ final class TargetNode {
    * @throws CancellationException once this node has taken over the slots. The source then deletes
    *     the migrated keys, and those deletions must not be applied here.
    */
-  void run(RequestBuffer portion) {
+  void run(RequestBuffer batch) {
     requireActive();
     requireUnclaimed();
     requireMemory();
-    String failed = server.commands().runOfMaster(portion, sourceDialect);
+    String failed = server.commands().runMigrated(batch, sourceDialect);
     if (failed != null) {
-      whole = false;
+      complete = false;
       throw new IllegalStateException("this node cannot apply what the source sent: " + failed);
     }
   }
@@ -171,7 +171,7 @@ final class TargetNode {
   }
 
   private void requireActive() {
-    if (over) {
+    if (ended) {
       throw new CancellationException("the migration has ended");
     }
   }
@@ -181,7 +181,7 @@ final class TargetNode {
     if (limit != 0
         && server.keyspace().usedBytes() > limit
         && server.keyspace().evictionPolicy() == EvictionPolicy.NOEVICTION) {
-      whole = false;
+      complete = false;
       throw new OutOfRoomException();
     }
   }
@@ -200,8 +200,8 @@ final class TargetNode {
     int[] filled =
         ask(() -> {
           requireUnclaimed();
-          whole = false;
-          copies.keep(slots);
+          complete = false;
+          copies.mark(slots);
           return slots.stream().filter(slot -> server.keyspace().slots().keys(slot) > 0).toArray();
         });
     boolean[] more = new boolean[1];
@@ -211,17 +211,17 @@ final class TargetNode {
         runSlice(() -> more[0] = copies.deleteSome(slot));
       } while (more[0]);
     }
-    runSlice(() -> copies.keep(slots));
+    runSlice(() -> copies.mark(slots));
   }
 
   /** Records that the slots have been loaded from the source's RDB. */
-  void hasBase() {
-    boolean _ = ask(() -> whole = true);
+  void markBaseLoaded() {
+    boolean _ = ask(() -> complete = true);
   }
 
   /** Whether a client has flushed this node, deleting the imported keys. */
   boolean wasFlushed(BitSet slots) {
-    return ask(() -> whole && !copies.areMarked(slots));
+    return ask(() -> complete && !copies.areMarked(slots));
   }
 
   /**
@@ -279,12 +279,12 @@ final class TargetNode {
    * Sends REPLCONF GETACK to this node's replicas, and returns the offset to wait for. That is the
    * offset before the GETACK, because a stock replica's ACK excludes the GETACK itself.
    */
-  long askReplicas() {
+  long requestAcks() {
     return ask(() -> {
       long written = server.replication().offset();
       if (!cluster.nodes().self().replicas().isEmpty()
           && !server.clients().pauses().holdsWrites()) {
-        long _ = server.replication().askForAcknowledgements();
+        long _ = server.replication().requestAcks();
       }
       return written;
     });
@@ -311,7 +311,7 @@ final class TargetNode {
   @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {
       Node source = cluster.nodes().find(from.id());
-      if (source == null || !whole || !copies.areMarked(slots)) {
+      if (source == null || !complete || !copies.areMarked(slots)) {
         return null;
       }
       CompletableFuture<Outcome> decided = new CompletableFuture<>();
@@ -323,14 +323,14 @@ final class TargetNode {
                   source,
                   copiedOffset,
                   outcome -> {
-                    whole = false;
+                    complete = false;
                     claimed = outcome == Outcome.OWNED;
                     if (claimed) {
-                      copies.end(slots);
+                      copies.unmark(slots);
                     }
                     decided.complete(outcome);
                   });
-      cluster.settle();
+      cluster.updateAndSave();
       return claimed ? decided : null;
     });
   }

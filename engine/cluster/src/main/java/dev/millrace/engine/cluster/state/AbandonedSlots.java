@@ -8,7 +8,7 @@ import java.util.BitSet;
  * usually running with an old nodes.conf, and clients would be caught in a redirect loop.
  */
 final class AbandonedSlots {
-  private static final long PATIENCE_MILLIS_LEAST = 2_000;
+  private static final long GRACE_MILLIS_MIN = 2_000;
 
   private final Nodes nodes;
   private final SlotTable slots;
@@ -16,11 +16,11 @@ final class AbandonedSlots {
 
   /**
    * The slots that are suspected of being abandoned: their owners have not claimed them since
-   * {@link #doubtedMillis}.
+   * {@link #suspectedMillis}.
    */
-  private final BitSet doubted = new BitSet();
+  private final BitSet suspected = new BitSet();
 
-  private long doubtedMillis;
+  private long suspectedMillis;
 
   AbandonedSlots(Nodes nodes, SlotTable slots) {
     this.nodes = nodes;
@@ -31,17 +31,17 @@ final class AbandonedSlots {
   void check(long nowMillis, long timeoutMillis) {
     BitSet disowned = disowned();
     abandoned.and(disowned);
-    doubted.and(disowned);
-    if (!doubted.isEmpty()
-        && nowMillis - doubtedMillis > Math.max(PATIENCE_MILLIS_LEAST, timeoutMillis)
+    suspected.and(disowned);
+    if (!suspected.isEmpty()
+        && nowMillis - suspectedMillis > Math.max(GRACE_MILLIS_MIN, timeoutMillis)
         && nodes.all().stream().noneMatch(this::mayHaveClaimedUnheard)) {
-      abandoned.or(doubted);
-      doubted.clear();
+      abandoned.or(suspected);
+      suspected.clear();
     }
-    if (doubted.isEmpty()) {
-      doubted.or(disowned);
-      doubted.andNot(abandoned);
-      doubtedMillis = nowMillis;
+    if (suspected.isEmpty()) {
+      suspected.or(disowned);
+      suspected.andNot(abandoned);
+      suspectedMillis = nowMillis;
     }
   }
 
@@ -52,7 +52,7 @@ final class AbandonedSlots {
       // Leave out slots in the IMPORTING state, which can look abandoned when they are not. For
       // such a slot, this node accepts claims only from the migration source, so it would not
       // notice a new owner.
-      disowned.set(slot, slots.comingFrom(slot) == null);
+      disowned.set(slot, slots.importingFrom(slot) == null);
     }
     for (Node node : nodes.all()) {
       if (node.deniesPromotion) {
@@ -66,7 +66,7 @@ final class AbandonedSlots {
     return node != nodes.self()
         && node.isMaster()
         && !node.hasFailed()
-        && node.heardMillis < doubtedMillis;
+        && node.dataReceivedMillis < suspectedMillis;
   }
 
   boolean contains(int slot) {

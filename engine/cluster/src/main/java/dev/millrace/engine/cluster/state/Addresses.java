@@ -32,14 +32,14 @@ final class Addresses {
   /** Returns the sender's announced address, using the link's remote IP if no IP is announced. */
   static Address ofSender(Link link, Header header) {
     Address announced = header.address();
-    return announced.ip().isEmpty() ? announced.at(link.peerIp()) : announced;
+    return announced.ip().isEmpty() ? announced.withIp(link.peerIp()) : announced;
   }
 
   /**
    * Learns this node's own IP address from the link on which a PING or MEET arrived. If the host
    * has several addresses, uses the address that most peers connect to.
    */
-  void reachedBy(Link link, PacketType type) {
+  void learnOwnIp(Link link, PacketType type) {
     Node self = known.self();
     String ip = link.ownIp();
     String current = self.address().ip();
@@ -48,30 +48,30 @@ final class Addresses {
     }
     if (type == PacketType.MEET || current.isEmpty() || linksTo(ip) > linksTo(current)) {
       LOG.info("IP address for this node updated to {}", ip);
-      self.address(self.address().at(ip));
+      self.address(self.address().withIp(ip));
       durable.changed();
     }
   }
 
   private long linksTo(String ownIp) {
     return known.nodes.all().stream()
-        .map(Node::from)
+        .map(Node::inbound)
         .filter(link -> link != null && link.ownIp().equals(ownIp))
         .count();
   }
 
   /** Updates a node's address from a packet that it sent. */
-  void heard(Node node, Link link, Header header) {
-    Address where = ofSender(link, header);
-    if (link != node.to() && !where.ip().isEmpty() && !where.equals(node.address())) {
-      moved(node, where);
+  void updateFromPacket(Node node, Link link, Header header) {
+    Address address = ofSender(link, header);
+    if (link != node.outbound() && !address.ip().isEmpty() && !address.equals(node.address())) {
+      moved(node, address);
     }
   }
 
   /** Updates an unreachable node's address from the gossip of a peer that can reach it. */
-  void told(Node node, Gossip gossip) {
+  void updateFromGossip(Node node, Gossip gossip) {
     // Ignore gossip that repeats the node's old address, which may now belong to a different node.
-    if ((node.isOutOfOrder() || !node.hasAddress())
+    if ((node.isFailing() || !node.hasAddress())
         && !gossip.flags().contains(NodeFlag.NO_ADDRESS)
         && !gossip.address().equals(node.lastAddress())) {
       moved(node, gossip.address());
@@ -79,23 +79,23 @@ final class Addresses {
   }
 
   /** Marks a node as having no address, because a different node replied there. */
-  void taken(Node node, String byId) {
+  void markDisplaced(Node node, String byId) {
     LOG.warn("Node {} is no longer at its address: node {} replied instead", node, byId);
     node.set(NodeFlag.NO_ADDRESS, true);
     node.displacedMillis = world.now();
     durable.changed();
   }
 
-  private void moved(Node node, Address where) {
-    node.address(where);
+  private void moved(Node node, Address address) {
+    node.address(address);
     node.set(NodeFlag.NO_ADDRESS, false);
     LOG.info("Address updated for node {}", node);
-    Link old = node.to();
+    Link old = node.outbound();
     if (old != null) {
       old.close();
     }
     if (known.self().master() == node) {
-      host.follow(where);
+      host.follow(address);
     }
     durable.changed();
   }

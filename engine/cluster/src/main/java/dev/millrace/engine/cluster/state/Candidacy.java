@@ -21,7 +21,7 @@ final class Candidacy {
 
   private static final int DELAY_MILLIS_RANDOM = 500;
   private static final long DELAY_MILLIS_RANK = 1_000;
-  private static final long LIMIT_MILLIS_LEAST = 2_000;
+  private static final long LIMIT_MILLIS_MIN = 2_000;
   private static final int LIMIT_TIMEOUTS = 2;
   private static final int RETRY_LIMITS = 2;
   private static final long LOG_AGAIN_MILLIS = 60_000;
@@ -69,7 +69,7 @@ final class Candidacy {
   }
 
   /** Counts a master's vote. */
-  void votedBy(Node master, long currentEpoch) {
+  void onVote(Node master, long currentEpoch) {
     if (stage == Stage.ASKED && master.isMaster() && master.hasSlots() && currentEpoch >= epoch) {
       voters.add(master);
       advance();
@@ -77,7 +77,7 @@ final class Candidacy {
   }
 
   /** Clears the retry delay, so that an earlier election does not hold up a manual failover. */
-  void forget() {
+  void clearRetryDelay() {
     startMillis = NEVER;
   }
 
@@ -96,13 +96,13 @@ final class Candidacy {
       return;
     }
     pauseMasterThatLostData(master);
-    long limit = Math.max(LIMIT_MILLIS_LEAST, LIMIT_TIMEOUTS * settings.nodeTimeout());
+    long limit = Math.max(LIMIT_MILLIS_MIN, LIMIT_TIMEOUTS * settings.nodeTimeout());
     long age = world.now() - startMillis;
     if (age > RETRY_LIMITS * limit) {
       begin();
       age = world.now() - startMillis;
     }
-    if (stage == Stage.WAITING && !handover.isWanted()) {
+    if (stage == Stage.WAITING && !handover.isRequested()) {
       updateRank();
       age = world.now() - startMillis;
     }
@@ -133,10 +133,10 @@ final class Candidacy {
    * master, which would discard any write accepted during the election.
    */
   private void pauseMasterThatLostData(Node master) {
-    Link link = master.to();
+    Link link = master.outbound();
     // Wait for the master's first reply, because the check for lost data needs the master's current
     // config epoch.
-    if (link != null && link.answers > 0 && known.masterData.shouldPauseMaster()) {
+    if (link != null && link.pongsReceived > 0 && known.masterData.shouldPauseMaster()) {
       sender.askForHandover(master);
     }
   }
@@ -150,7 +150,7 @@ final class Candidacy {
     long factor = settings.replicaValidityFactor();
     // Detecting the master's failure takes one node timeout. That time does not count towards the
     // limit, so it is subtracted from the age below.
-    long age = Math.max(host.silenceOfMaster(), host.ageOfData());
+    long age = Math.max(host.masterIdleMillis(), host.ageOfData());
     long limit = settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
     if (factor == 0 || age - settings.nodeTimeout() <= limit) {
       return true;
@@ -168,7 +168,7 @@ final class Candidacy {
     voters.clear();
     startMillis = world.now();
     rank = 0;
-    if (!handover.isWanted()) {
+    if (!handover.isRequested()) {
       rank = rank();
       startMillis += DELAY_MILLIS + world.random(DELAY_MILLIS_RANDOM) + rank * DELAY_MILLIS_RANK;
       LOG.info(
@@ -177,7 +177,7 @@ final class Candidacy {
           rank,
           host.offset());
       // Announce this replica's offset to its siblings.
-      sender.tellShard();
+      sender.broadcastPongToShard();
     }
   }
 
@@ -197,7 +197,7 @@ final class Candidacy {
     long own = host.offset();
     int better = 0;
     for (Node sibling : self.shard().replicas()) {
-      if (sibling != self && !sibling.refusesToReplace() && sibling.offset() > own) {
+      if (sibling != self && !sibling.cannotFailOver() && sibling.offset() > own) {
         better++;
       }
     }
@@ -213,15 +213,15 @@ final class Candidacy {
     needed = known.majority();
     stage = Stage.ASKED;
     LOG.info("Starting a failover election for epoch {}", epoch);
-    durable.promised();
-    sender.askForVotes(handover.isWanted() || known.masterData.mustReplaceMaster());
+    durable.saveBeforeSending();
+    sender.askForVotes(handover.isRequested() || known.masterData.mustReplaceMaster());
   }
 
   private void win() {
     LOG.info("Failover election won: {} of {} masters voted", voters.size(), known.size);
     Node self = known.self();
     self.configEpoch = Math.max(self.configEpoch, epoch);
-    forget();
+    clearRetryDelay();
     roles.replaceMaster();
   }
 }

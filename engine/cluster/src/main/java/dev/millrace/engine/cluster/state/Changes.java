@@ -92,7 +92,7 @@ public final class Changes {
   }
 
   private static boolean isPort(long port) {
-    return port > 0 && port <= Address.PORT_MOST;
+    return port > 0 && port <= Address.PORT_MAX;
   }
 
   /** Forgets a node and ignores gossip about it for {@code cluster-blacklist-ttl}. */
@@ -131,7 +131,7 @@ public final class Changes {
   }
 
   /** Starts a manual failover to this replica. */
-  public void failover(Failover how) {
+  public void failover(Failover mode) {
     Node self = known.self();
     Node master = self.master();
     if (self.isMaster()) {
@@ -140,17 +140,17 @@ public final class Changes {
     if (master == null) {
       throw refused("I'm a replica but my master is unknown to me");
     }
-    if (how == Failover.AGREED && (master.hasFailed() || master.to() == null)) {
+    if (mode == Failover.AGREED && (master.hasFailed() || master.outbound() == null)) {
       throw refused("Master is down or failed, please use CLUSTER FAILOVER FORCE");
     }
-    if (how != Failover.TAKEN && !host.mayBePromoted()) {
+    if (mode != Failover.TAKEN && !host.mayBePromoted()) {
       throw refused(
           "This replica cannot serve all of its master's data: replication is stuck (see INFO replication), a full sync is incomplete, or there are keys outside database 0. CLUSTER FAILOVER TAKEOVER promotes it anyway");
     }
-    if (how != Failover.TAKEN && known.masterData.hasOrphanedKeys()) {
+    if (mode != Failover.TAKEN && known.masterData.hasOrphanedKeys()) {
       throw refused(known.masterData.fault());
     }
-    String obstacle = how == Failover.AGREED ? host.handoverObstacle() : null;
+    String obstacle = mode == Failover.AGREED ? host.handoverObstacle() : null;
     if (obstacle != null) {
       String refusal =
           "This replica is not ready to replace its master: "
@@ -159,9 +159,9 @@ public final class Changes {
       LOG.warn("Manual failover refused. {}", refusal);
       throw refused(refusal);
     }
-    LOG.info("Manual failover user request accepted: {}", how);
-    candidacy.forget();
-    switch (how) {
+    LOG.info("Manual failover user request accepted: {}", mode);
+    candidacy.clearRetryDelay();
+    switch (mode) {
       case AGREED -> handover.begin(master);
       case FORCED -> handover.force();
       case TAKEN -> {
@@ -176,7 +176,7 @@ public final class Changes {
    * Takes over the slots of the given master without an election. This node must be a master
    * without slots, and must already have the other master's keys.
    */
-  public void succeed(Node former) {
+  public void takeOverFrom(Node former) {
     roles.follow(former);
     failover(Failover.TAKEN);
   }
@@ -188,12 +188,12 @@ public final class Changes {
       throw refused("CLUSTER RESET can't be called with master nodes containing keys");
     }
     if (self.isReplica()) {
-      roles.isMaster(self);
+      roles.markMaster(self);
       self.shardId(RandomId.next(world));
       host.promote();
       host.flush();
     }
-    known.slots.endMoves();
+    known.slots.clearMigrations();
     handover.end();
     for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
       known.slots.free(slot);
@@ -212,7 +212,7 @@ public final class Changes {
       known.nodes.rename(self, RandomId.next(world));
       LOG.info("Node hard reset, now I'm {}", self.id());
     }
-    durable.promised();
+    durable.saveBeforeSending();
   }
 
   /** Saves nodes.conf, then calls {@code then} with null on success or with the error. */

@@ -35,7 +35,7 @@ final class Claims {
   /**
    * Updates slot ownership after a master announces its complete set of slots and its config epoch.
    */
-  void heard(Node master, long epoch, BitSet claimed) {
+  void onClaim(Node master, long epoch, BitSet claimed) {
     Node self = known.self();
     if (master == self || claimed.equals(master.slots)) {
       return;
@@ -51,7 +51,7 @@ final class Claims {
       Node owner = slots.owner(slot);
       if (owner == master) {
         slots.claimed(slot, true);
-      } else if ((slots.comingFrom(slot) == null || slots.comingFrom(slot) == master)
+      } else if ((slots.importingFrom(slot) == null || slots.importingFrom(slot) == master)
           && (owner == null || !slots.isClaimed(slot) || owner.configEpoch < epoch)) {
         if (owner == self) {
           lost.set(slot);
@@ -59,14 +59,14 @@ final class Claims {
         if (owner == ours) {
           taken.set(slot);
         }
-        slots.give(slot, master);
-        durable.promised();
+        slots.assign(slot, master);
+        durable.saveBeforeSending();
       }
     }
-    BitSet kept = (BitSet) master.slots.clone();
-    kept.andNot(claimed);
-    kept.stream().forEach(slot -> slots.claimed(slot, false));
-    settle(master, claimed, taken, lost);
+    BitSet unclaimed = (BitSet) master.slots.clone();
+    unclaimed.andNot(claimed);
+    unclaimed.stream().forEach(slot -> slots.claimed(slot, false));
+    onSlotsTaken(master, claimed, taken, lost);
   }
 
   /**
@@ -80,9 +80,9 @@ final class Claims {
     }
     BitSet lost = (BitSet) self.slots.clone();
     lost.and(claimed);
-    lost.stream().forEach(slot -> known.slots.give(slot, successor));
-    durable.promised();
-    settle(successor, claimed, lost, lost);
+    lost.stream().forEach(slot -> known.slots.assign(slot, successor));
+    durable.saveBeforeSending();
+    onSlotsTaken(successor, claimed, lost, lost);
   }
 
   /**
@@ -90,7 +90,7 @@ final class Claims {
    * this node becomes its replica. Otherwise this node drops the keys of the slots that it has
    * lost.
    */
-  private void settle(Node master, BitSet claimed, BitSet taken, BitSet lost) {
+  private void onSlotsTaken(Node master, BitSet claimed, BitSet taken, BitSet lost) {
     boolean replaced =
         !taken.isEmpty()
             && !known.self().shard().hasSlots()
@@ -105,15 +105,15 @@ final class Claims {
   }
 
   /** Sends UPDATE to a node that claims slots which others own under a greater epoch. */
-  void correct(Node mistaken, long epoch, BitSet claimed) {
+  void sendUpdates(Node staleNode, long epoch, BitSet claimed) {
     Set<Node> owners = new LinkedHashSet<>();
     for (int slot = claimed.nextSetBit(0); slot >= 0; slot = claimed.nextSetBit(slot + 1)) {
       Node owner = known.slots.claimant(slot, epoch);
-      if (owner != null && owner != mistaken) {
+      if (owner != null && owner != staleNode) {
         owners.add(owner);
       }
     }
-    owners.forEach(owner -> sender.correct(mistaken, owner));
+    owners.forEach(owner -> sender.sendUpdate(staleNode, owner));
   }
 
   /**
@@ -128,18 +128,18 @@ final class Claims {
     }
     for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
       Node owner = known.slots.owner(slot);
-      if (owner == self || known.slots.comingFrom(slot) != null || host.keys(slot) == 0) {
+      if (owner == self || known.slots.importingFrom(slot) != null || host.keys(slot) == 0) {
         continue;
       }
       if (owner == null) {
         LOG.warn("I have keys for unassigned slot {}. Taking responsibility for it", slot);
-        known.slots.give(slot, self);
+        known.slots.assign(slot, self);
       } else {
         LOG.warn(
             "I have keys for slot {}, but the slot is assigned to {}. Setting it to importing state",
             slot,
             owner);
-        known.slots.take(slot, owner);
+        known.slots.setImporting(slot, owner);
       }
       durable.changed();
     }

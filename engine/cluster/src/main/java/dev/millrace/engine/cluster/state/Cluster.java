@@ -67,7 +67,7 @@ public final class Cluster {
             host,
             settings,
             known,
-            new PacketHandler.Deciders(
+            new PacketHandler.Handlers(
                 failures, roles, claims, votes, candidacy, handover, echoes, collision),
             sender,
             durable);
@@ -101,13 +101,13 @@ public final class Cluster {
     known.nodes.self(self);
     known.nodes.add(self);
     LOG.info("No cluster configuration found, I'm {}", self.id());
-    durable.promised();
+    durable.saveBeforeSending();
   }
 
   /** Called once the dataset is loaded; the node then takes part in the cluster. */
   public void dataLoaded() {
     claims.compareWithKeys();
-    settle();
+    updateAndSave();
   }
 
   /** Called ten times a second. */
@@ -119,12 +119,12 @@ public final class Cluster {
     handoffs.tick();
     probes.next();
     condition.tick();
-    settle();
+    updateAndSave();
   }
 
   /** Refreshes the address, flags and profile that this node announces. */
   public void settingsChanged() {
-    rounds.lookAtSelf();
+    rounds.updateSelf();
   }
 
   /** Creates the link for an inbound connection. */
@@ -138,14 +138,14 @@ public final class Cluster {
     if (link.isClosed() || node == null) {
       return;
     }
-    long asked = node.pingSentMillis;
-    sender.ask(link, node.is(NodeFlag.TO_MEET) ? PacketType.MEET : PacketType.PING);
-    if (asked != 0) {
+    long pingSent = node.pingSentMillis;
+    sender.ping(link, node.is(NodeFlag.TO_MEET) ? PacketType.MEET : PacketType.PING);
+    if (pingSent != 0) {
       // A reconnect must not restart the timeout of a pending PING.
-      node.pingSentMillis = asked;
+      node.pingSentMillis = pingSent;
     }
     node.set(NodeFlag.TO_MEET, false);
-    settle();
+    updateAndSave();
   }
 
   /** Called when a connection is lost or could not be established. */
@@ -156,14 +156,14 @@ public final class Cluster {
   /** Processes an incoming packet. */
   public void received(Link link, Packet packet) {
     if (probes.owns(link)) {
-      probes.answered(link, packet.header().sender());
+      probes.onReply(link, packet.header().sender());
     } else if (packet.type() == PacketType.HANDOVER && handoffs.isActive()) {
       handoffs.postpone(() -> received(link, packet));
     } else if (!link.isClosed() && packet.type() != droppedType) {
       traffic.received(packet.type());
-      packetHandler.take(link, packet);
-      handoffs.heard(packet.header());
-      settle();
+      packetHandler.handle(link, packet);
+      handoffs.onPacket(packet.header());
+      updateAndSave();
     }
   }
 
@@ -178,8 +178,8 @@ public final class Cluster {
       return true;
     }
     switch (packet.type()) {
-      case PING -> sender.answer(link);
-      case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.take(link, packet);
+      case PING -> sender.pong(link);
+      case PUBLISH, PUBLISH_TO_SHARD -> packetHandler.handle(link, packet);
       // Ignore a manual failover request. Replying now would report an offset that does not include
       // the script's writes. Replying after the script would be too late, because the replica times
       // out.
@@ -193,15 +193,15 @@ public final class Cluster {
   }
 
   /** Drops incoming packets of this type, or none if null. For tests. */
-  public void passOver(@Nullable PacketType type) {
+  public void dropPackets(@Nullable PacketType type) {
     droppedType = type;
   }
 
   /** Re-evaluates the cluster state and saves nodes.conf if anything has changed. */
-  public void settle() {
+  public void updateAndSave() {
     if (changesSeen != durable.changes()) {
       changesSeen = durable.changes();
-      condition.look();
+      condition.evaluate();
     }
     durable.run();
   }
@@ -225,7 +225,7 @@ public final class Cluster {
 
   /**
    * Returns the handler that transfers slot ownership at the end of an atomic migration. Call
-   * {@link #settle} after using it.
+   * {@link #updateAndSave} after using it.
    */
   public Handoffs handoffs() {
     return handoffs;
@@ -252,7 +252,7 @@ public final class Cluster {
     return traffic;
   }
 
-  /** Configuration changes requested by users. Call {@link #settle} after making one. */
+  /** Configuration changes requested by users. Call {@link #updateAndSave} after making one. */
   public Changes changes() {
     return changes;
   }
@@ -296,12 +296,12 @@ public final class Cluster {
    * <p>The callback also runs if the master loses its role or changes its config epoch. So the
    * callback must check who owns the slots now.
    */
-  public void whenCertain(Node owner, Runnable then) {
-    witnesses.ask(owner, then);
+  public void whenOwnershipConfirmed(Node owner, Runnable then) {
+    witnesses.whenConfirmed(owner, then);
   }
 
   /** The number of failure reports about a node. */
-  public int accusers(Node node) {
-    return failures.accusers(node);
+  public int failureReports(Node node) {
+    return failures.failureReports(node);
   }
 }

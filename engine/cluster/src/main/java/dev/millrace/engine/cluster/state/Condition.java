@@ -14,8 +14,8 @@ import org.slf4j.LoggerFactory;
 final class Condition {
   private static final Logger LOG = LoggerFactory.getLogger(Condition.class);
   private static final long AFTER_START_MILLIS = 2_000;
-  private static final long AFTER_PARTITION_MILLIS_LEAST = 500;
-  private static final long AFTER_PARTITION_MILLIS_MOST = 5_000;
+  private static final long AFTER_PARTITION_MILLIS_MIN = 500;
+  private static final long AFTER_PARTITION_MILLIS_MAX = 5_000;
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private enum State {
@@ -60,7 +60,7 @@ final class Condition {
       LOG.warn("{}", found);
     }
     if (isNew || !isOk()) {
-      look();
+      evaluate();
     }
   }
 
@@ -70,7 +70,7 @@ final class Condition {
 
   private String coverageFault() {
     for (Node node : known.nodes.all()) {
-      if (node.hasSlots() && !node.hasAddress() && node.isOutOfOrder()) {
+      if (node.hasSlots() && !node.hasAddress() && node.isFailing()) {
         return "Another node has the address of master "
             + node.id()
             + ". Unless it returns or a replica takes over, run CLUSTER FAILOVER TAKEOVER on a"
@@ -87,7 +87,7 @@ final class Condition {
   }
 
   /** Re-evaluates the cluster state. */
-  void look() {
+  void evaluate() {
     long now = world.now();
     if (firstCheckMillis == NEVER) {
       firstCheckMillis = now;
@@ -101,24 +101,24 @@ final class Condition {
     if (master && !isOk() && now - firstCheckMillis < AFTER_START_MILLIS) {
       return;
     }
-    boolean better =
+    boolean ok =
         majority && ownFault().isEmpty() && (!settings.requireFullCoverage() || isCovered());
-    if (better == isOk()) {
+    if (ok == isOk()) {
       return;
     }
     long wait =
         Math.clamp(
-            settings.nodeTimeout(), AFTER_PARTITION_MILLIS_LEAST, AFTER_PARTITION_MILLIS_MOST);
-    if (better && master && now - inMinorityMillis < wait) {
+            settings.nodeTimeout(), AFTER_PARTITION_MILLIS_MIN, AFTER_PARTITION_MILLIS_MAX);
+    if (ok && master && now - inMinorityMillis < wait) {
       return;
     }
-    LOG.info("Cluster state changed: {}", better ? "ok" : "fail");
-    enter(better ? State.OK : State.DOWN);
+    LOG.info("Cluster state changed: {}", ok ? "ok" : "fail");
+    enter(ok ? State.OK : State.DOWN);
   }
 
   private void enter(State next) {
     state = next;
-    known.slots.inOrder(isOk());
+    known.slots.clusterOk(isOk());
     sender.ok(isOk());
   }
 

@@ -27,7 +27,7 @@ final class DurableState {
   private final StateFileWriter writer;
   private List<Runnable> held = new ArrayList<>();
   private long heldBytes;
-  private long lastPromise;
+  private long lastRequiredChange;
 
   /** {@code content} supplies the text to save. */
   DurableState(World world, Supplier<String> content) {
@@ -47,16 +47,16 @@ final class DurableState {
   }
 
   /** Records a change that must be on disk before any other node learns of it. */
-  void promised() {
-    lastPromise = writer.changed();
+  void saveBeforeSending() {
+    lastRequiredChange = writer.changed();
   }
 
   /**
-   * Runs an action once every change recorded by {@link #promised} is on disk. Use this for actions
+   * Runs an action once every change recorded by {@link #saveBeforeSending} is on disk. Use this for actions
    * that clients or other nodes can observe.
    */
-  void whenKept(Runnable action) {
-    if (writer.isSaved(lastPromise)) {
+  void whenSaved(Runnable action) {
+    if (writer.isSaved(lastRequiredChange)) {
       action.run();
     } else {
       held.add(action);
@@ -64,17 +64,17 @@ final class DurableState {
   }
 
   /**
-   * Sends a packet once every change recorded by {@link #promised} is on disk. If too much is
+   * Sends a packet once every change recorded by {@link #saveBeforeSending} is on disk. If too much is
    * already waiting, drops the packet and returns false.
    */
-  boolean sendWhenKept(Link link, byte[] packet, long bytesMax) {
-    if (!writer.isSaved(lastPromise)) {
+  boolean sendWhenSaved(Link link, byte[] packet, long bytesMax) {
+    if (!writer.isSaved(lastRequiredChange)) {
       if (held.size() >= HELD_MAX || heldBytes > bytesMax) {
         return false;
       }
       heldBytes += packet.length;
     }
-    whenKept(() -> link.send(packet));
+    whenSaved(() -> link.send(packet));
     return true;
   }
 
@@ -107,7 +107,7 @@ final class DurableState {
       LOG.error(
           "Cannot save the cluster config file; cluster messages are held until it is saved: {}",
           failure);
-    } else if (writer.isSaved(lastPromise)) {
+    } else if (writer.isSaved(lastRequiredChange)) {
       List<Runnable> due = held;
       held = new ArrayList<>();
       heldBytes = 0;

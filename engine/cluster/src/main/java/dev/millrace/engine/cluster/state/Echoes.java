@@ -14,19 +14,19 @@ final class Echoes {
   /** A pending confirmation: the node, the link and the sequence number of the PING. */
   private static final class Awaited {
     final Node node;
-    final Runnable tell;
+    final Runnable sendMessage;
     final Runnable then;
     @Nullable Link link;
-    long question;
+    long pingNumber;
 
-    Awaited(Node node, Runnable tell, Runnable then) {
+    Awaited(Node node, Runnable sendMessage, Runnable then) {
       this.node = node;
-      this.tell = tell;
+      this.sendMessage = sendMessage;
       this.then = then;
     }
 
     boolean isAnswered() {
-      return link != null && link.answers >= question;
+      return link != null && link.pongsReceived >= pingNumber;
     }
 
     boolean isLost() {
@@ -46,39 +46,39 @@ final class Echoes {
   /**
    * Sends a message to a node and runs a callback once the node has processed it.
    *
-   * @param tell the action that sends the message; it is repeated on a new link if the link breaks
+   * @param sendMessage the action that sends the message; it is repeated on a new link if the link breaks
    *     before the reply
    * @param then the callback; it is dropped if the node is removed from the cluster first
    */
-  void await(Node node, Runnable tell, Runnable then) {
-    Awaited one = new Awaited(node, tell, then);
-    awaited.add(one);
-    ask(one);
+  void await(Node node, Runnable sendMessage, Runnable then) {
+    Awaited pending = new Awaited(node, sendMessage, then);
+    awaited.add(pending);
+    send(pending);
   }
 
-  private void ask(Awaited one) {
-    Link link = one.node.to();
+  private void send(Awaited pending) {
+    Link link = pending.node.outbound();
     if (link != null) {
-      one.tell.run();
-      sender.ask(link, PacketType.PING);
-      one.link = link;
-      one.question = link.questions;
+      pending.sendMessage.run();
+      sender.ping(link, PacketType.PING);
+      pending.link = link;
+      pending.pingNumber = link.pingsSent;
     }
   }
 
   /** Called on each PONG; runs the callbacks of confirmed messages. */
-  void heard() {
+  void onPong() {
     List<Awaited> answered = awaited.stream().filter(Awaited::isAnswered).toList();
     if (!answered.isEmpty()) {
       awaited = new ArrayList<>(awaited);
       awaited.removeAll(answered);
-      answered.forEach(one -> one.then.run());
+      answered.forEach(pending -> pending.then.run());
     }
   }
 
   /** Resends the messages whose link was lost. */
   void advance() {
-    awaited.removeIf(one -> known.nodes.find(one.node.id()) != one.node);
-    awaited.stream().filter(Awaited::isLost).forEach(this::ask);
+    awaited.removeIf(pending -> known.nodes.find(pending.node.id()) != pending.node);
+    awaited.stream().filter(Awaited::isLost).forEach(this::send);
   }
 }

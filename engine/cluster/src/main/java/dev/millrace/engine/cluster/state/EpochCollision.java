@@ -36,8 +36,8 @@ final class EpochCollision {
   }
 
   /** Called when another master announces the same config epoch as this node. */
-  void heard(Node other) {
-    if (!mustYieldTo(other)) {
+  void onCollision(Node other) {
+    if (!mustResolveWith(other)) {
       return;
     }
     if (!known.self().hasSlots() || known.self().replicas().isEmpty()) {
@@ -53,7 +53,7 @@ final class EpochCollision {
     if (current == null) {
       return;
     }
-    if (!mustYieldTo(current.other) || current.other.configEpoch != known.self().configEpoch) {
+    if (!mustResolveWith(current.other) || current.other.configEpoch != known.self().configEpoch) {
       attempt = null;
     } else if (world.now() - current.startMillis > settings.nodeTimeout()) {
       // The check for a successor has taken too long: a failover may have happened since the first
@@ -65,11 +65,11 @@ final class EpochCollision {
       known
           .otherVoters()
           .forEach(master ->
-              (current.first.hasAnswered(master) ? current.second : current.first).ask(master));
+              (current.first.hasAnswered(master) ? current.second : current.first).ping(master));
     }
   }
 
-  private boolean mustYieldTo(Node other) {
+  private boolean mustResolveWith(Node other) {
     Node self = known.self();
     return self.isMaster()
         && other.isMaster()
@@ -95,6 +95,6 @@ final class EpochCollision {
         "configEpoch collision with node {}. configEpoch set to {}",
         other,
         known.self().configEpoch);
-    durable.promised();
+    durable.saveBeforeSending();
   }
 }

@@ -18,7 +18,7 @@ final class EpochReservation {
     this.known = known;
     masters = new RollCall(sender);
     claim = known.currentEpoch + 1;
-    known.heardOf(override(claim));
+    known.observeEpoch(override(claim));
   }
 
   /**
@@ -40,7 +40,7 @@ final class EpochReservation {
   /** Pings the masters that have not answered yet. */
   void announce() {
     if (!isGranted()) {
-      known.otherVoters().forEach(masters::ask);
+      known.otherVoters().forEach(masters::ping);
     }
   }
 

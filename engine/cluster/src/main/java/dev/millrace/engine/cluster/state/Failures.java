@@ -34,7 +34,7 @@ final class Failures {
 
   /** Marks a node that has timed out as PFAIL. */
   void suspect(Node node) {
-    if (!node.isOutOfOrder()) {
+    if (!node.isFailing()) {
       LOG.debug("Node {} possibly failing", node);
       node.set(NodeFlag.SUSPECTED, true);
       durable.changed();
@@ -57,45 +57,45 @@ final class Failures {
     }
     if (!node.is(NodeFlag.SUSPECTED)) {
       suspect(node);
-      sender.tellAll();
+      sender.broadcastPong();
       markFailedIfQuorum(node);
     } else if (millis > DISPLACED_MILLIS + settings.nodeTimeout()
         && known.countMasters() >= known.majority()) {
       LOG.info("Marking node {} as failing (it has no address)", node);
       failed(node);
-      sender.failed(node);
+      sender.broadcastFail(node);
     }
   }
 
   /** Records a master's failure report about a node. */
-  void accused(Node node, Node by) {
-    if (node.accusers.put(by, world.now()) == null) {
+  void addReport(Node node, Node by) {
+    if (node.failureReports.put(by, world.now()) == null) {
       LOG.debug("Node {} reported node {} as not reachable", by, node);
     }
     markFailedIfQuorum(node);
   }
 
   /** Removes a master's failure report about a node. */
-  void acquitted(Node node, Node by) {
-    node.accusers.remove(by);
+  void removeReport(Node node, Node by) {
+    node.failureReports.remove(by);
   }
 
   /** The number of unexpired failure reports about a node. */
-  int accusers(Node node) {
+  int failureReports(Node node) {
     long since = world.now() - VALID_TIMEOUTS * settings.nodeTimeout();
-    node.accusers.values().removeIf(when -> when < since);
-    return node.accusers.size();
+    node.failureReports.values().removeIf(when -> when < since);
+    return node.failureReports.size();
   }
 
   private void markFailedIfQuorum(Node node) {
     if (!node.is(NodeFlag.SUSPECTED)) {
       return;
     }
-    int against = accusers(node) + (known.self().isMaster() ? 1 : 0);
-    if (against >= known.majority()) {
+    int reports = failureReports(node) + (known.self().isMaster() ? 1 : 0);
+    if (reports >= known.majority()) {
       LOG.info("Marking node {} as failing (quorum reached)", node);
       failed(node);
-      sender.failed(node);
+      sender.broadcastFail(node);
     }
   }
 
@@ -112,7 +112,7 @@ final class Failures {
     if (node.is(NodeFlag.SUSPECTED)) {
       node.set(NodeFlag.SUSPECTED, false);
       durable.changed();
-    } else if (node.hasFailed() && mayReturn(node)) {
+    } else if (node.hasFailed() && mayClearFail(node)) {
       LOG.info("Clear FAIL state for node {}: it is reachable again", node);
       node.set(NodeFlag.FAILED, false);
       durable.changed();
@@ -120,7 +120,7 @@ final class Failures {
   }
 
   /** A master with slots stays FAIL for a while, because a replica may be about to replace it. */
-  private boolean mayReturn(Node node) {
+  private boolean mayClearFail(Node node) {
     return node.isReplica()
         || !node.hasSlots()
         || world.now() - node.failedMillis > VALID_TIMEOUTS * settings.nodeTimeout();

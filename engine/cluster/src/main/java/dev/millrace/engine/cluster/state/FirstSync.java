@@ -16,8 +16,8 @@ final class FirstSync {
 
   /** Called periodically while the replication link is up. */
   void check(Node master, long ownOffset) {
-    Link link = master.to();
-    if (link != null && link.answers > 0) {
+    Link link = master.outbound();
+    if (link != null && link.pongsReceived > 0) {
       // Aim for the lowest offset that the master has reported. A replica with a constant lag would
       // never reach the master's latest offset.
       targetOffset = Math.min(targetOffset, master.offset);

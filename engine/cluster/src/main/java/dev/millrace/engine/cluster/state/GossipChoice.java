@@ -12,7 +12,7 @@ import java.util.Set;
  * nodes so that the masters agree on failures quickly.
  */
 final class GossipChoice {
-  private static final int LEAST = 3;
+  private static final int ENTRIES_MIN = 3;
   private static final int SHARE = 10;
   private static final int TRIES = 3;
 
@@ -22,10 +22,10 @@ final class GossipChoice {
     this.nodes = nodes;
   }
 
-  List<Gossip> some() {
+  List<Gossip> select() {
     int count = nodes.all().size();
     // Subtract the sender and the receiver.
-    int wanted = Math.min(Math.max(LEAST, count / SHARE), count - 2);
+    int wanted = Math.min(Math.max(ENTRIES_MIN, count / SHARE), count - 2);
     Set<Node> chosen = new LinkedHashSet<>();
     for (int tries = wanted * TRIES; tries > 0 && chosen.size() < wanted; tries--) {
       Node node = nodes.random();
@@ -38,9 +38,9 @@ final class GossipChoice {
         chosen.add(node);
       }
     }
-    List<Gossip> told = new ArrayList<>(chosen.size());
+    List<Gossip> entries = new ArrayList<>(chosen.size());
     for (Node node : chosen) {
-      told.add(
+      entries.add(
           new Gossip(
               node.id(),
               node.pingSentMillis / 1000,
@@ -48,12 +48,12 @@ final class GossipChoice {
               node.address(),
               node.flags));
     }
-    return told;
+    return entries;
   }
 
   private static boolean isEligible(Node node) {
     return !node.is(NodeFlag.MYSELF)
         && node.isKnown()
-        && (node.hasAddress() ? node.to() != null || node.hasSlots() : node.hasFailed());
+        && (node.hasAddress() ? node.outbound() != null || node.hasSlots() : node.hasFailed());
   }
 }

@@ -105,7 +105,7 @@ public final class Handoffs {
     if (known.slots.owner(slot) != known.self()) {
       throw new CommandError("ERR slot " + slot + " is not owned by this node");
     }
-    if (known.slots.movingTo(slot) != null) {
+    if (known.slots.migratingTo(slot) != null) {
       throw new CommandError("ERR slot " + slot + " is being migrated with MIGRATE");
     }
   }
@@ -185,20 +185,20 @@ public final class Handoffs {
     }
     known.hasReservedEpoch = true;
     self.configEpoch = epoch;
-    slots.stream().forEach(slot -> known.slots.give(slot, self));
+    slots.stream().forEach(slot -> known.slots.assign(slot, self));
     LOG.info("Claiming {} imported slots: configEpoch set to {}", slots.cardinality(), epoch);
-    durable.promised();
-    sender.tellAll();
+    durable.saveBeforeSending();
+    sender.broadcastPong();
     incoming = new SlotImport(slots, source, known, sender, world.now(), then);
-    incoming.ask();
+    incoming.pingUnconfirmed();
     return true;
   }
 
   /** Called after a packet has been processed. */
-  void heard(Header header) {
+  void onPacket(Header header) {
     Node from = incoming == null ? null : known.nodes.find(header.sender());
     if (incoming != null && from != null) {
-      incoming.heard(from, header);
+      incoming.onPacket(from, header);
       decide(incoming);
     }
   }
@@ -212,8 +212,8 @@ public final class Handoffs {
     known.hasReservedEpoch = false;
     if (outcome == Outcome.OWNED && !claim.isConfirmedBySource()) {
       known.raiseEpochTo(EpochReservation.override(claim.epoch));
-      durable.promised();
-      sender.tellAll();
+      durable.saveBeforeSending();
+      sender.broadcastPong();
     }
     claim.then.accept(outcome);
     resumeWrites.run();
@@ -234,7 +234,7 @@ public final class Handoffs {
       outgoing.expire(world.now(), this::exportEnded);
     }
     if (incoming != null) {
-      incoming.ask();
+      incoming.pingUnconfirmed();
       decide(incoming);
     }
     Runnable failover = postponedFailover;

@@ -65,7 +65,7 @@ final class Handover {
   }
 
   /** Whether a manual failover to this replica is in progress. */
-  boolean isWanted() {
+  boolean isRequested() {
     return stage != Stage.NONE && stage != Stage.PAUSED;
   }
 
@@ -100,22 +100,22 @@ final class Handover {
   }
 
   /** Pauses writes, because a replica of this master has requested a manual failover. */
-  void askedBy(Node replica, Link link) {
+  void onRequest(Node replica, Link link) {
     LOG.info("Manual failover requested by replica {}: pausing writes", replica);
     start(Stage.PAUSED, LIMIT_MILLIS + GRACE_MILLIS);
     partner = replica;
     host.holdWrites(true);
     sender.paused(true);
-    sender.ask(link, PacketType.PING);
+    sender.ping(link, PacketType.PING);
   }
 
   /**
    * Called for each packet from the paused master. Records the offset that this replica must reach.
    *
-   * @param askedMillis if the packet is a PONG, the time at which the PING was sent; otherwise 0
+   * @param pingSentMillis if the packet is a PONG, the time at which the PING was sent; otherwise 0
    */
-  void masterStands(long offset, long askedMillis) {
-    pauseConfirmedMillis = Math.max(pauseConfirmedMillis, askedMillis);
+  void onMasterPaused(long offset, long pingSentMillis) {
+    pauseConfirmedMillis = Math.max(pauseConfirmedMillis, pingSentMillis);
     if (partner != null && offset > masterOffset) {
       LOG.info("Received replication offset for paused master manual failover: {}", offset);
       masterOffset = offset;

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * longer than the node timeout.
  */
 final class Heartbeats {
-  private static final long HANDSHAKE_MILLIS_LEAST = 1_000;
+  private static final long HANDSHAKE_MILLIS_MIN = 1_000;
   private static final long INTRODUCTION_MILLIS = 1_000;
   private static final int ROUNDS_PER_PING = 10;
   private static final int CANDIDATES = 5;
@@ -52,7 +52,7 @@ final class Heartbeats {
         introduceSelf(node);
         checkNode(node);
       } else {
-        failures.displaced(node, world.now() - Math.max(node.displacedMillis, node.heardMillis));
+        failures.displaced(node, world.now() - Math.max(node.displacedMillis, node.dataReceivedMillis));
       }
     }
   }
@@ -65,15 +65,15 @@ final class Heartbeats {
    * forgotten this node, and it must not rejoin.
    */
   private void introduceSelf(Node node) {
-    Link link = node.to();
-    if (node.needsIntroduction
+    Link link = node.outbound();
+    if (node.needsMeet
         && link != null
-        && link.answers > 0
+        && link.pongsReceived > 0
         && node.pingSentMillis == 0
         && world.now() - link.createdMillis() > INTRODUCTION_MILLIS
-        && known.nodes.all().stream().anyMatch(other -> other.from() != null)) {
-      node.needsIntroduction = false;
-      sender.ask(link, PacketType.MEET);
+        && known.nodes.all().stream().anyMatch(other -> other.inbound() != null)) {
+      node.needsMeet = false;
+      sender.ping(link, PacketType.MEET);
     }
   }
 
@@ -81,13 +81,13 @@ final class Heartbeats {
     if (node.is(NodeFlag.MYSELF) || !node.hasAddress()) {
       return;
     }
-    closeWhenFull(node.to());
-    closeWhenFull(node.from());
-    long handshakeMillis = Math.max(HANDSHAKE_MILLIS_LEAST, settings.nodeTimeout());
+    closeWhenFull(node.outbound());
+    closeWhenFull(node.inbound());
+    long handshakeMillis = Math.max(HANDSHAKE_MILLIS_MIN, settings.nodeTimeout());
     if (!node.isKnown() && world.now() - node.createdMillis > handshakeMillis) {
       known.forget(node);
-    } else if (node.to() == null) {
-      node.to(Link.to(node, world));
+    } else if (node.outbound() == null) {
+      node.outbound(Link.to(node, world));
     }
   }
 
@@ -103,7 +103,7 @@ final class Heartbeats {
     Node longest = null;
     for (int i = 0; i < CANDIDATES; i++) {
       Node node = known.nodes.random();
-      if (node.to() != null
+      if (node.outbound() != null
           && node.pingSentMillis == 0
           && node.isKnown()
           && !node.is(NodeFlag.MYSELF)
@@ -111,8 +111,8 @@ final class Heartbeats {
         longest = node;
       }
     }
-    if (longest != null && longest.to() != null) {
-      sender.ask(longest.to(), PacketType.PING);
+    if (longest != null && longest.outbound() != null) {
+      sender.ping(longest.outbound(), PacketType.PING);
     }
   }
 
@@ -120,15 +120,15 @@ final class Heartbeats {
   private void checkNode(Node node) {
     long now = world.now();
     long timeout = settings.nodeTimeout();
-    Link link = node.to();
+    Link link = node.outbound();
     if (node.pingSentMillis == 0) {
       if (link != null && now - node.pongReceivedMillis > timeout / 2) {
-        sender.ask(link, PacketType.PING);
+        sender.ping(link, PacketType.PING);
       }
       return;
     }
     // Any packet proves that the node is alive, even if heavy traffic delays the PONG.
-    long silence = now - Math.max(node.pingSentMillis, node.heardMillis);
+    long silence = now - Math.max(node.pingSentMillis, node.dataReceivedMillis);
     if (link != null && silence > timeout / 2 && now - link.createdMillis() > timeout) {
       link.close();
     }

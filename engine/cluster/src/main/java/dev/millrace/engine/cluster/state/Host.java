@@ -13,7 +13,7 @@ public interface Host {
   long replicasAt(long offset);
 
   /** Milliseconds since this replica last received data from its master. */
-  long silenceOfMaster();
+  long masterIdleMillis();
 
   /** The age of this replica's data in milliseconds; negative if unknown or to be ignored. */
   long ageOfData();
@@ -52,7 +52,7 @@ public interface Host {
   void drop(int slot);
 
   /** Immediately deletes any leftover keys of a slot, because new keys will replace them. */
-  void forgetCopies(int slot);
+  void deleteCopies(int slot);
 
   /** Deletes all keys. */
   void flush();

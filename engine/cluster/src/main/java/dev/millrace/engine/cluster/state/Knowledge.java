@@ -58,7 +58,7 @@ final class Knowledge {
   }
 
   /** Raises the current epoch to at least this value. */
-  void heardOf(long epoch) {
+  void observeEpoch(long epoch) {
     currentEpoch = Math.max(currentEpoch, epoch);
   }
 
@@ -77,7 +77,7 @@ final class Knowledge {
 
   /** Raises this node's config epoch to at least the given reserved epoch. */
   void raiseEpochTo(long epoch) {
-    heardOf(epoch);
+    observeEpoch(epoch);
     self().configEpoch = Math.max(self().configEpoch, epoch);
   }
 
@@ -88,7 +88,7 @@ final class Knowledge {
   }
 
   /** Whether the given node is in the same shard as this node. */
-  boolean isOfOurShard(Node owner) {
+  boolean isInOwnShard(Node owner) {
     return owner.shard() == self().shard();
   }
 

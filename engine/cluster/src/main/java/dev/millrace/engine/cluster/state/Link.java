@@ -16,14 +16,14 @@ public final class Link {
     FROM;
 
     /** The name shown by CLUSTER LINKS. */
-    public String word() {
+    public String label() {
       return this == TO ? "to" : "from";
     }
   }
 
-  long questions;
+  long pingsSent;
 
-  long answers;
+  long pongsReceived;
 
   private final Direction direction;
   private final long createdMillis;
@@ -64,8 +64,8 @@ public final class Link {
   }
 
   /** Sets the peer of an inbound link. */
-  void node(Node who) {
-    node = who;
+  void node(Node peer) {
+    node = peer;
   }
 
   /** Bytes that wait to be sent. */

@@ -82,7 +82,7 @@ public final class MasterData {
    * Whether this replica is still waiting for its first sync with its master. Until then, the local
    * data may belong to another shard.
    */
-  public boolean isAwaited() {
+  public boolean awaitsSync() {
     return nodes.self().isReplica() && syncedEpoch.isEmpty() && !host.isLinkUp();
   }
 
@@ -97,7 +97,7 @@ public final class MasterData {
    *
    * @param deniesPromotion whether the packet says that the master is a replica
    */
-  void heard(boolean deniesPromotion, long nowMillis) {
+  void onPacket(boolean deniesPromotion, long nowMillis) {
     if (!deniesPromotion) {
       promotion = Promotion.REMEMBERED;
     } else if (promotion == Promotion.REMEMBERED) {
@@ -128,8 +128,8 @@ public final class MasterData {
     Node master = self.shard();
     return host.offset() > master.offset
         && nodes.all().stream()
-            .filter(node -> node != self && isOfThisShard(node))
-            .allMatch(node -> node.heardMillis != 0 && node.offset <= host.offset())
+            .filter(node -> node != self && isInOwnShard(node))
+            .allMatch(node -> node.dataReceivedMillis != 0 && node.offset <= host.offset())
         && master.slots.stream().anyMatch(slot -> host.keys(slot) > 0);
   }
 
@@ -137,7 +137,7 @@ public final class MasterData {
    * Whether a node belongs to this shard. This includes a restored node that still names this node
    * as its master.
    */
-  private boolean isOfThisShard(Node node) {
+  private boolean isInOwnShard(Node node) {
     return node.master() == nodes.self() || node.shardId().equals(nodes.self().shardId());
   }
 
@@ -216,7 +216,7 @@ public final class MasterData {
    * arrives.
    */
   public boolean mayHaveLeftShard() {
-    return hasOrphanedKeys() || (syncedEpoch.isPresent() && nodes.self().shard().heardMillis == 0);
+    return hasOrphanedKeys() || (syncedEpoch.isPresent() && nodes.self().shard().dataReceivedMillis == 0);
   }
 
   /**

@@ -38,7 +38,7 @@ public final class MasterImports {
   MasterImports() {}
 
   /** Handles a CLUSTER SYNCSLOTS from the master, given its arguments joined by spaces. */
-  public void heard(String arguments) {
+  public void onSyncSlots(String arguments) {
     Matcher start = VALKEY_START.matcher(arguments);
     Matcher task = REDIS_TASK.matcher(arguments);
     if (start.matches()) {
@@ -49,7 +49,7 @@ public final class MasterImports {
     removeIfEnded(arguments);
   }
 
-  /** Like {@link #heard}, but ignores the start of an import. */
+  /** Like {@link #onSyncSlots}, but ignores the start of an import. */
   public void removeIfEnded(String arguments) {
     Matcher end = VALKEY_END.matcher(arguments);
     Matcher task = REDIS_TASK.matcher(arguments);
@@ -65,7 +65,7 @@ public final class MasterImports {
     clear();
     fields.forEach((name, value) -> {
       if (name.equals("cluster-asm-task")) {
-        heard("conf asm-task " + value);
+        onSyncSlots("conf asm-task " + value);
       } else if (name.startsWith(RdbReader.SLOT_IMPORT_FIELD)) {
         started(name.substring(RdbReader.SLOT_IMPORT_FIELD.length()), value);
       }

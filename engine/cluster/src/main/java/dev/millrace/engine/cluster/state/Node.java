@@ -25,7 +25,7 @@ public final class Node {
   final BitSet slots = new BitSet();
 
   /** Failure reports: the time of each master's latest report about this node. */
-  final Map<Node, Long> accusers = new HashMap<>();
+  final Map<Node, Long> failureReports = new HashMap<>();
 
   final long createdMillis;
   long configEpoch;
@@ -36,7 +36,7 @@ public final class Node {
   long pongReceivedMillis;
 
   /** When the last packet of any type arrived from the node. */
-  long heardMillis;
+  long dataReceivedMillis;
 
   long failedMillis;
 
@@ -58,7 +58,7 @@ public final class Node {
   boolean deniesPromotion;
 
   /** True if the node was discovered through gossip and has not connected to us yet. */
-  boolean needsIntroduction;
+  boolean needsMeet;
 
   Dialect dialect = Dialect.UNKNOWN;
 
@@ -74,8 +74,8 @@ public final class Node {
   private String shardId = "";
 
   private @Nullable Node master;
-  private @Nullable Link to;
-  private @Nullable Link from;
+  private @Nullable Link outbound;
+  private @Nullable Link inbound;
 
   Node(String id, Set<NodeFlag> flags, long nowMillis) {
     this.id = id;
@@ -103,8 +103,8 @@ public final class Node {
     return address;
   }
 
-  void address(Address where) {
-    address = where;
+  void address(Address newAddress) {
+    address = newAddress;
   }
 
   public boolean hasAddress() {
@@ -162,12 +162,12 @@ public final class Node {
   }
 
   /** Whether the node is flagged PFAIL or FAIL. */
-  public boolean isOutOfOrder() {
+  public boolean isFailing() {
     return is(NodeFlag.FAILED) || is(NodeFlag.SUSPECTED);
   }
 
   /** Whether this replica is ineligible for a failover. */
-  boolean refusesToReplace() {
+  boolean cannotFailOver() {
     return is(NodeFlag.NO_FAILOVER) || hasFailed();
   }
 
@@ -195,7 +195,7 @@ public final class Node {
   }
 
   /** Sets the node's master; null if there is none or it is unknown. */
-  void follows(@Nullable Node newMaster) {
+  void setMaster(@Nullable Node newMaster) {
     if (master != null) {
       shardId = shardId();
       master.replicas.remove(this);
@@ -233,44 +233,44 @@ public final class Node {
   }
 
   /** The outbound link, which may still be connecting, or null. */
-  public @Nullable Link to() {
-    return to;
+  public @Nullable Link outbound() {
+    return outbound;
   }
 
-  void to(Link link) {
-    to = link;
+  void outbound(Link link) {
+    outbound = link;
   }
 
   /** The inbound link, or null. */
-  public @Nullable Link from() {
-    return from;
+  public @Nullable Link inbound() {
+    return inbound;
   }
 
   /** Sets the inbound link and closes the previous one. */
-  void from(Link link) {
-    Link before = from;
+  void inbound(Link link) {
+    Link before = inbound;
     if (before != null) {
       before.close();
     }
-    from = link;
-    needsIntroduction = false;
+    inbound = link;
+    needsMeet = false;
     link.node(this);
   }
 
   void lost(Link link) {
-    if (link == to) {
-      to = null;
-    } else if (link == from) {
-      from = null;
+    if (link == outbound) {
+      outbound = null;
+    } else if (link == inbound) {
+      inbound = null;
     }
   }
 
   void closeLinks() {
-    if (to != null) {
-      to.close();
+    if (outbound != null) {
+      outbound.close();
     }
-    if (from != null) {
-      from.close();
+    if (inbound != null) {
+      inbound.close();
     }
   }
 

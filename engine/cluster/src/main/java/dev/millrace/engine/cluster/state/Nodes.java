@@ -89,12 +89,12 @@ public final class Nodes {
   /** Removes a node and the other nodes' references to it. */
   void remove(Node gone) {
     for (Node replica : List.copyOf(gone.replicas())) {
-      replica.follows(null);
+      replica.setMaster(null);
     }
-    gone.follows(null);
+    gone.setMaster(null);
     byId.remove(gone.id());
     all.remove(gone);
-    all.forEach(node -> node.accusers.remove(gone));
+    all.forEach(node -> node.failureReports.remove(gone));
     gone.closeLinks();
   }
 

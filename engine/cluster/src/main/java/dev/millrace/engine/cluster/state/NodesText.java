@@ -134,13 +134,13 @@ public final class NodesText {
     out.append(' ').append(words(flags)).append(' ').append(master == null ? "-" : master.id());
     out.append(' ').append(node.pingSentMillis).append(' ').append(node.pongReceivedMillis);
     out.append(' ').append(node.configEpoch());
-    boolean connected = node.to() != null || node.is(NodeFlag.MYSELF);
+    boolean connected = node.outbound() != null || node.is(NodeFlag.MYSELF);
     out.append(connected ? " connected" : " disconnected");
     for (SlotRange range : SlotRange.of(node.slots)) {
       out.append(' ').append(range);
     }
     if (node.is(NodeFlag.MYSELF)) {
-      appendMoves(out);
+      appendOpenSlots(out);
     }
     out.append('\n');
   }
@@ -149,16 +149,16 @@ public final class NodesText {
     Set<NodeFlag> others = EnumSet.copyOf(flags);
     others.remove(NodeFlag.MYSELF);
     List<String> words = new ArrayList<>();
-    words.add(flags.contains(NodeFlag.MYSELF) ? NodeFlag.MYSELF.word() : "");
-    others.forEach(flag -> words.add(flag.word()));
+    words.add(flags.contains(NodeFlag.MYSELF) ? NodeFlag.MYSELF.label() : "");
+    others.forEach(flag -> words.add(flag.label()));
     String text = words.stream().filter(word -> !word.isEmpty()).collect(Collectors.joining(","));
     return text.isEmpty() ? "noflags" : text;
   }
 
-  private void appendMoves(StringBuilder out) {
+  private void appendOpenSlots(StringBuilder out) {
     for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
-      Node to = known.slots.movingTo(slot);
-      Node from = known.slots.comingFrom(slot);
+      Node to = known.slots.migratingTo(slot);
+      Node from = known.slots.importingFrom(slot);
       if (to != null) {
         out.append(" [").append(slot).append("->-").append(to.id()).append(']');
       } else if (from != null) {
@@ -195,7 +195,7 @@ public final class NodesText {
     if (!known.nodes.hasSelf()) {
       throw new NodesFileException("no line has the myself flag");
     }
-    known.heardOf(known.nodes.greatestConfigEpoch());
+    known.observeEpoch(known.nodes.greatestConfigEpoch());
   }
 
   private static List<String> words(String line) {
@@ -240,10 +240,10 @@ public final class NodesText {
       throw new NodesFileException("a node line needs at least " + FIELDS_MIN + " fields");
     }
     Node node = node(words.get(0), world);
-    String[] place = words.get(1).split(",", -1);
-    node.address(address(place[0]));
-    node.profile(Profile.of(place.length > 1 && !place[1].contains("=") ? place[1] : "", ""));
-    for (String field : place) {
+    String[] addressFields = words.get(1).split(",", -1);
+    node.address(address(addressFields[0]));
+    node.profile(Profile.of(addressFields.length > 1 && !addressFields[1].contains("=") ? addressFields[1] : "", ""));
+    for (String field : addressFields) {
       readField(node, field);
     }
     for (String word : words.get(2).split(",", -1)) {
@@ -253,7 +253,7 @@ public final class NodesText {
       known.nodes.self(node);
     }
     if (!words.get(3).equals("-")) {
-      node.follows(node(words.get(3), world));
+      node.setMaster(node(words.get(3), world));
     }
     node.pingSentMillis = words.get(4).equals("0") ? 0 : world.now();
     node.pongReceivedMillis = words.get(5).equals("0") ? 0 : world.now();
@@ -261,10 +261,10 @@ public final class NodesText {
     node.configEpoch = node.master() != null ? 0 : Long.parseUnsignedLong(words.get(6));
     for (String word : words.subList(FIELDS_MIN, words.size())) {
       if (word.startsWith("[")) {
-        readMove(word, world);
+        readOpenSlot(word, world);
       } else {
         for (int slot : SlotRange.parse(word)) {
-          known.slots.give(slot, node);
+          known.slots.assign(slot, node);
         }
       }
     }
@@ -279,12 +279,12 @@ public final class NodesText {
       // at the start of the line gave the other.
       Address read = node.address();
       int port = Integer.parseInt(value);
-      boolean isLikeBus = field.startsWith("tls") == busUsesTls && port != 0;
+      boolean matchesBusTls = field.startsWith("tls") == busUsesTls && port != 0;
       node.address(
           new Address(
               read.ip(),
-              isLikeBus ? port : read.port(),
-              isLikeBus ? read.port() : port,
+              matchesBusTls ? port : read.port(),
+              matchesBusTls ? read.port() : port,
               read.busPort()));
     }
   }
@@ -296,13 +296,13 @@ public final class NodesText {
     }
     String[] ports = text.substring(colon + 1).split("@", -1);
     int port = Integer.parseInt(ports[0]);
-    int busPort = ports.length > 1 ? Integer.parseInt(ports[1]) : port + Address.BUS_PORT_ABOVE;
+    int busPort = ports.length > 1 ? Integer.parseInt(ports[1]) : port + Address.BUS_PORT_OFFSET;
     return new Address(text.substring(0, colon), port, 0, busPort);
   }
 
   private static Set<NodeFlag> flag(String word) throws NodesFileException {
     for (NodeFlag flag : NodeFlag.values()) {
-      if (!flag.word().isEmpty() && flag.word().equalsIgnoreCase(word)) {
+      if (!flag.label().isEmpty() && flag.label().equalsIgnoreCase(word)) {
         return Set.of(flag);
       }
     }
@@ -313,7 +313,7 @@ public final class NodesText {
   }
 
   /** Parses a migrating slot, {@code [93->-id]}, or an importing slot, {@code [93-<-id]}. */
-  private void readMove(String word, World world) throws NodesFileException {
+  private void readOpenSlot(String word, World world) throws NodesFileException {
     int arrow = word.indexOf('-');
     if (arrow < 0 || word.length() < arrow + 4 || !word.endsWith("]")) {
       throw new NodesFileException(word + " is not a valid migrating or importing slot");
@@ -321,9 +321,9 @@ public final class NodesText {
     int slot = SlotRange.slot(word.substring(1, arrow));
     Node other = node(word.substring(arrow + 3, word.length() - 1), world);
     if (word.charAt(arrow + 1) == '>') {
-      known.slots.move(slot, other);
+      known.slots.setMigrating(slot, other);
     } else {
-      known.slots.take(slot, other);
+      known.slots.setImporting(slot, other);
     }
   }
 }

@@ -64,13 +64,13 @@ public final class OpenSlots {
     migrating.forEach((slot, id) -> {
       Node target = nodes.find(id);
       if (target != null && target.shard() != self && slots.owner(slot) == self) {
-        slots.move(slot, target.shard());
+        slots.setMigrating(slot, target.shard());
       }
     });
     importing.forEach((slot, id) -> {
       Node source = nodes.find(id);
       if (source != null && source.shard() != self && slots.owner(slot) != self) {
-        slots.take(slot, source.shard());
+        slots.setImporting(slot, source.shard());
       }
     });
     masterClosedAll();
@@ -95,11 +95,11 @@ public final class OpenSlots {
     importing.replaceAll((_, id) -> id.equals(predecessor) ? master.id() : id);
     Node replaced = nodes.find(predecessor);
     for (int slot = 0; replaced != null && slot < SlotTable.SLOTS; slot++) {
-      if (slots.movingTo(slot) == replaced) {
-        slots.move(slot, master);
+      if (slots.migratingTo(slot) == replaced) {
+        slots.setMigrating(slot, master);
       }
-      if (slots.comingFrom(slot) == replaced) {
-        slots.take(slot, master);
+      if (slots.importingFrom(slot) == replaced) {
+        slots.setImporting(slot, master);
       }
     }
   }

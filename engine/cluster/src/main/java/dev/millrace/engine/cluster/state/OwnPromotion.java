@@ -21,14 +21,14 @@ final class OwnPromotion {
    * that names it as the master, because that packet may have been sent before a role change and
    * delayed.
    */
-  private static final long DOUBT_MILLIS = 3_000;
+  private static final long RESUME_DELAY_MILLIS = 3_000;
 
   /** This node's config epoch and slots, as reported by one of its replicas. */
   record Role(long configEpoch, BitSet slots) {}
 
   private final Nodes nodes;
   private final Map<Node, Role> followers = new HashMap<>();
-  private long toldMillis;
+  private long firstReportMillis;
 
   OwnPromotion(Nodes nodes) {
     this.nodes = nodes;
@@ -38,7 +38,7 @@ final class OwnPromotion {
    * Checks whether a packet's sender treats this node as its master. Runs before other packet
    * handling.
    */
-  void heard(Node from, Header header, long nowMillis) {
+  void onPacket(Node from, Header header, long nowMillis) {
     Node self = nodes.self();
     Node master = self.master();
     if (master == null
@@ -49,7 +49,7 @@ final class OwnPromotion {
       return;
     }
     if (followers.isEmpty()) {
-      toldMillis = nowMillis;
+      firstReportMillis = nowMillis;
     }
     followers.put(from, new Role(header.configEpoch(), header.slots()));
   }
@@ -67,7 +67,7 @@ final class OwnPromotion {
     return !followers.isEmpty();
   }
 
-  boolean isToldBy(Node node) {
+  boolean isReportedBy(Node node) {
     return followers.containsKey(node);
   }
 
@@ -78,14 +78,14 @@ final class OwnPromotion {
    */
   @Nullable Role toResume(long ownOffset, long nowMillis) {
     Node self = nodes.self();
-    if (followers.isEmpty() || nowMillis - toldMillis < DOUBT_MILLIS) {
+    if (followers.isEmpty() || nowMillis - firstReportMillis < RESUME_DELAY_MILLIS) {
       return null;
     }
     Node master = self.shard();
     boolean hasNewestData =
         Stream.of(Stream.of(master), master.replicas().stream(), self.replicas().stream())
             .flatMap(members -> members)
-            .allMatch(node -> node == self || (isToldBy(node) && node.offset <= ownOffset));
+            .allMatch(node -> node == self || (isReportedBy(node) && node.offset <= ownOffset));
     return hasNewestData ? followers.get(master) : null;
   }
 

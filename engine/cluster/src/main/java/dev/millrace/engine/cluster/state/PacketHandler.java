@@ -29,13 +29,13 @@ final class PacketHandler {
   private final Host host;
   private final Settings settings;
   private final Knowledge known;
-  private final Deciders deciders;
+  private final Handlers handlers;
   private final Sender sender;
   private final DurableState durable;
   private final Addresses addresses;
 
   /** The components that packets are dispatched to. */
-  record Deciders(
+  record Handlers(
       Failures failures,
       Roles roles,
       Claims claims,
@@ -50,49 +50,49 @@ final class PacketHandler {
       Host host,
       Settings settings,
       Knowledge known,
-      Deciders deciders,
+      Handlers handlers,
       Sender sender,
       DurableState durable) {
     this.world = world;
     this.host = host;
     this.settings = settings;
     this.known = known;
-    this.deciders = deciders;
+    this.handlers = handlers;
     this.sender = sender;
     this.durable = durable;
     this.addresses = new Addresses(world, host, settings, known, durable);
   }
 
-  void take(Link link, Packet packet) {
+  void handle(Link link, Packet packet) {
     Header header = packet.header();
     Node expected = link.node();
     if (expected != null && expected.isKnown() && !expected.id().equals(header.sender())) {
       if (link.direction() == Link.Direction.TO) {
-        addresses.taken(expected, header.sender());
+        addresses.markDisplaced(expected, header.sender());
       }
       link.close();
       return;
     }
     if (header.sender().equals(known.self().id())) {
-      takeOwn(link, packet.type());
+      handleOwn(link, packet.type());
       return;
     }
-    boolean isFirst = link.direction() == Link.Direction.TO ? link.answers == 0 : expected == null;
+    boolean isFirst = link.direction() == Link.Direction.TO ? link.pongsReceived == 0 : expected == null;
     Node from = identifySender(link, header);
     if (from != null) {
-      from.heardMillis = world.now();
+      from.dataReceivedMillis = world.now();
       if (from.isKnown()) {
         if (isFirst && packet.body() instanceof Body.Nodes) {
           RestoredPeers.check(from, header);
         }
-        known.ownPromotion.heard(from, header, world.now());
+        known.ownPromotion.onPacket(from, header, world.now());
         noteProgress(from, link, packet);
       }
     }
     if (packet.body() instanceof Body.Nodes nodes) {
-      takeNodes(link, from, packet.type(), header, nodes);
+      handleNodes(link, from, packet.type(), header, nodes);
     } else if (from != null) {
-      takeFromKnown(link, from, packet);
+      handleFromKnown(link, from, packet);
     }
   }
 
@@ -100,13 +100,13 @@ final class PacketHandler {
    * Handles a packet that this node sent to itself, after a MEET with its own address or after
    * taking over another node's old address.
    */
-  private void takeOwn(Link link, PacketType type) {
-    Node stranger = link.node();
-    if (stranger != null) {
-      known.forget(stranger);
+  private void handleOwn(Link link, PacketType type) {
+    Node handshakeNode = link.node();
+    if (handshakeNode != null) {
+      known.forget(handshakeNode);
     } else if (type == PacketType.PING || type == PacketType.MEET) {
-      addresses.reachedBy(link, type);
-      sender.answer(link);
+      addresses.learnOwnIp(link, type);
+      sender.pong(link);
     }
   }
 
@@ -116,33 +116,33 @@ final class PacketHandler {
   private @Nullable Node identifySender(Link link, Header header) {
     Node from = known.nodes.find(header.sender());
     if (from != null && link.node() == null) {
-      from.from(link);
+      from.inbound(link);
     }
     return from;
   }
 
   private void noteProgress(Node from, Link link, Packet packet) {
     Header header = packet.header();
-    known.heardOf(header.currentEpoch());
+    known.observeEpoch(header.currentEpoch());
     // Record the sender's newer config epoch. Skip this if the sender is telling this node about a
     // promotion that this node has forgotten (see OwnPromotion). The local slot table must then
     // keep the former master as the owner until the roles are resolved.
-    if (header.configEpoch() > from.configEpoch && !known.ownPromotion.isToldBy(from)) {
+    if (header.configEpoch() > from.configEpoch && !known.ownPromotion.isReportedBy(from)) {
       // Record the sender's role before its epoch. If the sender has just become a replica, the
       // epoch in the header is its master's. That epoch must not apply to the slots that the sender
       // used to own.
       if (!header.master().isEmpty()) {
         followSuccessor(from, header);
-        takeRole(from, header);
+        updateRole(from, header);
       }
       from.configEpoch = header.configEpoch();
-      durable.promised();
+      durable.saveBeforeSending();
     }
     from.offset = header.offset();
     if (header.paused() && known.self().master() == from) {
-      boolean answers = link == from.to() && packet.type() == PacketType.PONG;
-      deciders.handover.masterStands(header.offset(), answers ? from.pingSentMillis : 0);
-      deciders.candidacy.advance();
+      boolean isPong = link == from.outbound() && packet.type() == PacketType.PONG;
+      handlers.handover.onMasterPaused(header.offset(), isPong ? from.pingSentMillis : 0);
+      handlers.candidacy.advance();
     }
   }
 
@@ -159,30 +159,30 @@ final class PacketHandler {
         && successor != null
         && successor.master() == from
         && header.slots().intersects(from.slots)) {
-      takeClaim(new Body.Claim(successor.id(), header.configEpoch(), header.slots()));
+      handleUpdate(new Body.Claim(successor.id(), header.configEpoch(), header.slots()));
     }
   }
 
-  private void takeFromKnown(Link link, Node from, Packet packet) {
+  private void handleFromKnown(Link link, Node from, Packet packet) {
     Header header = packet.header();
     switch (packet.body()) {
       case Body.Failure failure -> {
         Node failed = known.nodes.find(failure.node());
         if (failed != null && !failed.hasFailed() && failed != known.self()) {
           LOG.info("FAIL message received about {} from {}", failed, from);
-          deciders.failures.failed(failed);
+          handlers.failures.failed(failed);
         }
       }
       case Body.Message message ->
           host.deliver(message, packet.type() == PacketType.PUBLISH_TO_SHARD);
-      case Body.Claim claim -> takeClaim(claim);
+      case Body.Claim claim -> handleUpdate(claim);
       case Body.Nothing _ -> {
         switch (packet.type()) {
-          case VOTE_REQUEST -> deciders.votes.asked(from, header);
-          case VOTE -> deciders.candidacy.votedBy(from, header.currentEpoch());
+          case VOTE_REQUEST -> handlers.votes.onRequest(from, header);
+          case VOTE -> handlers.candidacy.onVote(from, header.currentEpoch());
           case HANDOVER -> {
             if (from.master() == known.self()) {
-              deciders.handover.askedBy(from, link);
+              handlers.handover.onRequest(from, link);
             }
           }
           default -> {}
@@ -193,64 +193,64 @@ final class PacketHandler {
   }
 
   /** Handles an UPDATE, which a peer sends when we claim slots that another node owns. */
-  private void takeClaim(Body.Claim claim) {
+  private void handleUpdate(Body.Claim claim) {
     Node owner = known.nodes.find(claim.node());
     if (owner != null && owner != known.self() && owner.configEpoch < claim.configEpoch()) {
-      deciders.roles.isMaster(owner);
+      handlers.roles.markMaster(owner);
       owner.configEpoch = claim.configEpoch();
-      durable.promised();
-      deciders.claims.heard(owner, claim.configEpoch(), claim.slots());
+      durable.saveBeforeSending();
+      handlers.claims.onClaim(owner, claim.configEpoch(), claim.slots());
     }
   }
 
-  private void takeNodes(
+  private void handleNodes(
       Link link, @Nullable Node from, PacketType type, Header header, Body.Nodes nodes) {
     if (from != null) {
       from.dialect = nodes.extensions().dialect();
     }
     if (type != PacketType.PONG) {
-      addresses.reachedBy(link, type);
+      addresses.learnOwnIp(link, type);
       if (from == null && type == PacketType.MEET) {
         meet(link, header);
       }
-      sender.answer(link);
+      sender.pong(link);
     } else {
-      link.answers++;
-      deciders.echoes.heard();
+      link.pongsReceived++;
+      handlers.echoes.onPong();
     }
     if (link.direction() == Link.Direction.TO && !completeHandshake(link, from, header)) {
       return;
     }
     if (from != null && type != PacketType.PONG && from.isKnown()) {
-      addresses.heard(from, link, header);
+      addresses.updateFromPacket(from, link, header);
     }
-    Node asked = link.node();
-    if (link.direction() == Link.Direction.TO && type == PacketType.PONG && asked != null) {
-      asked.pongReceivedMillis = world.now();
-      asked.pingSentMillis = 0;
-      deciders.failures.reached(asked);
+    Node peer = link.node();
+    if (link.direction() == Link.Direction.TO && type == PacketType.PONG && peer != null) {
+      peer.pongReceivedMillis = world.now();
+      peer.pingSentMillis = 0;
+      handlers.failures.reached(peer);
     }
     if (from != null) {
       from.set(NodeFlag.NO_FAILOVER, header.flags().contains(NodeFlag.NO_FAILOVER));
       from.deniesPromotion =
           RestoredPeers.deniesPromotion(from, header, known.nodes.find(header.master()));
       if (from == known.self().master()) {
-        known.masterData.heard(from.deniesPromotion, world.now());
+        known.masterData.onPacket(from.deniesPromotion, world.now());
       }
       if (!from.deniesPromotion) {
         boolean wasOwnReplica = from.master() == known.self();
-        takeRole(from, header);
+        updateRole(from, header);
         if (wasOwnReplica && from.isMaster()) {
-          deciders.claims.promoted(from, header.configEpoch(), header.slots());
+          handlers.claims.promoted(from, header.configEpoch(), header.slots());
         }
-        takeSlots(from, header);
+        updateSlots(from, header);
       }
-      nodes.known().forEach(one -> takeGossip(from, one));
-      takeExtensions(from, nodes.extensions());
+      nodes.gossip().forEach(one -> handleGossip(from, one));
+      handleExtensions(from, nodes.extensions());
     }
   }
 
-  private void takeExtensions(Node from, Extensions extensions) {
+  private void handleExtensions(Node from, Extensions extensions) {
     String shardId = extensions.shardId();
     if (from.isMaster() && !shardId.isEmpty() && !shardId.equals(from.shardId())) {
       from.shardId(shardId);
@@ -264,10 +264,10 @@ final class PacketHandler {
       from.profile(extensions.profile());
       durable.changed();
     }
-    extensions.forgotten().forEach(this::takeForgotten);
+    extensions.forgotten().forEach(this::handleForgotten);
   }
 
-  private void takeForgotten(String id, long seconds) {
+  private void handleForgotten(String id, long seconds) {
     Node gone = known.nodes.find(id);
     if (gone == known.self()
         || (gone != null && gone == known.self().master())
@@ -287,9 +287,9 @@ final class PacketHandler {
    * reply supplies the real one.
    */
   private void meet(Link link, Header header) {
-    Node stranger = new Node(RandomId.next(world), EnumSet.of(NodeFlag.HANDSHAKE), world.now());
-    stranger.address(Addresses.ofSender(link, header));
-    known.nodes.add(stranger);
+    Node handshakeNode = new Node(RandomId.next(world), EnumSet.of(NodeFlag.HANDSHAKE), world.now());
+    handshakeNode.address(Addresses.ofSender(link, header));
+    known.nodes.add(handshakeNode);
   }
 
   /**
@@ -297,43 +297,43 @@ final class PacketHandler {
    * false if the link is closed, as happens when the node turns out to be known already.
    */
   private boolean completeHandshake(Link link, @Nullable Node from, Header header) {
-    Node asked = link.node();
-    if (asked == null || asked.isKnown()) {
-      return asked != null;
+    Node peer = link.node();
+    if (peer == null || peer.isKnown()) {
+      return peer != null;
     }
     if (from != null) {
       // The handshake has reached a node that is already known. Update that node's address, and
       // drop the temporary handshake entry.
-      addresses.heard(from, link, header);
-      known.forget(asked);
+      addresses.updateFromPacket(from, link, header);
+      known.forget(peer);
       return false;
     }
-    known.nodes.rename(asked, header.sender());
-    known.nodes.readmit(asked.id(), settings.blacklistTtl());
-    asked.set(NodeFlag.HANDSHAKE, false);
-    asked.set(NodeFlag.MASTER, header.flags().contains(NodeFlag.MASTER));
-    asked.set(NodeFlag.REPLICA, header.flags().contains(NodeFlag.REPLICA));
-    LOG.info("Node {} joined the cluster", asked);
+    known.nodes.rename(peer, header.sender());
+    known.nodes.readmit(peer.id(), settings.blacklistTtl());
+    peer.set(NodeFlag.HANDSHAKE, false);
+    peer.set(NodeFlag.MASTER, header.flags().contains(NodeFlag.MASTER));
+    peer.set(NodeFlag.REPLICA, header.flags().contains(NodeFlag.REPLICA));
+    LOG.info("Node {} joined the cluster", peer);
     durable.changed();
     return true;
   }
 
-  private void takeRole(Node from, Header header) {
+  private void updateRole(Node from, Header header) {
     if (header.master().isEmpty()) {
-      deciders.roles.isMaster(from);
+      handlers.roles.markMaster(from);
     } else {
-      deciders.roles.isReplica(from, known.nodes.find(header.master()));
+      handlers.roles.markReplica(from, known.nodes.find(header.master()));
     }
   }
 
-  private void takeSlots(Node from, Header header) {
+  private void updateSlots(Node from, Header header) {
     Node self = known.self();
     Node owner = from.shard();
     if (!header.slots().equals(owner.slots)) {
       if (from.isMaster()) {
-        deciders.claims.heard(from, header.configEpoch(), header.slots());
+        handlers.claims.onClaim(from, header.configEpoch(), header.slots());
       }
-      deciders.claims.correct(from, header.configEpoch(), header.slots());
+      handlers.claims.sendUpdates(from, header.configEpoch(), header.slots());
     } else if (owner == from) {
       // Ignore a claim whose epoch is older than the sender's recorded epoch, because the packet
       // may have been delayed. But accept it if the sender's slots count as abandoned. The sender
@@ -344,53 +344,53 @@ final class PacketHandler {
     } else if (owner.hasSlots() && header.configEpoch() < owner.configEpoch) {
       // The sender is a replica with an outdated config epoch, which it got from a master that was
       // restored from old data. It could not win an election with that epoch, so send it an UPDATE.
-      sender.correct(from, owner);
+      sender.sendUpdate(from, owner);
     }
     if (header.configEpoch() == self.configEpoch) {
-      deciders.collision.heard(from);
+      handlers.collision.onCollision(from);
     }
   }
 
-  private void takeGossip(Node from, Gossip told) {
-    Node about = known.nodes.find(told.node());
-    Set<NodeFlag> flags = told.flags();
+  private void handleGossip(Node from, Gossip gossip) {
+    Node subject = known.nodes.find(gossip.node());
+    Set<NodeFlag> flags = gossip.flags();
     boolean reached = !flags.contains(NodeFlag.FAILED) && !flags.contains(NodeFlag.SUSPECTED);
-    if (about == null) {
-      takeUnknown(told);
+    if (subject == null) {
+      addFromGossip(gossip);
       return;
     }
-    if (about == known.self()) {
+    if (subject == known.self()) {
       return;
     }
     if (from.isMaster()) {
       if (reached) {
-        deciders.failures.acquitted(about, from);
+        handlers.failures.removeReport(subject, from);
       } else {
-        deciders.failures.accused(about, from);
+        handlers.failures.addReport(subject, from);
       }
     }
     if (!reached) {
       return;
     }
-    long answered = told.pongReceivedSeconds() * 1000;
-    if (about.pingSentMillis == 0
-        && deciders.failures.accusers(about) == 0
-        && answered > about.pongReceivedMillis
-        && answered <= world.now() + CLOCK_SKEW_MILLIS) {
-      about.pongReceivedMillis = answered;
+    long pongMillis = gossip.pongReceivedSeconds() * 1000;
+    if (subject.pingSentMillis == 0
+        && handlers.failures.failureReports(subject) == 0
+        && pongMillis > subject.pongReceivedMillis
+        && pongMillis <= world.now() + CLOCK_SKEW_MILLIS) {
+      subject.pongReceivedMillis = pongMillis;
     }
-    addresses.told(about, told);
+    addresses.updateFromGossip(subject, gossip);
   }
 
   /** Adds an unknown node from a known node's gossip, because it belongs to the same cluster. */
-  private void takeUnknown(Gossip told) {
-    if (told.flags().contains(NodeFlag.NO_ADDRESS) || known.nodes.isForgotten(told.node())) {
+  private void addFromGossip(Gossip gossip) {
+    if (gossip.flags().contains(NodeFlag.NO_ADDRESS) || known.nodes.isForgotten(gossip.node())) {
       return;
     }
-    Node node = new Node(told.node(), told.flags(), world.now());
+    Node node = new Node(gossip.node(), gossip.flags(), world.now());
     node.flags.removeAll(SENDER_LOCAL_FLAGS);
-    node.address(told.address());
-    node.needsIntroduction = true;
+    node.address(gossip.address());
+    node.needsMeet = true;
     known.nodes.add(node);
     durable.changed();
   }

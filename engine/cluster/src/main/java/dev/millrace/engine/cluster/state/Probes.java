@@ -22,7 +22,7 @@ final class Probes {
   private final Settings settings;
   private final Knowledge known;
   private final Map<Address, Link> links = new LinkedHashMap<>();
-  private Address formerOwn = Address.UNKNOWN;
+  private Address previousAddress = Address.UNKNOWN;
   private long probedMillis;
 
   Probes(World world, Settings settings, Knowledge known) {
@@ -33,7 +33,7 @@ final class Probes {
 
   /** Notes the address that nodes.conf has for this node. */
   void restartedFrom(Address own) {
-    formerOwn = own;
+    previousAddress = own;
   }
 
   /** Called ten times a second. */
@@ -53,8 +53,8 @@ final class Probes {
       if (!node.hasAddress()) {
         probe(node.lastAddress());
       }
-      if (!node.hasAddress() || node.isOutOfOrder()) {
-        probe(formerOwn);
+      if (!node.hasAddress() || node.isFailing()) {
+        probe(previousAddress);
       }
     }
   }
@@ -73,7 +73,7 @@ final class Probes {
    */
   private boolean isInUse(Address address) {
     return known.nodes.all().stream()
-        .anyMatch(node -> node.to() != null && node.address().equals(address));
+        .anyMatch(node -> node.outbound() != null && node.address().equals(address));
   }
 
   boolean owns(Link link) {
@@ -81,9 +81,9 @@ final class Probes {
   }
 
   /** Called when the node with this ID has replied to a probe. */
-  void answered(Link link, String id) {
-    if (link == links.get(formerOwn) && id.equals(known.self().id())) {
-      formerOwn = Address.UNKNOWN;
+  void onReply(Link link, String id) {
+    if (link == links.get(previousAddress) && id.equals(known.self().id())) {
+      previousAddress = Address.UNKNOWN;
     }
     link.close();
   }

@@ -36,10 +36,10 @@ final class ReplicaMigration {
   }
 
   /** Checks whether this replica should migrate, and if so switches its master. */
-  void look() {
+  void check() {
     Node self = known.self();
     Node master = self.master();
-    long most = 0;
+    long maxReplicas = 0;
     Node orphan = null;
     for (Node node : known.nodes.all()) {
       if (isOrphan(node)) {
@@ -49,17 +49,17 @@ final class ReplicaMigration {
         node.orphanedMillis = 0;
       }
       if (node.isMaster() && !node.hasFailed()) {
-        most = Math.max(most, node.workingReplicas());
+        maxReplicas = Math.max(maxReplicas, node.workingReplicas());
       }
     }
     if (orphan == null
         || master == null
         || !settings.allowReplicaMigration()
         || !condition.isOk()
-        || most < DONOR_REPLICAS_MIN
-        || master.workingReplicas() != most
+        || maxReplicas < DONOR_REPLICAS_MIN
+        || master.workingReplicas() != maxReplicas
         || healthyReplicas(master) <= settings.migrationBarrier()
-        || self != lowestIdCandidate(most)
+        || self != lowestIdCandidate(maxReplicas)
         || world.now() - orphan.orphanedMillis <= ORPHANED_MILLIS) {
       return;
     }
@@ -76,7 +76,7 @@ final class ReplicaMigration {
   }
 
   private static long healthyReplicas(Node master) {
-    return master.replicas().stream().filter(replica -> !replica.isOutOfOrder()).count();
+    return master.replicas().stream().filter(replica -> !replica.isFailing()).count();
   }
 
   private @Nullable Node lowestIdCandidate(long replicas) {

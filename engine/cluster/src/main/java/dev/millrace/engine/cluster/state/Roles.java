@@ -33,7 +33,7 @@ final class Roles {
     this.handover = handover;
   }
 
-  void isMaster(Node node) {
+  void markMaster(Node node) {
     if (node.isMaster()) {
       return;
     }
@@ -42,7 +42,7 @@ final class Roles {
     }
     if (node.master() != null) {
       known.openSlots.promoted(node, node.master());
-      node.follows(null);
+      node.setMaster(null);
       node.set(NodeFlag.TAKES_REPLICAS, node != known.self());
     }
     node.set(NodeFlag.REPLICA, false);
@@ -51,7 +51,7 @@ final class Roles {
   }
 
   /** Marks a node as a replica of {@code master}, which is null if unknown. */
-  void isReplica(Node node, @Nullable Node master) {
+  void markReplica(Node node, @Nullable Node master) {
     if (!node.isReplica()) {
       known.slots.freeAllOf(node);
       node.set(NodeFlag.MASTER, false);
@@ -60,7 +60,7 @@ final class Roles {
       durable.changed();
     }
     if (master != null && node.master() != master) {
-      node.follows(master);
+      node.setMaster(master);
       durable.changed();
     }
   }
@@ -73,7 +73,7 @@ final class Roles {
       self.set(NodeFlag.MASTER, false);
       self.set(NodeFlag.TAKES_REPLICAS, false);
       self.set(NodeFlag.REPLICA, true);
-      known.slots.endMoves();
+      known.slots.clearMigrations();
     }
     if (self.shard() != master) {
       self.shard().slots.stream().forEach(host::leftShard);
@@ -82,10 +82,10 @@ final class Roles {
     known.ownPromotion.clear();
     known.firstSync.reset();
     known.masterImports.clear();
-    self.follows(master);
+    self.setMaster(master);
     host.follow(master.address());
     handover.end();
-    durable.promised();
+    durable.saveBeforeSending();
   }
 
   /**
@@ -93,7 +93,7 @@ final class Roles {
    * of another node, it follows that node instead. If replication has not started yet, it starts
    * once the master's address is known.
    */
-  void lookAtMaster() {
+  void checkMaster() {
     Node master = known.self().master();
     if (master == null) {
       return;
@@ -105,12 +105,12 @@ final class Roles {
       known.masterData.synced(master.configEpoch);
       known.firstSync.check(master, host.offset());
     }
-    Node above = master.master();
-    if (above != null && above.isMaster() && !known.masterData.hasOrphanedKeys()) {
+    Node upstream = master.master();
+    if (upstream != null && upstream.isMaster() && !known.masterData.hasOrphanedKeys()) {
       LOG.info(
           "My master {} is itself a replica. Reconfiguring myself as a replica of its master",
           master);
-      follow(above);
+      follow(upstream);
     } else if (!host.isFollowing() && master.hasAddress()) {
       host.follow(master.address());
     }
@@ -149,13 +149,13 @@ final class Roles {
       // there.
       inherited.andNot(known.slots.claimedBy(old));
     }
-    isMaster(self);
-    inherited.stream().forEach(slot -> known.slots.give(slot, self));
+    markMaster(self);
+    inherited.stream().forEach(slot -> known.slots.assign(slot, self));
     known.openSlots.adopt();
-    durable.promised();
-    durable.whenKept(this::acceptWrites);
-    condition.look();
-    sender.tellAll();
+    durable.saveBeforeSending();
+    durable.whenSaved(this::acceptWrites);
+    condition.evaluate();
+    sender.broadcastPong();
     handover.end();
   }
 
@@ -177,7 +177,7 @@ final class Roles {
   private void dropPartialCopies() {
     known.masterImports.slots().stream()
         .filter(slot -> known.slots.owner(slot) != known.self())
-        .filter(slot -> known.slots.comingFrom(slot) == null)
+        .filter(slot -> known.slots.importingFrom(slot) == null)
         .forEach(host::drop);
     known.masterImports.clear();
   }

@@ -19,15 +19,15 @@ final class RollCall {
   }
 
   /** Pings a node unless it has answered. */
-  void ask(Node node) {
+  void ping(Node node) {
     Link link = hasAnswered(node) ? null : sender.pingUnlessPending(node);
     if (link != null) {
-      pings.put(node, new Ping(link, link.questions));
+      pings.put(node, new Ping(link, link.pingsSent));
     }
   }
 
   boolean hasAnswered(Node node) {
     Ping ping = pings.get(node);
-    return ping != null && ping.link.answers >= ping.number;
+    return ping != null && ping.link.pongsReceived >= ping.number;
   }
 }

@@ -34,27 +34,27 @@ final class Rounds {
   }
 
   void next() {
-    lookAtSelf();
+    updateSelf();
     heartbeats.next();
     handover.advance();
     if (known.self().master() != null) {
-      roles.lookAtMaster();
+      roles.checkMaster();
       candidacy.advance();
-      migration.look();
+      migration.check();
     }
   }
 
   /** Updates this node's address, flags and profile from the current settings. */
-  void lookAtSelf() {
+  void updateSelf() {
     Node self = known.self();
     Address announced = settings.announced();
-    Address own = announced.ip().isEmpty() ? announced.at(self.address().ip()) : announced;
-    boolean refuses = settings.replicaNoFailover();
+    Address own = announced.ip().isEmpty() ? announced.withIp(self.address().ip()) : announced;
+    boolean noFailover = settings.replicaNoFailover();
     if (!own.equals(self.address())
-        || refuses != self.is(NodeFlag.NO_FAILOVER)
+        || noFailover != self.is(NodeFlag.NO_FAILOVER)
         || !self.profile().equals(settings.profile())) {
       self.address(own);
-      self.set(NodeFlag.NO_FAILOVER, refuses);
+      self.set(NodeFlag.NO_FAILOVER, noFailover);
       self.profile(settings.profile());
       durable.changed();
     }

@@ -60,12 +60,12 @@ final class Sender {
   }
 
   /** Sends a PING or a MEET. */
-  void ask(Link link, PacketType type) {
+  void ping(Link link, PacketType type) {
     Node node = link.node();
     if (node != null && link.direction() == Link.Direction.TO) {
       node.pingSentMillis = world.now();
     }
-    link.questions++;
+    link.pingsSent++;
     sendWithGossip(link, type);
   }
 
@@ -75,16 +75,16 @@ final class Sender {
    * @return the link used, or null if no PING was sent
    */
   @Nullable Link pingUnlessPending(Node node) {
-    Link link = node.to();
+    Link link = node.outbound();
     if (link == null || node.pingSentMillis != 0) {
       return null;
     }
-    ask(link, PacketType.PING);
+    ping(link, PacketType.PING);
     return link;
   }
 
   /** Answers a PING or a MEET. */
-  void answer(Link link) {
+  void pong(Link link) {
     sendWithGossip(link, PacketType.PONG);
   }
 
@@ -98,64 +98,64 @@ final class Sender {
     }
     Extensions extensions =
         new Extensions(true, settings.profile(), known.self().shardId(), known.nodes.forgotten());
-    Body body = new Body.Nodes(gossip.some(), extensions.limitedTo(dialect));
+    Body body = new Body.Nodes(gossip.select(), extensions.limitedTo(dialect));
     send(link, type, encode(type, body, false, address));
   }
 
   /** Broadcasts this node's current state in a PONG. */
-  void tellAll() {
+  void broadcastPong() {
     for (Node node : known.nodes.all()) {
       sendPong(node);
     }
   }
 
   /** Sends this node's current state to the replicas of its shard. */
-  void tellShard() {
+  void broadcastPongToShard() {
     for (Node node : known.nodes.all()) {
-      if (node.isReplica() && known.isOfOurShard(node)) {
+      if (node.isReplica() && known.isInOwnShard(node)) {
         sendPong(node);
       }
     }
   }
 
   private void sendPong(Node node) {
-    Link link = node.to();
+    Link link = node.outbound();
     if (link != null && node.isKnown()) {
-      answer(link);
+      pong(link);
     }
   }
 
-  void failed(Node node) {
-    toAll(PacketType.FAIL, new Body.Failure(node.id()), false);
+  void broadcastFail(Node node) {
+    broadcast(PacketType.FAIL, new Body.Failure(node.id()), false);
   }
 
   /**
    * Corrects a node's outdated view by sending it an UPDATE with the owner's current slots and
    * config epoch.
    */
-  void correct(Node mistaken, Node owner) {
+  void sendUpdate(Node staleNode, Node owner) {
     Body claim = new Body.Claim(owner.id(), owner.configEpoch, known.slots.claimedBy(owner));
-    send(mistaken.to(), PacketType.UPDATE, claim, false);
+    send(staleNode.outbound(), PacketType.UPDATE, claim, false);
   }
 
   /** Asks all masters to vote for this node. */
   void askForVotes(boolean forced) {
-    toAll(PacketType.VOTE_REQUEST, NOTHING, forced);
+    broadcast(PacketType.VOTE_REQUEST, NOTHING, forced);
   }
 
   void vote(Node candidate) {
-    send(candidate.to(), PacketType.VOTE, NOTHING, false);
+    send(candidate.outbound(), PacketType.VOTE, NOTHING, false);
   }
 
   /** Asks the master to pause writes for a manual failover to this node. */
   void askForHandover(Node master) {
-    send(master.to(), PacketType.HANDOVER, NOTHING, false);
+    send(master.outbound(), PacketType.HANDOVER, NOTHING, false);
   }
 
   /** Forwards a Pub/Sub message to all nodes, or only to the nodes of this shard. */
   void publish(Body.Message message, boolean toShard) {
     if (!toShard) {
-      toAll(PacketType.PUBLISH, message, false);
+      broadcast(PacketType.PUBLISH, message, false);
       return;
     }
     Node master = known.self().shard();
@@ -166,7 +166,7 @@ final class Sender {
     }
   }
 
-  private void toAll(PacketType type, Body body, boolean forced) {
+  private void broadcast(PacketType type, Body body, boolean forced) {
     byte[] packet = encode(type, body, forced);
     List<Node> all = known.nodes.all();
     for (int i = 0; i < all.size(); i++) {
@@ -175,7 +175,7 @@ final class Sender {
   }
 
   private void send(Node node, PacketType type, byte[] packet) {
-    Link link = node.to();
+    Link link = node.outbound();
     if (link != null && node.isKnown()) {
       send(link, type, packet);
     }
@@ -197,7 +197,7 @@ final class Sender {
           link.unsentBytes());
       traffic.linkOverLimit();
       link.close();
-    } else if (durable.sendWhenKept(link, packet, settings.queuedBytesMax())) {
+    } else if (durable.sendWhenSaved(link, packet, settings.queuedBytesMax())) {
       traffic.sent(type);
     }
   }

@@ -44,8 +44,8 @@ public final class SlotChanges {
   /** Assigns unowned slots to this node. */
   public void addSlots(int... slots) {
     for (int slot : validated(slots, false)) {
-      known.slots.take(slot, null);
-      known.slots.give(slot, known.self());
+      known.slots.setImporting(slot, null);
+      known.slots.assign(slot, known.self());
     }
     durable.changed();
   }
@@ -53,7 +53,7 @@ public final class SlotChanges {
   /** Marks slots as unassigned in this node's view. */
   public void deleteSlots(int... slots) {
     for (int slot : validated(slots, true)) {
-      known.slots.take(slot, null);
+      known.slots.setImporting(slot, null);
       known.slots.free(slot);
     }
     durable.changed();
@@ -90,22 +90,22 @@ public final class SlotChanges {
   }
 
   /** SETSLOT MIGRATING: marks one of this node's slots as moving to another master. */
-  public void moveSlot(int slot, String id) {
+  public void setMigrating(int slot, String id) {
     if (known.slots.owner(slot) != known.self()) {
       throw refused("I'm not the owner of hash slot " + slot);
     }
-    known.slots.move(slot, master(id, "I don't know about node "));
+    known.slots.setMigrating(slot, master(id, "I don't know about node "));
     durable.changed();
   }
 
   /** SETSLOT IMPORTING: marks another master's slot as moving to this node. */
-  public void takeSlot(int slot, String id) {
+  public void setImporting(int slot, String id) {
     if (known.slots.owner(slot) == known.self()) {
       throw refused("I'm already the owner of hash slot " + slot);
     }
     Node source = master(id, "I don't know about node ");
-    host.forgetCopies(slot);
-    known.slots.take(slot, source);
+    host.deleteCopies(slot);
+    known.slots.setImporting(slot, source);
     durable.changed();
   }
 
@@ -118,14 +118,14 @@ public final class SlotChanges {
   }
 
   /** SETSLOT STABLE: clears a slot's migrating and importing states. */
-  public void keepSlot(int slot) {
-    known.slots.take(slot, null);
-    known.slots.move(slot, null);
+  public void setStable(int slot) {
+    known.slots.setImporting(slot, null);
+    known.slots.setMigrating(slot, null);
     durable.changed();
   }
 
   /** SETSLOT NODE: assigns a slot to a master. */
-  public void giveSlot(int slot, String id) {
+  public void setOwner(int slot, String id) {
     Node self = known.self();
     Node owner = master(id, "Unknown node ");
     boolean wasOurs = known.slots.owner(slot) == self;
@@ -137,20 +137,20 @@ public final class SlotChanges {
               + " to a different node while I still hold keys for this hash slot.");
     }
     if (keys == 0) {
-      known.slots.move(slot, null);
+      known.slots.setMigrating(slot, null);
     }
-    known.slots.give(slot, owner);
+    known.slots.assign(slot, owner);
     durable.changed();
     if (wasOurs && owner != self && !self.hasSlots() && settings.allowReplicaMigration()) {
       LOG.info("Lost my last slot to {}. Reconfiguring myself as its replica", owner);
       roles.follow(owner);
     }
-    if (owner == self && known.slots.comingFrom(slot) != null) {
+    if (owner == self && known.slots.importingFrom(slot) != null) {
       if (bumpEpoch()) {
         LOG.info("Imported slot {}: configEpoch set to {}", slot, self.configEpoch);
       }
-      known.slots.take(slot, null);
-      sender.tellAll();
+      known.slots.setImporting(slot, null);
+      sender.broadcastPong();
     }
   }
 
@@ -162,7 +162,7 @@ public final class SlotChanges {
       return false;
     }
     known.takeNextEpoch();
-    durable.promised();
+    durable.saveBeforeSending();
     return true;
   }
 
@@ -179,7 +179,7 @@ public final class SlotChanges {
       throw refused("Node config epoch is already non-zero");
     }
     known.self().configEpoch = epoch;
-    known.heardOf(epoch);
+    known.observeEpoch(epoch);
     durable.changed();
   }
 }

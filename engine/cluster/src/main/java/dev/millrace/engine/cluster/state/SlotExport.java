@@ -62,32 +62,32 @@ final class SlotExport {
     }
   }
 
-  void expire(long nowMillis, Runnable whenOver) {
+  void expire(long nowMillis, Runnable onEnd) {
     if (isOpen() && nowMillis >= deadlineMillis) {
       if (slots.intersects(known.self().slots)) {
         LOG.warn("Resuming writes to slots paused for migration: no node took them over in time");
       }
-      end(whenOver);
+      end(onEnd);
     }
   }
 
   /**
    * Ends the write pause, after making sure that the importing node can no longer take the slots.
    */
-  void end(Runnable whenOver) {
-    Runnable over =
+  void end(Runnable onEnd) {
+    Runnable finish =
         () -> {
           stage = Stage.OVER;
-          whenOver.run();
+          onEnd.run();
         };
     if (stage == Stage.RESERVED && slots.intersects(known.self().slots)) {
       stage = Stage.FENCING;
       known.raiseEpochTo(EpochReservation.fence(epoch));
-      durable.promised();
-      sender.tellAll();
-      durable.whenKept(over);
+      durable.saveBeforeSending();
+      sender.broadcastPong();
+      durable.whenSaved(finish);
     } else if (isOpen()) {
-      over.run();
+      finish.run();
     }
   }
 }

@@ -67,10 +67,10 @@ final class SlotImport {
    * slots of the sender's shard. So a replica of this node has accepted once it lists all the
    * migrated slots, and any other node once it lists none of them.
    */
-  void heard(Node from, Header header) {
-    boolean ofThisShard = header.master().equals(known.self().id());
-    if (ofThisShard ? includesAll(header.slots()) : !header.slots().intersects(slots)) {
-      if (informed.add(from) && from == source && !ofThisShard && header.configEpoch() > epoch) {
+  void onPacket(Node from, Header header) {
+    boolean isOwnReplica = header.master().equals(known.self().id());
+    if (isOwnReplica ? includesAll(header.slots()) : !header.slots().intersects(slots)) {
+      if (informed.add(from) && from == source && !isOwnReplica && header.configEpoch() > epoch) {
         rivals = new RollCall(sender);
       }
     } else {
@@ -85,12 +85,12 @@ final class SlotImport {
   }
 
   /** Pings the nodes that have not confirmed yet. */
-  void ask() {
+  void pingUnconfirmed() {
     Stream.concat(Stream.of(source), replicas.stream())
         .filter(node -> !informed.contains(node))
         .forEach(sender::pingUnlessPending);
     if (rivals != null) {
-      possibleRivals().forEach(rivals::ask);
+      possibleRivals().forEach(rivals::ping);
     }
   }
 
@@ -118,8 +118,8 @@ final class SlotImport {
 
   private boolean isSourceReplaced() {
     boolean forgotten = known.nodes.find(source.id()) == null;
-    boolean succeeded = source.hasFailed() && successors.stream().anyMatch(informed::contains);
-    return (forgotten || succeeded) && areInformed(successors);
+    boolean replaced = source.hasFailed() && successors.stream().anyMatch(informed::contains);
+    return (forgotten || replaced) && areInformed(successors);
   }
 
   private boolean areInformed(List<Node> nodes) {

@@ -19,8 +19,8 @@ public final class SlotTable {
   private final Nodes nodes;
   private final IntConsumer leftShard;
   private final @Nullable Node[] owners = new @Nullable Node[SLOTS];
-  private final @Nullable Node[] movingTo = new @Nullable Node[SLOTS];
-  private final @Nullable Node[] comingFrom = new @Nullable Node[SLOTS];
+  private final @Nullable Node[] migratingTo = new @Nullable Node[SLOTS];
+  private final @Nullable Node[] importingFrom = new @Nullable Node[SLOTS];
 
   // Slots that their owner no longer claims. They stay assigned until another master claims them.
   private final BitSet unclaimed = new BitSet();
@@ -28,7 +28,7 @@ public final class SlotTable {
   // Caches the result of isServedHere for each slot, because the executor checks it before each
   // command.
   private final boolean[] servedHere = new boolean[SLOTS];
-  private boolean inOrder;
+  private boolean clusterOk;
 
   /**
    * Starts with all slots unassigned.
@@ -70,34 +70,34 @@ public final class SlotTable {
   }
 
   /** The target of a MIGRATING slot, or null. */
-  public @Nullable Node movingTo(int slot) {
-    return movingTo[slot];
+  public @Nullable Node migratingTo(int slot) {
+    return migratingTo[slot];
   }
 
   /** The source of an IMPORTING slot, or null. */
-  public @Nullable Node comingFrom(int slot) {
-    return comingFrom[slot];
+  public @Nullable Node importingFrom(int slot) {
+    return importingFrom[slot];
   }
 
-  void move(int slot, @Nullable Node to) {
-    movingTo[slot] = to;
+  void setMigrating(int slot, @Nullable Node to) {
+    migratingTo[slot] = to;
     updateServed(slot);
   }
 
-  void take(int slot, @Nullable Node from) {
-    comingFrom[slot] = from;
+  void setImporting(int slot, @Nullable Node from) {
+    importingFrom[slot] = from;
   }
 
   /** Clears all MIGRATING and IMPORTING states. */
-  void endMoves() {
-    Arrays.fill(movingTo, null);
-    Arrays.fill(comingFrom, null);
+  void clearMigrations() {
+    Arrays.fill(migratingTo, null);
+    Arrays.fill(importingFrom, null);
     updateAllServed();
   }
 
   /** Sets whether the cluster state is ok. */
-  void inOrder(boolean value) {
-    inOrder = value;
+  void clusterOk(boolean value) {
+    clusterOk = value;
     updateAllServed();
   }
 
@@ -110,11 +110,11 @@ public final class SlotTable {
   private void updateServed(int slot) {
     Node owner = owners[slot];
     servedHere[slot] =
-        inOrder && owner != null && owner.is(NodeFlag.MYSELF) && movingTo[slot] == null;
+        clusterOk && owner != null && owner.is(NodeFlag.MYSELF) && migratingTo[slot] == null;
   }
 
   /** Assigns a slot to a master, replacing any previous owner. */
-  void give(int slot, Node to) {
+  void assign(int slot, Node to) {
     free(slot);
     owners[slot] = to;
     boolean first = to.slots.isEmpty();
@@ -149,11 +149,11 @@ public final class SlotTable {
   void forget(Node gone) {
     freeAllOf(gone);
     for (int slot = 0; slot < SLOTS; slot++) {
-      if (comingFrom[slot] == gone) {
-        take(slot, null);
+      if (importingFrom[slot] == gone) {
+        setImporting(slot, null);
       }
-      if (movingTo[slot] == gone) {
-        move(slot, null);
+      if (migratingTo[slot] == gone) {
+        setMigrating(slot, null);
       }
     }
   }

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 /** The master side of a failover election: grants at most one vote per epoch. */
 final class Votes {
   private static final Logger LOG = LoggerFactory.getLogger(Votes.class);
-  private static final int APART_TIMEOUTS = 2;
+  private static final int VOTE_INTERVAL_TIMEOUTS = 2;
 
   private final World world;
   private final Settings settings;
@@ -25,12 +25,12 @@ final class Votes {
   }
 
   /** Handles a vote request. */
-  void asked(Node candidate, Header request) {
+  void onRequest(Node candidate, Header request) {
     Node self = known.self();
     // Normally only masters with slots vote. The exception is a master that runs as a replica
     // because it restarted with an old nodes.conf. The other nodes still count it in the quorum, so
     // it votes if the candidate is one of its own replicas.
-    boolean isSuccessor = known.ownPromotion.isToldBy(candidate);
+    boolean isSuccessor = known.ownPromotion.isReportedBy(candidate);
     if (!isSuccessor && (!self.isMaster() || !self.hasSlots())) {
       return;
     }
@@ -47,7 +47,7 @@ final class Votes {
     LOG.info("Failover auth granted to {} for epoch {}", candidate, known.currentEpoch);
     known.lastVoteEpoch = known.currentEpoch;
     master.votedMillis = world.now();
-    durable.promised();
+    durable.saveBeforeSending();
     sender.vote(candidate);
   }
 
@@ -71,7 +71,7 @@ final class Votes {
     // the replicas would compete with ever higher epochs. A manual failover has only one candidate,
     // so it need not wait.
     if (!request.forced()
-        && world.now() - master.votedMillis < APART_TIMEOUTS * settings.nodeTimeout()) {
+        && world.now() - master.votedMillis < VOTE_INTERVAL_TIMEOUTS * settings.nodeTimeout()) {
       return "voted for a replica of the same master too recently";
     }
     return newerOwner(request);

@@ -18,14 +18,14 @@ import java.util.Set;
  */
 final class Witnesses {
   /** The state of one pending check. */
-  private static final class Inquiry {
+  private static final class Check {
     final Node owner;
     final long configEpoch;
     final long offset;
     final Runnable then;
     final Set<Node> informed = new HashSet<>();
 
-    Inquiry(Node owner, Runnable then) {
+    Check(Node owner, Runnable then) {
       this.owner = owner;
       this.configEpoch = owner.configEpoch;
       this.offset = owner.offset;
@@ -36,7 +36,7 @@ final class Witnesses {
       return !owner.isMaster() || owner.configEpoch != configEpoch;
     }
 
-    boolean hasReplicas() {
+    boolean areReplicasReady() {
       return owner.replicas().stream()
           .filter(replica -> !replica.hasFailed())
           .allMatch(replica -> informed.contains(replica) && replica.offset >= offset);
@@ -46,7 +46,7 @@ final class Witnesses {
   private final Knowledge known;
   private final Sender sender;
   private final Echoes echoes;
-  private List<Inquiry> inquiries = new ArrayList<>();
+  private List<Check> checks = new ArrayList<>();
 
   Witnesses(Knowledge known, Sender sender, Echoes echoes) {
     this.known = known;
@@ -62,36 +62,36 @@ final class Witnesses {
    *
    * @param then the callback
    */
-  void ask(Node owner, Runnable then) {
-    Inquiry inquiry = new Inquiry(owner, then);
-    inquiries.add(inquiry);
+  void whenConfirmed(Node owner, Runnable then) {
+    Check check = new Check(owner, then);
+    checks.add(check);
     for (Node node : known.nodes.all()) {
-      if (node.isKnown() && node != known.self() && node != owner && counts(node, owner)) {
-        echoes.await(node, () -> sender.correct(node, owner), () -> inquiry.informed.add(node));
+      if (node.isKnown() && node != known.self() && node != owner && isWitness(node, owner)) {
+        echoes.await(node, () -> sender.sendUpdate(node, owner), () -> check.informed.add(node));
       }
     }
   }
 
-  private static boolean counts(Node node, Node owner) {
+  private static boolean isWitness(Node node, Node owner) {
     return node.master() == owner || (node.isMaster() && node.hasSlots());
   }
 
   /** Completes the checks that are confirmed or outdated. */
   void advance() {
-    List<Inquiry> over =
-        inquiries.stream()
-            .filter(one -> one.isOutdated() || (isKnownToMajority(one) && one.hasReplicas()))
+    List<Check> finished =
+        checks.stream()
+            .filter(one -> one.isOutdated() || (isKnownToMajority(one) && one.areReplicasReady()))
             .toList();
-    if (!over.isEmpty()) {
-      inquiries = new ArrayList<>(inquiries);
-      inquiries.removeAll(over);
-      over.forEach(one -> one.then.run());
+    if (!finished.isEmpty()) {
+      checks = new ArrayList<>(checks);
+      checks.removeAll(finished);
+      finished.forEach(one -> one.then.run());
     }
   }
 
   /** Whether a majority of the masters knows the slots' owner, counting the owner and this node. */
-  private boolean isKnownToMajority(Inquiry inquiry) {
-    long others = inquiry.informed.stream().filter(node -> node.isMaster()).count();
+  private boolean isKnownToMajority(Check check) {
+    long others = check.informed.stream().filter(node -> node.isMaster()).count();
     return others + 1 + (known.self().hasSlots() ? 1 : 0) >= known.majority();
   }
 }

@@ -12,15 +12,15 @@ package dev.millrace.engine.cluster.wire;
  */
 public record Address(String ip, int port, int otherPort, int busPort) {
   /** The default offset of the bus port from the client port. */
-  public static final int BUS_PORT_ABOVE = 10_000;
+  public static final int BUS_PORT_OFFSET = 10_000;
 
   /** The highest valid port number. */
-  public static final int PORT_MOST = 65_535;
+  public static final int PORT_MAX = 65_535;
 
   public static final Address UNKNOWN = new Address("", 0, 0, 0);
 
   /** Returns a copy with a different IP address. */
-  public Address at(String otherIp) {
+  public Address withIp(String otherIp) {
     return new Address(otherIp, port, otherPort, busPort);
   }
 

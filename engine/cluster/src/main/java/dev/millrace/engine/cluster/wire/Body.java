@@ -9,10 +9,10 @@ public sealed interface Body {
   record Nothing() implements Body {}
 
   /** Gossip about other nodes, plus the sender's extensions. */
-  record Nodes(List<Gossip> known, Extensions extensions) implements Body {
+  record Nodes(List<Gossip> gossip, Extensions extensions) implements Body {
     /** Creates a body in the form that Redis 7.0 sends. The host name may be empty. */
-    public Nodes(List<Gossip> known, String hostname) {
-      this(known, Extensions.ofHostname(hostname));
+    public Nodes(List<Gossip> gossip, String hostname) {
+      this(gossip, Extensions.ofHostname(hostname));
     }
   }
 

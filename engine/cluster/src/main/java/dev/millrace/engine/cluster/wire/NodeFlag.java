@@ -32,16 +32,16 @@ public enum NodeFlag {
   NO_FAILOVER(512, "nofailover");
 
   private final int bit;
-  private final String word;
+  private final String label;
 
-  NodeFlag(int bit, String word) {
+  NodeFlag(int bit, String label) {
     this.bit = bit;
-    this.word = word;
+    this.label = label;
   }
 
   /** The name in CLUSTER NODES; empty for flags that are not shown. */
-  public String word() {
-    return word;
+  public String label() {
+    return label;
   }
 
   /** Decodes a bit mask, ignoring unknown bits. */

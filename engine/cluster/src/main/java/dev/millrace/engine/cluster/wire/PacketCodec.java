@@ -105,7 +105,7 @@ public final class PacketCodec {
   private static int bytes(Body body) {
     return switch (body) {
       case Body.Nothing _ -> 0;
-      case Body.Nodes nodes -> nodes.known().size() * GOSSIP_BYTES;
+      case Body.Nodes nodes -> nodes.gossip().size() * GOSSIP_BYTES;
       case Body.Failure _ -> NodeText.ID_LENGTH;
       case Body.Message message ->
           Math.addExact(2 * Integer.BYTES + message.channel().length, message.text().length);
@@ -120,7 +120,7 @@ public final class PacketCodec {
     out.putInt(SIGNATURE).putInt(out.capacity());
     out.putShort((short) VERSION).putShort((short) header.address().port());
     out.putShort((short) packet.type().number());
-    out.putShort((short) (nodes == null ? 0 : nodes.known().size()));
+    out.putShort((short) (nodes == null ? 0 : nodes.gossip().size()));
     out.putLong(header.currentEpoch()).putLong(header.configEpoch()).putLong(header.offset());
     putText(out, header.sender(), NodeText.ID_LENGTH);
     putSlots(out, header.slots());
@@ -131,13 +131,13 @@ public final class PacketCodec {
     out.putShort((short) header.address().busPort());
     out.putShort((short) NodeFlag.bits(header.flags()));
     out.put((byte) (header.ok() ? 0 : 1));
-    int marks =
+    int messageFlags =
         (header.paused() ? PAUSED : 0) | (header.forced() ? FORCED : 0) | (extended ? EXTENDED : 0);
-    out.put((byte) marks).position(HEADER_BYTES);
+    out.put((byte) messageFlags).position(HEADER_BYTES);
   }
 
   private static void putNodes(ByteBuffer out, Body.Nodes nodes) {
-    for (Gossip known : nodes.known()) {
+    for (Gossip known : nodes.gossip()) {
       putText(out, known.node(), NodeText.ID_LENGTH);
       out.putInt((int) known.pingSentSeconds()).putInt((int) known.pongReceivedSeconds());
       putText(out, known.address().ip(), IP_BYTES);
@@ -193,7 +193,7 @@ public final class PacketCodec {
     int busPort = in.getShort() & 0xffff;
     int flags = in.getShort();
     boolean ok = in.get() == 0;
-    int marks = in.get();
+    int messageFlags = in.get();
     return new Header(
         sender,
         master,
@@ -204,8 +204,8 @@ public final class PacketCodec {
         offset,
         slots,
         ok,
-        (marks & PAUSED) != 0,
-        (marks & FORCED) != 0);
+        (messageFlags & PAUSED) != 0,
+        (messageFlags & FORCED) != 0);
   }
 
   private static @Nullable Body body(PacketType type, ByteBuffer in) {

@@ -25,11 +25,11 @@ public enum PacketType {
   PUBLISH_TO_SHARD(10, "publishshard");
 
   private final int number;
-  private final String word;
+  private final String label;
 
-  PacketType(int number, String word) {
+  PacketType(int number, String label) {
     this.number = number;
-    this.word = word;
+    this.label = label;
   }
 
   int number() {
@@ -37,8 +37,8 @@ public enum PacketType {
   }
 
   /** The name shown by CLUSTER INFO. */
-  public String word() {
-    return word;
+  public String label() {
+    return label;
   }
 
   /** The type with this wire code, or null if it is unknown. */

@@ -64,15 +64,15 @@ class BaseFilterTest {
     for (int type = 0; type < 6; type++) {
       put(random, type, "large:" + type, 5_000);
     }
-    source.done("SET", "string", "x".repeat(500_000));
+    source.runOk("SET", "string", "x".repeat(500_000));
     BitSet all = new BitSet();
     all.set(0, SlotHashing.SLOTS);
 
     move(all);
 
     assertThat(target.content(all)).isEqualTo(source.content(all));
-    assertThat(target.argumentsMost).isLessThan(2 * CommandWriter.ARGUMENTS);
-    assertThat(target.bytesMost).isLessThan(3 * CommandWriter.BYTES);
+    assertThat(target.maxBatchArguments).isLessThan(2 * CommandWriter.ARGUMENTS);
+    assertThat(target.maxBatchBytes).isLessThan(3 * CommandWriter.BYTES);
   }
 
   @ParameterizedTest
@@ -80,15 +80,15 @@ class BaseFilterTest {
   void shouldKeepThePendingEntriesOfATrimmedStream(int kept) throws IOException {
     SplittableRandom random = new SplittableRandom(kept);
     stream(random, "s", LARGE);
-    source.done("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
-    source.done("XGROUP", "CREATECONSUMER", "s", "busy", "n".repeat(70_000));
-    source.done("XREADGROUP", "GROUP", "idle", "one", "COUNT", "900", "STREAMS", "s", ">");
-    source.done("XTRIM", "s", "MAXLEN", kept);
+    source.runOk("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
+    source.runOk("XGROUP", "CREATECONSUMER", "s", "busy", "n".repeat(70_000));
+    source.runOk("XREADGROUP", "GROUP", "idle", "one", "COUNT", "900", "STREAMS", "s", ">");
+    source.runOk("XTRIM", "s", "MAXLEN", kept);
     for (int i = LARGE; kept > 1 && i > LARGE - kept; i -= 1 + random.nextInt(20)) {
-      source.done("XDEL", "s", i + "-" + i % 3);
+      source.runOk("XDEL", "s", i + "-" + i % 3);
     }
-    source.done("XGROUP", "CREATE", "empty", "g", "0", "MKSTREAM");
-    source.done("XGROUP", "CREATECONSUMER", "empty", "g", "n".repeat(70_000));
+    source.runOk("XGROUP", "CREATE", "empty", "g", "0", "MKSTREAM");
+    source.runOk("XGROUP", "CREATECONSUMER", "empty", "g", "n".repeat(70_000));
     BitSet all = new BitSet();
     all.set(0, SlotHashing.SLOTS);
 
@@ -103,24 +103,24 @@ class BaseFilterTest {
     try (Side from = new Side(RedisVersion.V8_8, 1);
         Side to = new Side(RedisVersion.V8_8, 2)) {
       for (int i = 1; i <= entries; i++) {
-        from.done("XADD", "s", i, "a", 1);
+        from.runOk("XADD", "s", i, "a", 1);
       }
-      from.done("XCFGSET", "s", "IDMP-MAXSIZE", 7);
-      String first = from.done("XADD", "s", "IDMP", "shop", "order", "*", "a", 1);
-      from.done("XADD", "s", "IDMP", "shop", "order", "*", "a", 1);
-      from.done("XGROUP", "CREATE", "s", "g", 0);
-      from.done("XREADGROUP", "GROUP", "g", "c", "COUNT", 3, "STREAMS", "s", ">");
-      from.done("XDEL", "s", 2);
-      from.done("XNACK", "s", "g", "FAIL", "IDS", 3, 3, 2, 1);
+      from.runOk("XCFGSET", "s", "IDMP-MAXSIZE", 7);
+      String first = from.runOk("XADD", "s", "IDMP", "shop", "order", "*", "a", 1);
+      from.runOk("XADD", "s", "IDMP", "shop", "order", "*", "a", 1);
+      from.runOk("XGROUP", "CREATE", "s", "g", 0);
+      from.runOk("XREADGROUP", "GROUP", "g", "c", "COUNT", 3, "STREAMS", "s", ">");
+      from.runOk("XDEL", "s", 2);
+      from.runOk("XNACK", "s", "g", "FAIL", "IDS", 3, 3, 2, 1);
 
-      to.isInternal(true);
+      to.setInternal(true);
       move(from, to, allSlots());
-      to.isInternal(false);
+      to.setInternal(false);
 
       assertThat(to.content(allSlots())).isEqualTo(from.content(allSlots()));
-      assertThat(to.done("XADD", "s", "IDMP", "shop", "order", "*", "a", 1)).isEqualTo(first);
+      assertThat(to.runOk("XADD", "s", "IDMP", "shop", "order", "*", "a", 1)).isEqualTo(first);
       assertThat(
-              to.done("XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "CLAIM", 9, "STREAMS", "s", ">"))
+              to.runOk("XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "CLAIM", 9, "STREAMS", "s", ">"))
           .contains("\n3-0");
     }
   }
@@ -139,12 +139,12 @@ class BaseFilterTest {
       })
   void shouldMigrateAStreamThatWasRewoundWithXsetid(String commands) throws IOException {
     stream(new SplittableRandom(1), "s", 20);
-    source.done("XADD", "s", 5000, "a", 1);
-    source.done("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
+    source.runOk("XADD", "s", 5000, "a", 1);
+    source.runOk("XREADGROUP", "GROUP", "busy", "one", "STREAMS", "s", ">");
     // The long consumer name makes the stream too large for a single RESTORE.
-    source.done("XGROUP", "CREATECONSUMER", "s", "busy", "n".repeat(70_000));
+    source.runOk("XGROUP", "CREATECONSUMER", "s", "busy", "n".repeat(70_000));
     for (String command : commands.split("; ", -1)) {
-      source.done((Object[]) command.split(" ", -1));
+      source.runOk((Object[]) command.split(" ", -1));
     }
     try (Side to = new Side(RedisVersion.V8_8, 2)) {
       move(source, to, allSlots());
@@ -180,7 +180,7 @@ class BaseFilterTest {
   private void put(SplittableRandom random, String key, int elements) {
     put(random, random.nextInt(7), key, elements);
     if (random.nextInt(4) == 0) {
-      source.done("PEXPIREAT", key, 1_900_000_000_000L + random.nextInt(1000));
+      source.runOk("PEXPIREAT", key, 1_900_000_000_000L + random.nextInt(1000));
     }
   }
 
@@ -196,7 +196,7 @@ class BaseFilterTest {
         return;
       }
       default -> {
-        source.done("SET", key, random.nextBoolean() ? random.nextInt() : "v".repeat(elements));
+        source.runOk("SET", key, random.nextBoolean() ? random.nextInt() : "v".repeat(elements));
         return;
       }
     }
@@ -209,23 +209,23 @@ class BaseFilterTest {
         command.add(random.nextInt(100_000));
       }
     }
-    source.done(command.toArray());
+    source.runOk(command.toArray());
     if (type == 4) {
       for (int i = 0; i < elements; i += 3) {
-        source.done("HPEXPIREAT", key, 1_900_000_000_000L + i, "FIELDS", "1", i);
+        source.runOk("HPEXPIREAT", key, 1_900_000_000_000L + i, "FIELDS", "1", i);
       }
     }
   }
 
   private void stream(SplittableRandom random, String key, int entries) {
     for (int i = 1; i <= entries; i++) {
-      source.done("XADD", key, i + "-" + i % 3, "field", random.nextInt(50), "n" + i % 2, i);
+      source.runOk("XADD", key, i + "-" + i % 3, "field", random.nextInt(50), "n" + i % 2, i);
     }
-    source.done("XGROUP", "CREATE", key, "idle", "0");
-    source.done("XGROUP", "CREATE", key, "busy", "0");
-    source.done("XGROUP", "CREATECONSUMER", key, "busy", "nobody");
-    source.done("XREADGROUP", "GROUP", "busy", "one", "COUNT", "7", "STREAMS", key, ">");
-    source.done("XREADGROUP", "GROUP", "busy", "two", "COUNT", "5", "STREAMS", key, ">");
-    source.done("XACK", key, "busy", "2-2");
+    source.runOk("XGROUP", "CREATE", key, "idle", "0");
+    source.runOk("XGROUP", "CREATE", key, "busy", "0");
+    source.runOk("XGROUP", "CREATECONSUMER", key, "busy", "nobody");
+    source.runOk("XREADGROUP", "GROUP", "busy", "one", "COUNT", "7", "STREAMS", key, ">");
+    source.runOk("XREADGROUP", "GROUP", "busy", "two", "COUNT", "5", "STREAMS", key, ">");
+    source.runOk("XACK", key, "busy", "2-2");
   }
 }

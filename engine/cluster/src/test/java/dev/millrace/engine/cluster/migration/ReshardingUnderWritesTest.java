@@ -225,7 +225,7 @@ class ReshardingUnderWritesTest {
 
   private static void until(Callable<Boolean> condition) {
     await()
-        .atMost(TwoMasters.PATIENCE)
+        .atMost(TwoMasters.TIMEOUT)
         .pollInSameThread()
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .until(condition);

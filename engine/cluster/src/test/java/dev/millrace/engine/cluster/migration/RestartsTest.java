@@ -169,7 +169,7 @@ class RestartsTest {
 
   private static void until(Callable<Boolean> condition) {
     await()
-        .atMost(TwoMasters.PATIENCE)
+        .atMost(TwoMasters.TIMEOUT)
         .pollInSameThread()
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .until(condition);

@@ -21,15 +21,15 @@ class RetriesTest {
 
   @Test
   void aSlotImportShouldFailAfterTooManyFullSyncs() {
-    assertThat(retries.failure("why", Retries.COPIES_MAX, 0)).isNull();
-    assertThat(retries.failure("why", Retries.COPIES_MAX + 1, 0)).endsWith("full syncs: why");
+    assertThat(retries.failure("why", Retries.FULL_SYNCS_MAX, 0)).isNull();
+    assertThat(retries.failure("why", Retries.FULL_SYNCS_MAX + 1, 0)).endsWith("full syncs: why");
   }
 
   @Test
   void aSlotImportShouldFailIfItStopsCatchingUpWithTheSource() {
     long limit = Retries.STALLED_MILLIS_MAX;
-    retries.lags(100, limit);
-    retries.lags(200, 2 * limit - 1);
+    retries.recordLag(100, limit);
+    retries.recordLag(200, 2 * limit - 1);
     assertThat(retries.failure("behind", 1, 2 * limit - 1)).isNull();
     assertThat(retries.failure("behind", 1, 2 * limit)).startsWith("no progress");
   }

@@ -23,15 +23,15 @@ final class Side implements AutoCloseable {
 
   private final CommandRunner runner;
   private final Request request = new Request();
-  private final RequestBuffer portion = new RequestBuffer();
+  private final RequestBuffer batch = new RequestBuffer();
 
   /**
    * The highest argument count and the highest byte count of any command batch that this dataset
    * has received.
    */
-  int argumentsMost;
+  int maxBatchArguments;
 
-  int bytesMost;
+  int maxBatchBytes;
 
   Side(long seed) {
     runner = new CommandRunner(SlotHashing.KEYS, seed);
@@ -46,7 +46,7 @@ final class Side implements AutoCloseable {
    * Sets whether commands run as the internal client of a slot import. That client may use commands
    * of any Redis version.
    */
-  void isInternal(boolean internal) {
+  void setInternal(boolean internal) {
     runner.client().masterOrInternal(internal);
   }
 
@@ -60,7 +60,7 @@ final class Side implements AutoCloseable {
   }
 
   /** Runs a command and fails the test on an error reply. */
-  String done(Object... command) {
+  String runOk(Object... command) {
     String reply = run(command);
     if (reply.startsWith("-")) {
       throw new AssertionError(List.of(command) + " was answered with " + reply);
@@ -79,27 +79,27 @@ final class Side implements AutoCloseable {
 
   /** Returns a writer that collects commands in batches, and runs each batch on this dataset. */
   CommandWriter writer() {
-    return new CommandWriter(lookup(), portion, this::take);
+    return new CommandWriter(lookup(), batch, this::runBatch);
   }
 
-  private RequestBuffer take(RequestBuffer portion) {
+  private RequestBuffer runBatch(RequestBuffer batch) {
     ExpiryMode before = runner.keyspace().expiryMode();
     runner.keyspace().expiryMode(ExpiryMode.IGNORE);
     int arguments = 0;
-    for (int i = 0; i < portion.count(); i++) {
-      portion.select(i, request);
+    for (int i = 0; i < batch.count(); i++) {
+      batch.select(i, request);
       Object[] command = new Object[request.argc()];
       for (int argument = 0; argument < command.length; argument++) {
         command[argument] = request.bytes(argument);
       }
       arguments += command.length;
-      done(command);
+      runOk(command);
     }
-    argumentsMost = Math.max(argumentsMost, arguments);
-    bytesMost = Math.max(bytesMost, portion.filled());
+    maxBatchArguments = Math.max(maxBatchArguments, arguments);
+    maxBatchBytes = Math.max(maxBatchBytes, batch.filled());
     runner.keyspace().expiryMode(before);
-    portion.clear();
-    return portion;
+    batch.clear();
+    return batch;
   }
 
   /** Serializes the dataset as an RDB of version 10, without a checksum. */
@@ -180,7 +180,7 @@ final class Side implements AutoCloseable {
     byte[] name = key.getBytes(StandardCharsets.ISO_8859_1);
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.argument(name);
-      buffer.endMade((address, length) -> null);
+      buffer.endGenerated((address, length) -> null);
       Request made = new Request();
       buffer.select(0, made);
       return SlotHashing.slot(made.address(0), name.length);
@@ -201,12 +201,12 @@ final class Side implements AutoCloseable {
 
   private String hash(String key) {
     List<String> pairs = elements(run("HGETALL", key));
-    List<Object> question = new ArrayList<>(List.of("HPEXPIRETIME", key, "FIELDS"));
-    question.add(pairs.size() / 2);
+    List<Object> command = new ArrayList<>(List.of("HPEXPIRETIME", key, "FIELDS"));
+    command.add(pairs.size() / 2);
     for (int i = 0; i < pairs.size(); i += 2) {
-      question.add(pairs.get(i));
+      command.add(pairs.get(i));
     }
-    List<String> expiries = elements(run(question.toArray()));
+    List<String> expiries = elements(run(command.toArray()));
     Map<String, String> fields = new TreeMap<>();
     for (int i = 0; i < pairs.size(); i += 2) {
       fields.put(pairs.get(i), pairs.get(i + 1) + expiries.get(i / 2));
@@ -222,7 +222,7 @@ final class Side implements AutoCloseable {
 
   @Override
   public void close() {
-    portion.close();
+    batch.close();
     runner.close();
   }
 }

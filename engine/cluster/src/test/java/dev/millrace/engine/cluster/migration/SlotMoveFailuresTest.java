@@ -43,7 +43,7 @@ class SlotMoveFailuresTest {
       ProcessPeer replica = cluster.replica(cluster.second, LiveServer::startLean);
       String replicaId = replica.client().text("CLUSTER", "MYID");
       await()
-          .atMost(TwoMasters.PATIENCE)
+          .atMost(TwoMasters.TIMEOUT)
           .until(() -> cluster.second.client().text("CLUSTER", "NODES").contains("slave"));
       replica.kill();
       String id = TwoMasters.move(cluster.second, 0, LAST);
@@ -68,13 +68,13 @@ class SlotMoveFailuresTest {
 
       TwoMasters.move(cluster.second, 0, LAST);
       await()
-          .atMost(TwoMasters.PATIENCE)
+          .atMost(TwoMasters.TIMEOUT)
           .ignoreExceptionsInstanceOf(IllegalStateException.class)
           .until(() -> !successor.client().text("DBSIZE").equals(own));
       cluster.replace(cluster.second, successor);
 
       await()
-          .atMost(TwoMasters.PATIENCE)
+          .atMost(TwoMasters.TIMEOUT)
           .ignoreExceptionsInstanceOf(IllegalStateException.class)
           .until(() -> successor.client().text("DBSIZE").equals(own));
       assertThat(Values.changed(cluster, before)).isEmpty();

@@ -29,7 +29,7 @@ class SlotMoveTest {
       assertThat(cluster.second.client().text("CLUSTER", "MIGRATION", "STATUS", "ALL"))
           .contains("state, completed", "slots, 0-8191");
       for (Writer writer : writers) {
-        writer.endAndCompare(cluster);
+        writer.stopAndVerify(cluster);
       }
       assertThat(Values.changed(cluster, before)).isEmpty();
       await().until(() -> cluster.first.infoNumber("replication", "connected_slaves") == 0);
@@ -49,7 +49,7 @@ class SlotMoveTest {
 
       TwoMasters.awaitState(cluster.second, TwoMasters.move(cluster.second, 0, 8191), "completed");
 
-      writer.endAndCompare(cluster);
+      writer.stopAndVerify(cluster);
       assertThat(Values.changed(cluster, before)).isEmpty();
       assertThat(cluster.first.infoNumber("replication", "repl_compressed_plain_bytes"))
           .isGreaterThan(cluster.first.infoNumber("replication", "repl_bytes_from_base"));
@@ -64,7 +64,7 @@ class SlotMoveTest {
       ProcessPeer replica = cluster.replica(cluster.first, LiveServer::startLean);
       String following = "slave " + cluster.first.client().text("CLUSTER", "MYID");
       await()
-          .atMost(TwoMasters.PATIENCE)
+          .atMost(TwoMasters.TIMEOUT)
           .until(() -> cluster.second.client().text("CLUSTER", "NODES").contains(following));
 
       String id =

@@ -30,7 +30,7 @@ class StreamFilterTest {
           StreamFilterTest::slotOfFirstKey,
           target.lookup(),
           out,
-          () -> target.done("FLUSHALL"));
+          () -> target.runOk("FLUSHALL"));
 
   @AfterEach
   void close() {
@@ -93,31 +93,31 @@ class StreamFilterTest {
   }
 
   private void transaction(SplittableRandom random) {
-    source.done("MULTI");
+    source.runOk("MULTI");
     int key = random.nextInt(KEYS);
     for (int left = random.nextInt(4); left >= 0; left--) {
       change(random, key);
     }
     if (random.nextInt(200) == 0) {
-      source.done("FLUSHALL");
+      source.runOk("FLUSHALL");
       change(random, key);
     }
-    source.done("EXEC");
+    source.runOk("EXEC");
   }
 
   private void change(SplittableRandom random, int key) {
     switch (random.nextInt(6)) {
-      case 0 -> source.done("INCR", "n:" + key);
-      case 1 -> source.done("RPUSH", "l:" + key, random.nextInt());
-      case 2 -> source.done("RENAME", "{r}:" + filled("{r}:" + key), "{r}:new");
-      case 3 -> source.done("DEL", "l:" + key);
-      case 4 -> source.done("XADD", "s:" + key, "*", "f", random.nextInt());
-      default -> source.done("HINCRBY", "h:" + key, "f", "1");
+      case 0 -> source.runOk("INCR", "n:" + key);
+      case 1 -> source.runOk("RPUSH", "l:" + key, random.nextInt());
+      case 2 -> source.runOk("RENAME", "{r}:" + filled("{r}:" + key), "{r}:new");
+      case 3 -> source.runOk("DEL", "l:" + key);
+      case 4 -> source.runOk("XADD", "s:" + key, "*", "f", random.nextInt());
+      default -> source.runOk("HINCRBY", "h:" + key, "f", "1");
     }
   }
 
   private String filled(String key) {
-    source.done("SET", key, "v");
+    source.runOk("SET", key, "v");
     return key.substring(4);
   }
 
@@ -125,9 +125,9 @@ class StreamFilterTest {
   void shouldSkipCommandsWithoutKeys() throws IOException {
     wanted.set(0, SlotHashing.SLOTS);
     filter.begin(0);
-    take("SELECT", "0");
-    take("DBSIZE");
-    take("SET", "k", "v");
+    feed("SELECT", "0");
+    feed("DBSIZE");
+    feed("SET", "k", "v");
     out.flush();
 
     assertThat(target.run("GET", "k")).isEqualTo("$1\r\nv\r\n");
@@ -135,12 +135,12 @@ class StreamFilterTest {
 
   @Test
   void shouldRejectOtherDatabasesAndUnknownCommands() {
-    assertThatThrownBy(() -> take("SELECT", "1")).hasMessageContaining("database 1");
+    assertThatThrownBy(() -> feed("SELECT", "1")).hasMessageContaining("database 1");
     filter.begin(0);
-    assertThatThrownBy(() -> take("SOMETHING", "new")).hasMessageContaining("SOMETHING");
+    assertThatThrownBy(() -> feed("SOMETHING", "new")).hasMessageContaining("SOMETHING");
   }
 
-  private void take(Object... command) throws IOException {
+  private void feed(Object... command) throws IOException {
     byte[] bytes = CommandRunner.encode(command);
     filter.take(bytes, bytes.length);
   }

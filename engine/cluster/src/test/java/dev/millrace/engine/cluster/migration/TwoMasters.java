@@ -16,7 +16,7 @@ import java.util.function.Function;
  * <p>Owned by: the test's thread.
  */
 final class TwoMasters implements AutoCloseable {
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int HALF = 8192;
 
   ProcessPeer first;
@@ -57,7 +57,7 @@ final class TwoMasters implements AutoCloseable {
     String busPort = node.client().text("CONFIG", "GET", "cluster-port").replaceAll("\\D", "");
     first.client().text("CLUSTER", "MEET", "127.0.0.1", node.port(), busPort);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .until(() ->
             all.stream()
@@ -73,7 +73,7 @@ final class TwoMasters implements AutoCloseable {
     join(replica);
     replica.client().text("CLUSTER", "REPLICATE", master.client().text("CLUSTER", "MYID"));
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .until(() -> replica.client().text("INFO", "replication").contains("link_status:up"));
     return replica;
@@ -86,7 +86,7 @@ final class TwoMasters implements AutoCloseable {
     first = first.equals(master) ? replica : first;
     second = second.equals(master) ? replica : second;
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .until(() ->
             List.of(first, second).stream()
@@ -116,7 +116,7 @@ final class TwoMasters implements AutoCloseable {
   /** Waits until a migration reaches the given state or a terminal state. */
   static void awaitState(ProcessPeer target, String id, String state) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(IllegalStateException.class)
         .pollInterval(Duration.ofMillis(20))
         .until(() ->

@@ -97,7 +97,7 @@ class TwoMastersTest {
     long before = pongsReceived();
 
     await()
-        .atMost(TwoMasters.PATIENCE)
+        .atMost(TwoMasters.TIMEOUT)
         .pollInSameThread()
         .until(() -> pongsReceived() > before + 2);
 
@@ -125,7 +125,7 @@ class TwoMastersTest {
 
   private static void awaitText(RespClient client, String part, Object... command) {
     await()
-        .atMost(TwoMasters.PATIENCE)
+        .atMost(TwoMasters.TIMEOUT)
         .pollInSameThread()
         .until(() -> client.wire(command).contains(part));
   }

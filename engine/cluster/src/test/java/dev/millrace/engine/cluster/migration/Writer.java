@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * A client that detects lost and duplicated writes. It increments counters, appends each result to
  * a list, and follows redirects.
  *
- * <p>Owned by: its own thread; the test reads its state after {@link #endAndCompare}.
+ * <p>Owned by: its own thread; the test reads its state after {@link #stopAndVerify}.
  */
 final class Writer {
   private static final int KEYS = 20;
@@ -80,7 +80,7 @@ final class Writer {
    * Stops the writer and asserts that the cluster has every acknowledged write exactly once and in
    * order.
    */
-  void endAndCompare(TwoMasters cluster) throws InterruptedException {
+  void stopAndVerify(TwoMasters cluster) throws InterruptedException {
     done = true;
     thread.join();
     if (failure != null) {

@@ -24,16 +24,16 @@ class AddressesTest {
   private final Address taken = displaced.address();
 
   AddressesTest() {
-    member.has(member.self, 1, 1);
+    member.assign(member.self, 1, 1);
     Node stranger = new Member("x").master("y", 99, 2);
-    member.packetHandler.take(
-        requireNonNull(displaced.to()),
+    member.packetHandler.handle(
+        requireNonNull(displaced.outbound()),
         new Packet(
-            PacketType.PONG, Member.request(stranger, 99, false), new Body.Nodes(List.of(), "")));
+            PacketType.PONG, Member.voteRequest(stranger, 99, false), new Body.Nodes(List.of(), "")));
   }
 
   private void gossip(Address address, NodeFlag... flags) {
-    member.answered(third, new Gossip(displaced.id(), 0, 0, address, Set.of(flags)));
+    member.receivePong(third, new Gossip(displaced.id(), 0, 0, address, Set.of(flags)));
   }
 
   @Test
@@ -76,7 +76,7 @@ class AddressesTest {
     gossip(taken, NodeFlag.MASTER);
     assertThat(displaced.hasAddress()).isFalse();
 
-    gossip(taken.at("10.0.1.1"), NodeFlag.MASTER);
+    gossip(taken.withIp("10.0.1.1"), NodeFlag.MASTER);
     assertThat(displaced.address().ip()).isEqualTo("10.0.1.1");
   }
 

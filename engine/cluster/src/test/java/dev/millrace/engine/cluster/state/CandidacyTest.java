@@ -14,7 +14,7 @@ class CandidacyTest {
   private final Node master = member.master("b", 1, 1);
   private final Node voter = member.master("c", 2, 2);
   private final Node other = member.master("d", 3, 3);
-  private final Node cousin = member.replica("e", other);
+  private final Node otherShardReplica = member.replica("e", other);
 
   @BeforeEach
   void loseTheMaster() {
@@ -23,7 +23,7 @@ class CandidacyTest {
     master.set(NodeFlag.FAILED, true);
     member.candidacy.advance();
     assertThat(member.sentTo(voter)).isEmpty();
-    member.world.pass(1_000);
+    member.world.advance(1_000);
     member.candidacy.advance();
     member.durable.run();
   }
@@ -32,10 +32,10 @@ class CandidacyTest {
   void shouldWinTheElectionWithAMajority() {
     assertThat(member.sentTo(voter)).containsExactly(PacketType.VOTE_REQUEST);
     assertThat(member.lastTo(voter).header().currentEpoch()).isEqualTo(4);
-    member.candidacy.votedBy(voter, 4);
-    member.candidacy.votedBy(voter, 4);
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(voter, 4);
     assertThat(member.self.isReplica()).isTrue();
-    member.candidacy.votedBy(other, 4);
+    member.candidacy.onVote(other, 4);
     assertThat(member.self.isMaster()).isTrue();
     assertThat(member.self.configEpoch()).isEqualTo(4);
     assertThat(member.known.slots.owner(1)).isEqualTo(member.self);
@@ -52,13 +52,13 @@ class CandidacyTest {
     candidate.roles.follow(failed);
     failed.set(NodeFlag.FAILED, true);
     candidate.candidacy.advance();
-    candidate.world.pass(1_000);
+    candidate.world.advance(1_000);
     candidate.candidacy.advance();
-    candidate.roles.isReplica(gone, null);
-    candidate.roles.isReplica(goneToo, null);
+    candidate.roles.markReplica(gone, null);
+    candidate.roles.markReplica(goneToo, null);
     candidate.known.countMasters();
-    candidate.candidacy.votedBy(first, 6);
-    candidate.candidacy.votedBy(second, 6);
+    candidate.candidacy.onVote(first, 6);
+    candidate.candidacy.onVote(second, 6);
     assertThat(candidate.known.majority()).isEqualTo(2);
     assertThat(candidate.self.isReplica()).isTrue();
   }
@@ -67,46 +67,46 @@ class CandidacyTest {
   void shouldNotPromoteAStuckReplica() {
     member.host.stuck = true;
 
-    member.candidacy.votedBy(voter, 4);
-    member.candidacy.votedBy(other, 4);
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(other, 4);
 
     assertThat(member.self.isReplica()).isTrue();
   }
 
   @Test
   void shouldNotCountVotesOfEarlierEpochs() {
-    member.candidacy.votedBy(voter, 3);
-    member.candidacy.votedBy(other, 3);
+    member.candidacy.onVote(voter, 3);
+    member.candidacy.onVote(other, 3);
     assertThat(member.self.isReplica()).isTrue();
   }
 
   @Test
   void aNewMasterShouldNotVoteInTheEpochInWhichItWasElected() {
-    member.candidacy.votedBy(voter, 4);
-    member.candidacy.votedBy(other, 4);
-    member.votes.asked(cousin, Member.request(cousin, 4, true));
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(other, 4);
+    member.votes.onRequest(otherShardReplica, Member.voteRequest(otherShardReplica, 4, true));
     member.durable.run();
-    assertThat(member.sentTo(cousin)).doesNotContain(PacketType.VOTE);
+    assertThat(member.sentTo(otherShardReplica)).doesNotContain(PacketType.VOTE);
   }
 
   @Test
   void shouldPromoteAStaleReplicaOnlyWhenForced() {
     member.host.ageMillis = 3_600_000;
-    member.candidacy.votedBy(voter, 4);
-    member.candidacy.votedBy(other, 4);
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(other, 4);
     assertThat(member.self.isReplica()).isTrue();
 
     member.changes.failover(Changes.Failover.FORCED);
-    member.candidacy.votedBy(voter, 5);
-    member.candidacy.votedBy(other, 5);
+    member.candidacy.onVote(voter, 5);
+    member.candidacy.onVote(other, 5);
     assertThat(member.self.isMaster()).isTrue();
   }
 
   @Test
   void masterDowntimeShouldNotCountAsReplicaStaleness() {
     member.host.ageMillis = 15_000;
-    member.candidacy.votedBy(voter, 4);
-    member.candidacy.votedBy(other, 4);
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(other, 4);
 
     assertThat(member.self.isMaster()).isTrue();
   }

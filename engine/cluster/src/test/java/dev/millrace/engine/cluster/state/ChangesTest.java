@@ -20,59 +20,59 @@ class ChangesTest {
   private final Node other = member.master("b", 5, 1);
   private final Node replica = member.replica("c", other);
 
-  private static void refuses(String words, ThrowingCallable change) {
-    assertThatExceptionOfType(CommandError.class).isThrownBy(change).withMessage("ERR " + words);
+  private static void assertRejected(String message, ThrowingCallable change) {
+    assertThatExceptionOfType(CommandError.class).isThrownBy(change).withMessage("ERR " + message);
   }
 
   // Slots
 
   @Test
   void shouldRejectBusyUnassignedOrDuplicateSlots() {
-    refuses("Slot 1 is already busy", () -> changes.slots().addSlots(0, 1));
-    refuses("Slot 0 is already unassigned", () -> changes.slots().deleteSlots(0));
-    refuses("Slot 0 specified multiple times", () -> changes.slots().addSlots(0, 0));
+    assertRejected("Slot 1 is already busy", () -> changes.slots().addSlots(0, 1));
+    assertRejected("Slot 0 is already unassigned", () -> changes.slots().deleteSlots(0));
+    assertRejected("Slot 0 specified multiple times", () -> changes.slots().addSlots(0, 0));
     assertThat(slots.owner(0)).isNull();
   }
 
   @Test
   void shouldRejectSetslotWithTheWrongOwnerOrAnInvalidNode() {
     changes.slots().addSlots(0);
-    refuses("I'm not the owner of hash slot 1", () -> changes.slots().moveSlot(1, other.id()));
-    refuses("I'm already the owner of hash slot 0", () -> changes.slots().takeSlot(0, other.id()));
-    refuses("I don't know about node " + UNKNOWN_ID, () -> changes.slots().moveSlot(0, UNKNOWN_ID));
-    refuses("I don't know about node " + UNKNOWN_ID, () -> changes.slots().takeSlot(1, UNKNOWN_ID));
-    refuses("Unknown node " + UNKNOWN_ID, () -> changes.slots().giveSlot(0, UNKNOWN_ID));
-    refuses("Target node is not a master", () -> changes.slots().moveSlot(0, replica.id()));
-    refuses("Target node is not a master", () -> changes.slots().giveSlot(0, replica.id()));
+    assertRejected("I'm not the owner of hash slot 1", () -> changes.slots().setMigrating(1, other.id()));
+    assertRejected("I'm already the owner of hash slot 0", () -> changes.slots().setImporting(0, other.id()));
+    assertRejected("I don't know about node " + UNKNOWN_ID, () -> changes.slots().setMigrating(0, UNKNOWN_ID));
+    assertRejected("I don't know about node " + UNKNOWN_ID, () -> changes.slots().setImporting(1, UNKNOWN_ID));
+    assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.slots().setOwner(0, UNKNOWN_ID));
+    assertRejected("Target node is not a master", () -> changes.slots().setMigrating(0, replica.id()));
+    assertRejected("Target node is not a master", () -> changes.slots().setOwner(0, replica.id()));
   }
 
   @Test
   void shouldRefuseToReassignASlotThatStillHasKeys() {
     changes.slots().addSlots(0);
     member.host.slotsWithKeys.set(0);
-    refuses(
+    assertRejected(
         "Can't assign hashslot 0 to a different node while I still hold keys for this hash slot.",
-        () -> changes.slots().giveSlot(0, other.id()));
+        () -> changes.slots().setOwner(0, other.id()));
   }
 
   @Test
   void shouldRefuseToMoveSlotsOnAReplica() {
     changes.replicate(other.id());
-    refuses("Please use SETSLOT only with masters.", changes.slots()::requireMaster);
+    assertRejected("Please use SETSLOT only with masters.", changes.slots()::requireMaster);
   }
 
   @Test
   void shouldRejectFlushslotsWhileThereAreKeys() {
     member.host.slotsWithKeys.set(0);
-    refuses("DB must be empty to perform CLUSTER FLUSHSLOTS.", changes.slots()::flushSlots);
+    assertRejected("DB must be empty to perform CLUSTER FLUSHSLOTS.", changes.slots()::flushSlots);
   }
 
   @Test
   void shouldBumpTheEpochAndBroadcastAfterImportingASlot() {
-    changes.slots().takeSlot(1, other.id());
-    changes.slots().giveSlot(1, member.self.id());
+    changes.slots().setImporting(1, other.id());
+    changes.slots().setOwner(1, member.self.id());
     assertThat(slots.owner(1)).isEqualTo(member.self);
-    assertThat(slots.comingFrom(1)).isNull();
+    assertThat(slots.importingFrom(1)).isNull();
     assertThat(member.self.configEpoch()).isEqualTo(6);
     member.durable.run();
     assertThat(member.sentTo(other)).containsExactly(PacketType.PONG);
@@ -82,9 +82,9 @@ class ChangesTest {
   @Test
   void shouldBecomeAReplicaAfterGivingAwayTheLastSlot() {
     changes.slots().addSlots(0, 2);
-    changes.slots().giveSlot(0, other.id());
+    changes.slots().setOwner(0, other.id());
     assertThat(member.self.isMaster()).isTrue();
-    changes.slots().giveSlot(2, other.id());
+    changes.slots().setOwner(2, other.id());
     assertThat(member.self.master()).isEqualTo(other);
   }
 
@@ -92,13 +92,13 @@ class ChangesTest {
 
   @Test
   void shouldAllowSetConfigEpochOnlyOnAFreshNode() {
-    refuses("Invalid config epoch specified: -1", () -> changes.slots().setEpoch(-1));
-    refuses(
+    assertRejected("Invalid config epoch specified: -1", () -> changes.slots().setEpoch(-1));
+    assertRejected(
         "The user can assign a config epoch only when the node does not know any other node.",
         () -> changes.slots().setEpoch(7));
     Member alone = new Member("a");
     alone.changes.slots().setEpoch(7);
-    refuses("Node config epoch is already non-zero", () -> alone.changes.slots().setEpoch(8));
+    assertRejected("Node config epoch is already non-zero", () -> alone.changes.slots().setEpoch(8));
     assertThat(alone.known.currentEpoch).isEqualTo(7);
   }
 
@@ -113,10 +113,10 @@ class ChangesTest {
 
   @Test
   void shouldRejectMeetWithAnInvalidAddress() {
-    refuses(
+    assertRejected(
         "Invalid node address specified: nowhere:6379",
         () -> changes.meet("", 6379, 16379, "nowhere:6379"));
-    refuses(
+    assertRejected(
         "Invalid node address specified: 10.0.0.9:65536",
         () -> changes.meet("10.0.0.9", 65536, 16379, "10.0.0.9:65536"));
   }
@@ -124,33 +124,33 @@ class ChangesTest {
   @Test
   void shouldRefuseToForgetItselfItsMasterOrAnUnknownNode() {
     changes.replicate(other.id());
-    refuses("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
-    refuses("I tried hard but I can't forget myself...", () -> changes.forget(member.self.id()));
-    refuses("Can't forget my master!", () -> changes.forget(other.id()));
+    assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
+    assertRejected("I tried hard but I can't forget myself...", () -> changes.forget(member.self.id()));
+    assertRejected("Can't forget my master!", () -> changes.forget(other.id()));
   }
 
   @Test
   void replicateShouldRequireAnEmptyNodeAndAMasterAsTarget() {
-    refuses("Unknown node " + UNKNOWN_ID, () -> changes.replicate(UNKNOWN_ID));
-    refuses("Can't replicate myself", () -> changes.replicate(member.self.id()));
-    refuses("I can only replicate a master, not a replica.", () -> changes.replicate(replica.id()));
+    assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.replicate(UNKNOWN_ID));
+    assertRejected("Can't replicate myself", () -> changes.replicate(member.self.id()));
+    assertRejected("I can only replicate a master, not a replica.", () -> changes.replicate(replica.id()));
     changes.slots().addSlots(0);
-    refuses(
+    assertRejected(
         "To set a master the node must be empty and without assigned slots.",
         () -> changes.replicate(other.id()));
   }
 
   @Test
   void shouldRejectFailoverWithoutAUsableMaster() {
-    refuses(
+    assertRejected(
         "You should send CLUSTER FAILOVER to a replica", () -> changes.failover(Failover.AGREED));
     changes.replicate(other.id());
     other.set(NodeFlag.FAILED, true);
-    refuses(
+    assertRejected(
         "Master is down or failed, please use CLUSTER FAILOVER FORCE",
         () -> changes.failover(Failover.AGREED));
     member.known.forget(other);
-    refuses(
+    assertRejected(
         "I'm a replica but my master is unknown to me", () -> changes.failover(Failover.FORCED));
   }
 
@@ -162,13 +162,13 @@ class ChangesTest {
     assertThat(member.self.isMaster()).isTrue();
     assertThat(slots.owner(1)).isEqualTo(member.self);
     assertThat(member.self.configEpoch()).isEqualTo(6);
-    assertThat(member.host.follows).isEmpty();
+    assertThat(member.host.masterIp).isEmpty();
   }
 
   @Test
   void shouldRejectResetOnAMasterWithKeys() {
     member.host.slotsWithKeys.set(0);
-    refuses(
+    assertRejected(
         "CLUSTER RESET can't be called with master nodes containing keys",
         () -> changes.reset(false));
   }
@@ -190,16 +190,16 @@ class ChangesTest {
     member.known.nodes.ban(UNKNOWN_ID, 2);
     changes.forget(UNKNOWN_ID);
     assertThat(member.known.nodes.forgotten()).containsEntry(UNKNOWN_ID, 2L);
-    member.world.pass(2_001);
-    refuses("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
+    member.world.advance(2_001);
+    assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
   }
 
   @Test
   void shouldBanAForgottenNodeForTheConfiguredTime() {
     changes.forget(other.id());
-    member.world.pass(Member.BAN_SECONDS * 1000);
+    member.world.advance(Member.BAN_SECONDS * 1000);
     assertThat(member.known.nodes.isForgotten(other.id())).isTrue();
-    member.world.pass(1);
+    member.world.advance(1);
     assertThat(member.known.nodes.isForgotten(other.id())).isFalse();
   }
 }

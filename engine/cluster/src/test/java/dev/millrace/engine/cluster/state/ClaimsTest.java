@@ -14,57 +14,57 @@ class ClaimsTest {
 
   @Test
   void shouldAssignASlotToTheClaimantWithTheHigherEpoch() {
-    member.claims.heard(claimant, 6, Member.slots(1, 3));
+    member.claims.onClaim(claimant, 6, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(claimant);
     assertThat(slots.owner(2)).isEqualTo(old);
   }
 
   @Test
   void shouldIgnoreAClaimWithALowerOrEqualEpoch() {
-    member.claims.heard(claimant, 4, Member.slots(1, 3));
-    member.claims.heard(claimant, 5, Member.slots(1, 3));
+    member.claims.onClaim(claimant, 4, Member.slots(1, 3));
+    member.claims.onClaim(claimant, 5, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(old);
   }
 
   @Test
   void anAbandonedSlotShouldKeepItsOwnerUntilAnotherNodeClaimsIt() {
-    member.claims.heard(old, 5, Member.slots(2));
+    member.claims.onClaim(old, 5, Member.slots(2));
     assertThat(slots.owner(1)).isEqualTo(old);
-    member.claims.heard(claimant, 4, Member.slots(1, 3));
+    member.claims.onClaim(claimant, 4, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(claimant);
   }
 
   @Test
   void shouldIgnoreClaimsToAnImportingSlot() {
-    slots.take(1, old);
-    member.claims.heard(claimant, 6, Member.slots(1, 3));
+    slots.setImporting(1, old);
+    member.claims.onClaim(claimant, 6, Member.slots(1, 3));
     assertThat(slots.owner(1)).isEqualTo(old);
   }
 
   @Test
   void shouldBecomeAReplicaAfterLosingAllSlots() {
-    member.has(member.self, 1, 7, 8);
-    member.claims.heard(claimant, 6, Member.slots(3, 7));
+    member.assign(member.self, 1, 7, 8);
+    member.claims.onClaim(claimant, 6, Member.slots(3, 7));
     assertThat(member.self.isMaster()).isTrue();
-    member.claims.heard(claimant, 6, Member.slots(3, 7, 8));
+    member.claims.onClaim(claimant, 6, Member.slots(3, 7, 8));
     assertThat(member.self.master()).isEqualTo(claimant);
-    assertThat(member.host.follows).isEqualTo(claimant.address().ip());
+    assertThat(member.host.masterIp).isEqualTo(claimant.address().ip());
   }
 
   @Test
   void shouldDeleteTheKeysOfLostSlotsIfOtherSlotsRemain() {
-    member.has(member.self, 1, 7, 8, 9);
-    member.claims.heard(claimant, 6, Member.slots(3, 7, 8));
+    member.assign(member.self, 1, 7, 8, 9);
+    member.claims.onClaim(claimant, 6, Member.slots(3, 7, 8));
     assertThat(member.host.dropped).isEqualTo(Member.slots(7, 8));
   }
 
   @Test
   void shouldSendUpdateToANodeWithAStaleClaim() {
-    member.claims.correct(old, 5, Member.slots(1, 2, 3));
+    member.claims.sendUpdates(old, 5, Member.slots(1, 2, 3));
     assertThat(member.sentTo(old)).containsExactly(PacketType.UPDATE);
     assertThat(member.lastTo(old).body())
         .isEqualTo(new Body.Claim(claimant.id(), 6, Member.slots(3)));
-    member.claims.correct(claimant, 6, Member.slots(1, 3));
+    member.claims.sendUpdates(claimant, 6, Member.slots(1, 3));
     assertThat(member.sentTo(claimant)).isEmpty();
   }
 
@@ -75,7 +75,7 @@ class ClaimsTest {
     member.claims.compareWithKeys();
     assertThat(slots.owner(9)).isEqualTo(member.self);
     assertThat(slots.owner(1)).isEqualTo(old);
-    assertThat(slots.comingFrom(1)).isEqualTo(old);
+    assertThat(slots.importingFrom(1)).isEqualTo(old);
   }
 
   @Test
@@ -83,7 +83,7 @@ class ClaimsTest {
     Member witness = new Member("a");
     Node former = witness.master("b", 9, 1, 2, 3, 4);
 
-    witness.claims.heard(former, 9, Member.slots(3));
+    witness.claims.onClaim(former, 9, Member.slots(3));
 
     assertThat(witness.restarted().slots.unclaimed()).isEqualTo(Member.slots(1, 2, 4));
   }

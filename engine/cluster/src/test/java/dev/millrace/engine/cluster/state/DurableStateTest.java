@@ -17,65 +17,65 @@ class DurableStateTest {
     world.slowDisk();
   }
 
-  private void promise(String what) {
+  private void criticalChange(String what) {
     content = what;
-    durable.promised();
-    durable.whenKept(() -> done.add(what));
+    durable.saveBeforeSending();
+    durable.whenSaved(() -> done.add(what));
     durable.run();
   }
 
   @Test
   void shouldHoldMessagesUntilCriticalStateIsOnDisk() {
-    promise("first");
-    durable.whenKept(() -> done.add("whatever is said after it"));
+    criticalChange("first");
+    durable.whenSaved(() -> done.add("whatever is said after it"));
     assertThat(done).isEmpty();
-    world.endWrite(null);
+    world.completeWrite(null);
     assertThat(done).containsExactly("first", "whatever is said after it");
-    durable.whenKept(() -> done.add("said at once"));
+    durable.whenSaved(() -> done.add("said at once"));
     assertThat(done).hasSize(3);
   }
 
   @Test
   void shouldHoldMessagesUntilTheLatestChangeIsSaved() {
-    promise("first");
-    promise("second");
+    criticalChange("first");
+    criticalChange("second");
     assertThat(world.written).isEqualTo("first");
-    world.endWrite(null);
+    world.completeWrite(null);
     assertThat(done).isEmpty();
     assertThat(world.written).isEqualTo("second");
-    world.endWrite(null);
+    world.completeWrite(null);
     assertThat(done).containsExactly("first", "second");
   }
 
   @Test
   void shouldSendMessagesImmediatelyAfterANonCriticalChange() {
     durable.changed();
-    durable.whenKept(() -> done.add("said"));
+    durable.whenSaved(() -> done.add("said"));
     assertThat(done).containsExactly("said");
   }
 
   @Test
   void shouldRetryAFailedSaveEverySecond() {
-    promise("first");
-    world.endWrite("No space left");
+    criticalChange("first");
+    world.completeWrite("No space left");
     world.written = "";
-    world.pass(999);
+    world.advance(999);
     durable.run();
     assertThat(world.written).isEmpty();
-    world.pass(1);
+    world.advance(1);
     durable.run();
     assertThat(world.written).isEqualTo("first");
     assertThat(done).isEmpty();
-    world.endWrite(null);
+    world.completeWrite(null);
     assertThat(done).containsExactly("first");
   }
 
   @Test
   void shouldReportTheResultOfASaveToTheCaller() {
     durable.save(failure -> done.add("failure " + failure));
-    world.endWrite("No space left");
+    world.completeWrite("No space left");
     durable.save(failure -> done.add("failure " + failure));
-    world.endWrite(null);
+    world.completeWrite(null);
     assertThat(done).containsExactly("failure No space left", "failure null");
   }
 
@@ -86,6 +86,6 @@ class DurableStateTest {
     publisher.world.wires.getLast().unsentBytes = publisher.queuedBytesMax() + 1;
     publisher.sender.publish(new Body.Message(new byte[1], new byte[1]), false);
     assertThat(publisher.sentTo(hung)).isEmpty();
-    assertThat(hung.to()).isNull();
+    assertThat(hung.outbound()).isNull();
   }
 }

@@ -17,16 +17,16 @@ class EqualEpochsTest {
   private final Member member = new Member("a");
 
   EqualEpochsTest() {
-    member.has(member.self, 7, 1);
+    member.assign(member.self, 7, 1);
   }
 
   private void claimedBy(Node node, String name, long epoch) {
     Node asMaster = new Member("x").master(name, epoch, 1);
-    member.packetHandler.take(
-        requireNonNull(node.to()),
+    member.packetHandler.handle(
+        requireNonNull(node.outbound()),
         new Packet(
             PacketType.PONG,
-            Member.request(asMaster, epoch, false),
+            Member.voteRequest(asMaster, epoch, false),
             new Body.Nodes(List.of(), "")));
   }
 

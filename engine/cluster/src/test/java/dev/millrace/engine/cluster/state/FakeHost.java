@@ -19,7 +19,7 @@ final class FakeHost extends QuietHost {
   final BitSet left = new BitSet();
 
   /** The IP address of this server's master; empty if this server is a master. */
-  String follows = "";
+  String masterIp = "";
 
   @Override
   public long offset() {
@@ -37,7 +37,7 @@ final class FakeHost extends QuietHost {
   }
 
   @Override
-  public long silenceOfMaster() {
+  public long masterIdleMillis() {
     return silenceMillis;
   }
 
@@ -58,17 +58,17 @@ final class FakeHost extends QuietHost {
 
   @Override
   public boolean isFollowing() {
-    return !follows.isEmpty();
+    return !masterIp.isEmpty();
   }
 
   @Override
   public void follow(Address master) {
-    follows = master.ip();
+    masterIp = master.ip();
   }
 
   @Override
   public void promote() {
-    follows = "";
+    masterIp = "";
   }
 
   @Override

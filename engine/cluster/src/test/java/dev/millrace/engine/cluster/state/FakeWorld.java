@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 final class FakeWorld extends StillWorld {
   private final ArrayDeque<Consumer<@Nullable String>> writing = new ArrayDeque<>();
   private boolean slowDisk;
-  private long passedMillis;
+  private long elapsedMillis;
 
   /** The connections that were made, oldest first. */
   final List<Wire> wires = new ArrayList<>();
@@ -53,23 +53,23 @@ final class FakeWorld extends StillWorld {
     }
   }
 
-  void pass(long millis) {
-    passedMillis += millis;
+  void advance(long millis) {
+    elapsedMillis += millis;
   }
 
-  /** Makes later writes stay pending until {@link #endWrite}. */
+  /** Makes later writes stay pending until {@link #completeWrite}. */
   void slowDisk() {
     slowDisk = true;
   }
 
   /** Completes the oldest pending disk write. A null {@code failure} means success. */
-  void endWrite(@Nullable String failure) {
+  void completeWrite(@Nullable String failure) {
     writing.remove().accept(failure);
   }
 
   @Override
   public long now() {
-    return super.now() + passedMillis;
+    return super.now() + elapsedMillis;
   }
 
   @Override

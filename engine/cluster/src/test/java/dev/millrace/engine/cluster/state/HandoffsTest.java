@@ -23,14 +23,14 @@ class HandoffsTest {
   private final List<Outcome> outcomes = new ArrayList<>();
 
   HandoffsTest() {
-    member.has(member.self, 1, 0, 1);
+    member.assign(member.self, 1, 0, 1);
   }
 
-  private void answer(Node node) {
+  private void pongFrom(Node node) {
     member.durable.run();
-    requireNonNull(node.to()).answers = requireNonNull(node.to()).questions;
+    requireNonNull(node.outbound()).pongsReceived = requireNonNull(node.outbound()).pingsSent;
     node.pingSentMillis = 0;
-    handoffs.heard(Member.request(node, member.known.currentEpoch, false));
+    handoffs.onPacket(Member.voteRequest(node, member.known.currentEpoch, false));
   }
 
   private boolean claim() {
@@ -39,7 +39,7 @@ class HandoffsTest {
 
   private long reserveEpochs() {
     long epoch = handoffs.reserveEpochs();
-    answer(third);
+    pongFrom(third);
     return epoch;
   }
 
@@ -47,7 +47,7 @@ class HandoffsTest {
   void shouldClaimSlotsOnlyAfterAMajorityConfirmsTheEpoch() {
     handoffs.reserveEpochs();
     assertThat(claim()).isFalse();
-    answer(third);
+    pongFrom(third);
 
     long epoch = reserveEpochs();
 
@@ -73,16 +73,16 @@ class HandoffsTest {
   void theTargetShouldRecheckSlotOwnershipIfTheSourceBumpsItsEpoch() {
     long epoch = reserveEpochs();
     assertThat(claim()).isTrue();
-    answer(third);
+    pongFrom(third);
 
     source.configEpoch = EpochReservation.fence(epoch);
-    answer(source);
+    pongFrom(source);
     handoffs.tick();
-    answer(source);
+    pongFrom(source);
     assertThat(outcomes).isEmpty();
 
-    member.claims.heard(third, epoch + 3, Member.slots(2, 4));
-    answer(third);
+    member.claims.onClaim(third, epoch + 3, Member.slots(2, 4));
+    pongFrom(third);
     assertThat(outcomes).containsExactly(Outcome.LOST);
   }
 
@@ -99,9 +99,9 @@ class HandoffsTest {
   void theEpochBumpAfterAHandoffTimeoutShouldNotOverrideANewerElection() {
     handoffs.pause(1, Member.slots(0), 1_000);
     handoffs.reserve(1, 4, 1_000);
-    member.known.heardOf(7);
+    member.known.observeEpoch(7);
 
-    member.world.pass(1_000);
+    member.world.advance(1_000);
     handoffs.tick();
 
     assertThat(member.self.configEpoch()).isEqualTo(5);

@@ -26,17 +26,17 @@ class HandoverTest {
    * offset}.
    */
   private void masterPausedAt(long offset) {
-    handover.masterStands(offset, member.world.now());
+    handover.onMasterPaused(offset, member.world.now());
   }
 
   @Test
   void shouldPauseWritesDuringAManualFailover() {
     Node replica = member.replica("b", member.self);
-    handover.askedBy(replica, Objects.requireNonNull(replica.to()));
+    handover.onRequest(replica, Objects.requireNonNull(replica.outbound()));
     assertThat(member.host.holdsWrites).isTrue();
     assertThat(member.sentTo(replica)).containsExactly(PacketType.PING);
     assertThat(member.lastTo(replica).header().paused()).isTrue();
-    assertThat(handover.isWanted()).isFalse();
+    assertThat(handover.isRequested()).isFalse();
     handover.end();
     assertThat(member.host.holdsWrites).isFalse();
   }
@@ -44,11 +44,11 @@ class HandoverTest {
   @Test
   void shouldResumeWritesWhenTheFailoverTimesOut() {
     Node replica = member.replica("b", member.self);
-    handover.askedBy(replica, Objects.requireNonNull(replica.to()));
-    member.world.pass(LIMIT_MILLIS);
+    handover.onRequest(replica, Objects.requireNonNull(replica.outbound()));
+    member.world.advance(LIMIT_MILLIS);
     handover.advance();
     assertThat(member.host.holdsWrites).isTrue();
-    member.world.pass(LIMIT_MILLIS);
+    member.world.advance(LIMIT_MILLIS);
     handover.advance();
     assertThat(member.host.holdsWrites).isFalse();
   }
@@ -83,10 +83,10 @@ class HandoverTest {
   void shouldNotFailOverOnAnOutdatedMasterReply() {
     beginAsReplica();
     long askedMillis = member.world.now();
-    member.world.pass(1_800);
-    handover.masterStands(0, askedMillis);
+    member.world.advance(1_800);
+    handover.onMasterPaused(0, askedMillis);
     assertThat(handover.isReady()).isTrue();
-    member.world.pass(1);
+    member.world.advance(1);
     assertThat(handover.isReady()).isFalse();
     masterPausedAt(0);
     assertThat(handover.isReady()).isTrue();
@@ -95,9 +95,9 @@ class HandoverTest {
   @Test
   void aForcedFailoverShouldNotProceedAfterItsDeadline() {
     handover.force();
-    member.world.pass(LIMIT_MILLIS);
+    member.world.advance(LIMIT_MILLIS);
     assertThat(handover.isReady()).isTrue();
-    member.world.pass(1);
+    member.world.advance(1);
     assertThat(handover.isReady()).isFalse();
   }
 
@@ -106,10 +106,10 @@ class HandoverTest {
     beginAsReplica();
     masterPausedAt(0);
     assertThat(handover.isReady()).isTrue();
-    member.world.pass(LIMIT_MILLIS + 1);
+    member.world.advance(LIMIT_MILLIS + 1);
     handover.advance();
     assertThat(handover.isReady()).isFalse();
-    assertThat(handover.isWanted()).isFalse();
+    assertThat(handover.isRequested()).isFalse();
   }
 
   @Test

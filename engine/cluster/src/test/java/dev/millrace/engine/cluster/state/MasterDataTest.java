@@ -16,12 +16,12 @@ class MasterDataTest {
 
   MasterDataTest() {
     member.roles.follow(master);
-    member.roles.lookAtMaster();
+    member.roles.checkMaster();
   }
 
-  private void pass(long millis) {
+  private void advance(long millis) {
     for (long passed = 0; passed < millis; passed += 100) {
-      member.world.pass(100);
+      member.world.advance(100);
       member.candidacy.advance();
       member.durable.run();
     }
@@ -29,10 +29,10 @@ class MasterDataTest {
 
   @Test
   void shouldStartAFailoverWhenTheMasterLostData() {
-    requireNonNull(master.to()).answers++;
+    requireNonNull(master.outbound()).pongsReceived++;
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
-    pass(30_000);
+    advance(30_000);
 
     assertThat(member.sentTo(master))
         .startsWith(PacketType.HANDOVER)
@@ -51,7 +51,7 @@ class MasterDataTest {
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
 
     master.configEpoch = 8;
-    pass(3_000);
+    advance(3_000);
 
     assertThat(data.checked(master.id(), Finding.BEHIND)).isFalse();
     assertThat(member.sentTo(voter)).isEmpty();
@@ -60,7 +60,7 @@ class MasterDataTest {
   @Test
   void shouldTrackTheMastersEpochWhileInSync() {
     master.configEpoch = 8;
-    member.roles.lookAtMaster();
+    member.roles.checkMaster();
 
     assertThat(data.checked(master.id(), Finding.BEHIND)).isTrue();
   }
@@ -85,10 +85,10 @@ class MasterDataTest {
 
   @Test
   void shouldWaitForTheOperatorIfTheMasterHasDiverged() {
-    requireNonNull(master.to()).answers++;
+    requireNonNull(master.outbound()).pongsReceived++;
     assertThat(data.checked(master.id(), Finding.DIVERGED)).isTrue();
 
-    pass(30_000);
+    advance(30_000);
 
     assertThat(member.sentTo(master)).isEmpty();
     assertThat(member.sentTo(voter)).isEmpty();
@@ -108,10 +108,10 @@ class MasterDataTest {
 
   @Test
   void shouldStartAFailoverIfARestoredMasterClaimsToBeAReplica() {
-    member.answeredAsReplica(master, member.self, 1);
-    pass(1_000);
-    member.answeredAsReplica(master, member.self, 5);
-    pass(3_000);
+    member.receiveReplicaPong(master, member.self, 1);
+    advance(1_000);
+    member.receiveReplicaPong(master, member.self, 5);
+    advance(3_000);
 
     assertThat(member.lastTo(voter).type()).isEqualTo(PacketType.VOTE_REQUEST);
     assertThat(member.lastTo(voter).header().forced()).isTrue();
@@ -123,10 +123,10 @@ class MasterDataTest {
     Node removed = member.master("d", 1);
     member.known.forget(removed);
 
-    member.answeredAsReplica(master, removed, 1, 1);
-    pass(1_000);
-    member.answeredAsReplica(master, removed, 1, 1);
-    pass(3_000);
+    member.receiveReplicaPong(master, removed, 1, 1);
+    advance(1_000);
+    member.receiveReplicaPong(master, removed, 1, 1);
+    advance(3_000);
 
     assertThat(member.lastTo(voter).type()).isEqualTo(PacketType.VOTE_REQUEST);
   }
@@ -134,15 +134,15 @@ class MasterDataTest {
   @Test
   void aReplicaShouldStayInItsShardUntilTheSlotsHaveANewOwner() {
     member.host.slotsWithKeys.set(1);
-    member.answeredAsReplica(master, voter, 6, 2);
-    member.roles.lookAtMaster();
+    member.receiveReplicaPong(master, voter, 6, 2);
+    member.roles.checkMaster();
 
     assertThat(member.self.master()).isSameAs(master);
     assertThat(data.isMasterInDoubt()).isTrue();
     assertThat(data.fault()).contains("TAKEOVER").doesNotContain(":");
 
-    member.has(voter, 7, 1);
-    member.roles.lookAtMaster();
+    member.assign(voter, 7, 1);
+    member.roles.checkMaster();
 
     assertThat(member.self.master()).isSameAs(voter);
     assertThat(data.fault()).isEmpty();
@@ -151,19 +151,19 @@ class MasterDataTest {
   @Test
   void theFirstSyncShouldCompleteOnlyWhenConnectedAndCaughtUp() {
     master.offset = 100;
-    requireNonNull(master.to()).answers++;
+    requireNonNull(master.outbound()).pongsReceived++;
     member.host.offset = 99;
-    member.roles.lookAtMaster();
+    member.roles.checkMaster();
     assertThat(member.known.firstSync.isDone()).isFalse();
 
     member.host.offset = 100;
     member.host.linkUp = false;
-    member.roles.lookAtMaster();
+    member.roles.checkMaster();
     assertThat(member.known.firstSync.isDone()).isFalse();
 
     master.offset = 500;
     member.host.linkUp = true;
-    member.roles.lookAtMaster();
+    member.roles.checkMaster();
     assertThat(member.known.firstSync.isDone()).isTrue();
 
     member.roles.follow(voter);
@@ -172,8 +172,8 @@ class MasterDataTest {
 
   @Test
   void oneDelayedPacketShouldNotTriggerAFailover() {
-    member.answeredAsReplica(master, member.self, 1);
-    pass(30_000);
+    member.receiveReplicaPong(master, member.self, 1);
+    advance(30_000);
 
     assertThat(master.hasSlots()).isTrue();
     assertThat(member.sentTo(voter)).isEmpty();
@@ -181,10 +181,10 @@ class MasterDataTest {
 
   @Test
   void shouldAcceptTheDemotionOfAMasterThatReportsAHigherEpoch() {
-    member.answeredAsReplica(master, member.self, 7);
-    pass(1_000);
-    member.answeredAsReplica(master, member.self, 7);
-    pass(3_000);
+    member.receiveReplicaPong(master, member.self, 7);
+    advance(1_000);
+    member.receiveReplicaPong(master, member.self, 7);
+    advance(3_000);
 
     assertThat(master.isReplica()).isTrue();
     assertThat(member.sentTo(voter)).isEmpty();

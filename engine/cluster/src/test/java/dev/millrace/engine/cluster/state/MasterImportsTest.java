@@ -29,26 +29,26 @@ class MasterImportsTest {
 
   @Test
   void promotionShouldDropOnlyTheUnfinishedImportsOfAValkeyMaster() {
-    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3 5 5");
-    imports.heard("ESTABLISH SOURCE c NAME two SLOTSRANGE 4 4");
-    imports.heard("FINISH STATE SUCCESS NAME two");
+    imports.onSyncSlots("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3 5 5");
+    imports.onSyncSlots("ESTABLISH SOURCE c NAME two SLOTSRANGE 4 4");
+    imports.onSyncSlots("FINISH STATE SUCCESS NAME two");
 
     assertThat(droppedByPromotion()).isEqualTo(Member.slots(2, 3, 5));
   }
 
   @Test
   void promotionShouldDropOnlyTheUnfinishedImportsOfARedisMaster() {
-    imports.heard("CONF ASM-TASK one:c:b:import:none:4-4");
-    imports.heard("CONF ASM-TASK one:c:b:import:completed:4-4");
-    imports.heard("CONF ASM-TASK two:c:b:import:accumulate-buffer:2-3 5-5");
-    imports.heard("CONF ASM-TASK three:b:c:migrate:none:6-6");
+    imports.onSyncSlots("CONF ASM-TASK one:c:b:import:none:4-4");
+    imports.onSyncSlots("CONF ASM-TASK one:c:b:import:completed:4-4");
+    imports.onSyncSlots("CONF ASM-TASK two:c:b:import:accumulate-buffer:2-3 5-5");
+    imports.onSyncSlots("CONF ASM-TASK three:b:c:migrate:none:6-6");
 
     assertThat(droppedByPromotion()).isEqualTo(Member.slots(2, 3, 5));
   }
 
   @Test
   void promotionShouldKeepOwnedSlotsAndKeyByKeyImports() {
-    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
+    imports.onSyncSlots("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
     member.known.openSlots.masterImports(2, source.id());
 
     assertThat(droppedByPromotion()).isEqualTo(Member.slots(3));
@@ -56,8 +56,8 @@ class MasterImportsTest {
 
   @Test
   void shouldPersistUnfinishedImportsAcrossARestart() throws NodesFileException {
-    imports.heard("ESTABLISH SOURCE c NAME One SLOTSRANGE 2 3 5 5");
-    imports.heard("CONF ASM-TASK two:c:b:import:none:6-6");
+    imports.onSyncSlots("ESTABLISH SOURCE c NAME One SLOTSRANGE 2 3 5 5");
+    imports.onSyncSlots("CONF ASM-TASK two:c:b:import:none:6-6");
 
     MasterImports restarted = member.restarted().masterImports;
     assertThat(restarted.slots()).isEqualTo(Member.slots(2, 3, 5, 6));
@@ -69,7 +69,7 @@ class MasterImportsTest {
 
   @Test
   void aFullSyncShouldReplaceTheListOfUnfinishedSlotImports() {
-    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 2");
+    imports.onSyncSlots("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 2");
 
     imports.fullSynced(Map.of("slot-import:two", "3-4 6-6"));
     assertThat(imports.slots()).isEqualTo(Member.slots(3, 4, 6));
@@ -80,7 +80,7 @@ class MasterImportsTest {
 
   @Test
   void changingMastersShouldClearTheListOfUnfinishedSlotImports() {
-    imports.heard("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3");
+    imports.onSyncSlots("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3");
     member.roles.follow(member.master("d", 7, 9));
 
     assertThat(droppedByPromotion()).isEqualTo(Member.slots());

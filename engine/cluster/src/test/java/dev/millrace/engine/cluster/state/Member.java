@@ -50,7 +50,7 @@ final class Member implements Settings {
           host,
           this,
           known,
-          new PacketHandler.Deciders(
+          new PacketHandler.Handlers(
               failures, roles, claims, votes, candidacy, handover, echoes, collision),
           sender,
           durable);
@@ -79,29 +79,29 @@ final class Member implements Settings {
   /** Adds a master with the given config epoch and slots. */
   Node master(String name, long epoch, int... slots) {
     Node node = node(name, NodeFlag.MASTER);
-    has(node, epoch, slots);
+    assign(node, epoch, slots);
     return node;
   }
 
   /** Assigns a config epoch and slots to a master. */
-  void has(Node master, long epoch, int... slots) {
+  void assign(Node master, long epoch, int... slots) {
     master.configEpoch = epoch;
-    known.heardOf(epoch);
-    IntStream.of(slots).forEach(slot -> known.slots.give(slot, master));
+    known.observeEpoch(epoch);
+    IntStream.of(slots).forEach(slot -> known.slots.assign(slot, master));
     known.countMasters();
   }
 
   /** Adds a replica of {@code master}. */
   Node replica(String name, Node master) {
     Node node = node(name, NodeFlag.REPLICA);
-    node.follows(master);
+    node.setMaster(master);
     return node;
   }
 
   private Node node(String name, NodeFlag role) {
     Node node = new Node(id(name), Set.of(role), world.now());
     node.address(new Address("10.0.0." + (int) name.charAt(0), 6379, 0, 16379));
-    node.to(Link.to(node, world));
+    node.outbound(Link.to(node, world));
     wires.put(node, world.wires.getLast());
     known.nodes.add(node);
     return node;
@@ -122,23 +122,23 @@ final class Member implements Settings {
   }
 
   /** Builds the header of a replica's vote request. */
-  static Header request(Node candidate, long epoch, boolean forced) {
+  static Header voteRequest(Node candidate, long epoch, boolean forced) {
     return header(candidate, epoch, forced);
   }
 
   /** Delivers a PONG with one gossip entry. */
-  void answered(Node from, Gossip told) {
+  void receivePong(Node from, Gossip gossip) {
     Header header = header(from, known.currentEpoch, false);
-    Body body = new Body.Nodes(List.of(told), "");
-    Link link = requireNonNull(from.to());
-    packetHandler.take(link, new Packet(PacketType.PONG, header, body));
+    Body body = new Body.Nodes(List.of(gossip), "");
+    Link link = requireNonNull(from.outbound());
+    packetHandler.handle(link, new Packet(PacketType.PONG, header, body));
   }
 
   /**
    * Delivers a PONG with the given config epoch, in which {@code from} reports that it is a replica
    * of {@code master}.
    */
-  void answeredAsReplica(Node from, Node master, long configEpoch, int... slots) {
+  void receiveReplicaPong(Node from, Node master, long configEpoch, int... slots) {
     Header header =
         new Header(
             from.id(),
@@ -153,7 +153,7 @@ final class Member implements Settings {
             false,
             false);
     Body body = new Body.Nodes(List.of(), "");
-    packetHandler.take(requireNonNull(from.to()), new Packet(PacketType.PONG, header, body));
+    packetHandler.handle(requireNonNull(from.outbound()), new Packet(PacketType.PONG, header, body));
   }
 
   private static Header header(Node from, long epoch, boolean forced) {

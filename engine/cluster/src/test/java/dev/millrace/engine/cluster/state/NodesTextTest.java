@@ -52,8 +52,8 @@ class NodesTextTest {
     assertThat(known.slots.owner(5461)).isEqualTo(self);
     assertThat(known.slots.owner(5460)).isNull();
     Node other = Objects.requireNonNull(known.nodes.find(OTHER));
-    assertThat(known.slots.movingTo(93)).isEqualTo(known.nodes.find(MASTER));
-    assertThat(known.slots.comingFrom(77)).isEqualTo(other);
+    assertThat(known.slots.migratingTo(93)).isEqualTo(known.nodes.find(MASTER));
+    assertThat(known.slots.importingFrom(77)).isEqualTo(other);
     assertThat(other.master()).isEqualTo(known.nodes.find(MASTER));
     assertThat(other.hasFailed()).isTrue();
     assertThat(other.hasAddress()).isFalse();
@@ -114,7 +114,7 @@ class NodesTextTest {
     Node node = new Node(MASTER, java.util.Set.of(NodeFlag.MASTER, NodeFlag.MYSELF), 0);
     known.nodes.self(node);
     known.nodes.add(node);
-    IntStream.of(0, 1, 2, 7, 16382, 16383).forEach(slot -> known.slots.give(slot, node));
+    IntStream.of(0, 1, 2, 7, 16382, 16383).forEach(slot -> known.slots.assign(slot, node));
     assertThat(new NodesText(known, false).line(node, ":0"))
         .endsWith(" connected 0-2 7 16382-16383");
   }

@@ -21,24 +21,24 @@ class OpenSlotsTest {
 
     member.roles.replaceMaster();
 
-    assertThat(slots.movingTo(1)).isEqualTo(other);
-    assertThat(slots.movingTo(2)).isNull();
-    assertThat(slots.comingFrom(3)).isEqualTo(other);
+    assertThat(slots.migratingTo(1)).isEqualTo(other);
+    assertThat(slots.migratingTo(2)).isNull();
+    assertThat(slots.importingFrom(3)).isEqualTo(other);
   }
 
   @Test
   void shouldContinueMigrationsAfterThePeerFailsOver() {
-    member.has(member.self, 1, 7);
-    slots.take(1, failed);
-    slots.move(7, failed);
+    member.assign(member.self, 1, 7);
+    slots.setImporting(1, failed);
+    slots.setMigrating(7, failed);
     Node successor = member.master("d", 0);
-    member.roles.isReplica(successor, failed);
+    member.roles.markReplica(successor, failed);
 
-    member.roles.isMaster(successor);
-    member.claims.heard(successor, 9, Member.slots(1, 2));
+    member.roles.markMaster(successor);
+    member.claims.onClaim(successor, 9, Member.slots(1, 2));
 
     assertThat(slots.owner(1)).isEqualTo(successor);
-    assertThat(slots.comingFrom(1)).isEqualTo(successor);
-    assertThat(slots.movingTo(7)).isEqualTo(successor);
+    assertThat(slots.importingFrom(1)).isEqualTo(successor);
+    assertThat(slots.migratingTo(7)).isEqualTo(successor);
   }
 }

@@ -34,7 +34,7 @@ class QuietHost implements Host {
   }
 
   @Override
-  public long silenceOfMaster() {
+  public long masterIdleMillis() {
     return 0;
   }
 
@@ -72,7 +72,7 @@ class QuietHost implements Host {
   public void drop(int slot) {}
 
   @Override
-  public void forgetCopies(int slot) {}
+  public void deleteCopies(int slot) {}
 
   @Override
   public void flush() {}

@@ -23,15 +23,15 @@ class ReplicaMigrationTest {
   @BeforeEach
   void loseTheOnlyReplicaOfAMaster() {
     member.roles.follow(master);
-    member.condition.look();
+    member.condition.evaluate();
     assertThat(member.condition.isOk()).isTrue();
     lost.set(NodeFlag.FAILED, true);
   }
 
   private @Nullable Node masterAfter(long millis) {
-    member.migration.look();
-    member.world.pass(millis);
-    member.migration.look();
+    member.migration.check();
+    member.world.advance(millis);
+    member.migration.check();
     return member.self.master();
   }
 
@@ -39,7 +39,7 @@ class ReplicaMigrationTest {
   void shouldMigrateToAnOrphanedMasterAfterTheDelay() {
     assertThat(masterAfter(DELAY_MILLIS)).isEqualTo(master);
     assertThat(masterAfter(1)).isEqualTo(orphan);
-    assertThat(member.host.follows).isEqualTo(orphan.address().ip());
+    assertThat(member.host.masterIp).isEqualTo(orphan.address().ip());
   }
 
   @Test

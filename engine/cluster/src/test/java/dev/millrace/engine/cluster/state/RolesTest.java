@@ -17,19 +17,19 @@ class RolesTest {
   @Test
   void shouldFollowTheSuccessorOfADemotedMaster() {
     member.roles.follow(master);
-    member.roles.lookAtMaster();
+    member.roles.checkMaster();
     assertThat(member.self.master()).isEqualTo(master);
-    member.roles.isReplica(master, other);
-    member.roles.lookAtMaster();
+    member.roles.markReplica(master, other);
+    member.roles.checkMaster();
     assertThat(member.self.master()).isEqualTo(other);
-    assertThat(member.host.follows).isEqualTo(other.address().ip());
+    assertThat(member.host.masterIp).isEqualTo(other.address().ip());
   }
 
   @Test
   void shouldNotFollowItself() {
     member.roles.follow(master);
-    member.roles.isReplica(master, member.self);
-    member.roles.lookAtMaster();
+    member.roles.markReplica(master, member.self);
+    member.roles.checkMaster();
     assertThat(member.self.master()).isEqualTo(master);
   }
 
@@ -40,9 +40,9 @@ class RolesTest {
     member.roles.replaceMaster();
     member.durable.run();
     assertThat(slots().owner(1)).isEqualTo(member.self);
-    assertThat(member.host.follows).isEqualTo(master.address().ip());
-    member.world.endWrite(null);
-    assertThat(member.host.follows).isEmpty();
+    assertThat(member.host.masterIp).isEqualTo(master.address().ip());
+    member.world.completeWrite(null);
+    assertThat(member.host.masterIp).isEmpty();
   }
 
   @Test
@@ -53,9 +53,9 @@ class RolesTest {
     member.durable.run();
     slots().freeAllOf(member.self);
     member.roles.follow(other);
-    member.world.endWrite(null);
-    member.world.endWrite(null);
-    assertThat(member.host.follows).isEqualTo(other.address().ip());
+    member.world.completeWrite(null);
+    member.world.completeWrite(null);
+    assertThat(member.host.masterIp).isEqualTo(other.address().ip());
   }
 
   private SlotTable slots() {
@@ -66,10 +66,10 @@ class RolesTest {
   void shouldUpdateTheMastersAddressFromGossip() {
     member.roles.follow(master);
     master.set(NodeFlag.SUSPECTED, true);
-    Address elsewhere = master.address().at("10.0.0.200");
-    member.answered(other, new Gossip(master.id(), 0, 0, elsewhere, Set.of(NodeFlag.MASTER)));
+    Address elsewhere = master.address().withIp("10.0.0.200");
+    member.receivePong(other, new Gossip(master.id(), 0, 0, elsewhere, Set.of(NodeFlag.MASTER)));
     assertThat(master.address()).isEqualTo(elsewhere);
-    assertThat(member.host.follows).isEqualTo("10.0.0.200");
+    assertThat(member.host.masterIp).isEqualTo("10.0.0.200");
   }
 
   @Test
@@ -102,11 +102,11 @@ class RolesTest {
     assertThat(replica.known.masterData.checked(master.id(), Finding.EMPTIED))
         .as("before the first sync")
         .isFalse();
-    replica.roles.lookAtMaster();
+    replica.roles.checkMaster();
     assertThat(replica.known.masterData.checked(master.id(), Finding.EMPTIED)).isTrue();
     assertThat(replica.known.masterData.checked(master.id(), Finding.INTACT)).isTrue();
     replica.candidacy.advance();
-    replica.world.pass(1_000);
+    replica.world.advance(1_000);
     replica.candidacy.advance();
     replica.durable.run();
     assertThat(replica.lastTo(master).header().forced()).isTrue();

@@ -13,11 +13,11 @@ class VotesTest {
   private final Node other = voter.master("c", 3, 3);
   private final Node replica = voter.replica("d", master);
   private final Node sibling = voter.replica("e", master);
-  private final Node cousin = voter.replica("f", other);
+  private final Node otherShardReplica = voter.replica("f", other);
 
   @BeforeEach
   void giveSlotsToTheVoter() {
-    voter.has(voter.self, 1, 0);
+    voter.assign(voter.self, 1, 0);
     master.set(NodeFlag.FAILED, true);
     other.set(NodeFlag.FAILED, true);
   }
@@ -27,19 +27,19 @@ class VotesTest {
   }
 
   private void requestVote(Node candidate, long epoch, boolean forced) {
-    voter.known.heardOf(epoch);
-    voter.votes.asked(candidate, Member.request(candidate, epoch, forced));
+    voter.known.observeEpoch(epoch);
+    voter.votes.onRequest(candidate, Member.voteRequest(candidate, epoch, forced));
     voter.durable.run();
   }
 
   @Test
   void shouldVoteOncePerEpoch() {
     requestVote(replica, 4);
-    requestVote(cousin, 4);
+    requestVote(otherShardReplica, 4);
     assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE);
-    assertThat(voter.sentTo(cousin)).isEmpty();
-    requestVote(cousin, 5);
-    assertThat(voter.sentTo(cousin)).containsExactly(PacketType.VOTE);
+    assertThat(voter.sentTo(otherShardReplica)).isEmpty();
+    requestVote(otherShardReplica, 5);
+    assertThat(voter.sentTo(otherShardReplica)).containsExactly(PacketType.VOTE);
   }
 
   @Test
@@ -48,13 +48,13 @@ class VotesTest {
     requestVote(replica, 4);
     assertThat(voter.world.written).endsWith("lastVoteEpoch 4\n");
     assertThat(voter.sentTo(replica)).isEmpty();
-    voter.world.endWrite(null);
+    voter.world.completeWrite(null);
     assertThat(voter.sentTo(replica)).containsExactly(PacketType.VOTE);
   }
 
   @Test
   void shouldNotVoteInAStaleEpoch() {
-    voter.known.heardOf(5);
+    voter.known.observeEpoch(5);
     requestVote(replica, 4);
     assertThat(voter.sentTo(replica)).isEmpty();
   }
@@ -71,26 +71,26 @@ class VotesTest {
   @Test
   void shouldVoteOncePerShardWithinTwoNodeTimeouts() {
     requestVote(replica, 4);
-    voter.world.pass(2 * Member.TIMEOUT_MILLIS - 1);
+    voter.world.advance(2 * Member.TIMEOUT_MILLIS - 1);
     requestVote(sibling, 5);
     assertThat(voter.sentTo(sibling)).isEmpty();
-    voter.world.pass(1);
+    voter.world.advance(1);
     requestVote(sibling, 5);
     assertThat(voter.sentTo(sibling)).containsExactly(PacketType.VOTE);
   }
 
   @Test
   void shouldNotVoteForACandidateWithAStaleSlotClaim() {
-    var outdated = Member.request(replica, 4, false);
-    voter.has(voter.master("g", 4), 4, 2);
-    voter.votes.asked(replica, outdated);
+    var outdated = Member.voteRequest(replica, 4, false);
+    voter.assign(voter.master("g", 4), 4, 2);
+    voter.votes.onRequest(replica, outdated);
     assertThat(voter.sentTo(replica)).isEmpty();
   }
 
   @Test
   void shouldVoteOnlyForReplicasOfKnownMasters() {
     requestVote(other, 4);
-    sibling.follows(null);
+    sibling.setMaster(null);
     requestVote(sibling, 4);
     assertThat(voter.sentTo(other)).isEmpty();
     assertThat(voter.sentTo(sibling)).isEmpty();

@@ -30,11 +30,11 @@ class ExtensionsTest {
 
   @Test
   void millracePeersShouldNegotiateAllExtensions() {
-    Dialect heard = Dialect.UNKNOWN;
+    Dialect negotiated = Dialect.UNKNOWN;
     for (int packet = 0; packet < 2; packet++) {
-      heard = transmitted(ALL.limitedTo(heard)).dialect();
+      negotiated = transmitted(ALL.limitedTo(negotiated)).dialect();
     }
-    assertThat(ALL.limitedTo(heard)).isEqualTo(ALL);
+    assertThat(ALL.limitedTo(negotiated)).isEqualTo(ALL);
   }
 
   @Test

@@ -70,7 +70,7 @@ class PacketCodecTest {
         .isInstanceOfSatisfying(
             Body.Nodes.class,
             nodes ->
-                assertThat(nodes.known())
+                assertThat(nodes.gossip())
                     .isNotEmpty()
                     .allSatisfy(one -> assertThat(one.address().ip()).isEqualTo("127.0.0.1")));
   }
@@ -150,15 +150,15 @@ class PacketCodecTest {
   @ParameterizedTest
   @MethodSource("recorded")
   void shouldDecodeOrIgnoreCorruptPackets(String name) throws IOException {
-    byte[] whole = bytes(name);
+    byte[] original = bytes(name);
     SplittableRandom random = new SplittableRandom(name.hashCode());
     int read = 0;
     for (int round = 0; round < ROUNDS; round++) {
-      byte[] damaged = whole.clone();
+      byte[] damaged = original.clone();
       for (int i = random.nextInt(1, 8); i > 0; i--) {
         // Aim half of the mutations at the first 16 bytes, which hold the length fields.
-        int most = random.nextBoolean() ? damaged.length : 16;
-        damaged[random.nextInt(most)] = (byte) random.nextInt();
+        int bound = random.nextBoolean() ? damaged.length : 16;
+        damaged[random.nextInt(bound)] = (byte) random.nextInt();
       }
       ByteBuffer.wrap(damaged).putInt(4, damaged.length);
       Packet packet = PacketCodec.decode(damaged);

@@ -15,24 +15,24 @@ public record Answer(boolean granted, @Nullable Group group) {
   private static final String REFUSED = "refused";
 
   /** Encodes this as a list of tokens. */
-  public List<String> words() {
-    List<String> words = new ArrayList<>();
-    words.add(granted ? GRANTED : REFUSED);
+  public List<String> tokens() {
+    List<String> tokens = new ArrayList<>();
+    tokens.add(granted ? GRANTED : REFUSED);
     if (group != null) {
-      words.addAll(group.words());
+      tokens.addAll(group.tokens());
     }
-    return words;
+    return tokens;
   }
 
   /**
-   * Parses the output of {@link #words}.
+   * Parses the output of {@link #tokens}.
    *
    * @throws IllegalArgumentException if it is malformed
    */
-  public static Answer of(List<String> words) {
-    if (words.isEmpty() || !List.of(GRANTED, REFUSED).contains(words.getFirst())) {
-      throw new IllegalArgumentException("invalid reply from a voter: " + words);
+  public static Answer of(List<String> tokens) {
+    if (tokens.isEmpty() || !List.of(GRANTED, REFUSED).contains(tokens.getFirst())) {
+      throw new IllegalArgumentException("invalid reply from a voter: " + tokens);
     }
-    return new Answer(words.getFirst().equals(GRANTED), Group.of(words.subList(1, words.size())));
+    return new Answer(tokens.getFirst().equals(GRANTED), Group.of(tokens.subList(1, tokens.size())));
   }
 }

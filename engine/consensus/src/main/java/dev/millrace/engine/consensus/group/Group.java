@@ -69,24 +69,24 @@ public record Group(
   }
 
   /** Creates a group in the given epoch, with the leader as its only member. */
-  static Group foundedBy(Leader leader, String id, long epoch) {
+  static Group createdBy(Leader leader, String id, long epoch) {
     return new Group(
         id,
         epoch,
-        first(epoch),
+        firstVersion(epoch),
         leader,
-        aloneAmongMembers(leader),
+        soleMember(leader),
         new TreeMap<>(),
         0,
         epoch,
         List.of());
   }
 
-  private static long first(long epoch) {
+  private static long firstVersion(long epoch) {
     return epoch << 32;
   }
 
-  private static SortedMap<String, String> aloneAmongMembers(Leader leader) {
+  private static SortedMap<String, String> soleMember(Leader leader) {
     return new TreeMap<>(Map.of(leader.node(), leader.address()));
   }
 
@@ -108,7 +108,7 @@ public record Group(
   }
 
   /** Returns a copy with the candidate added. */
-  Group standing(String node, long offset) {
+  Group withCandidate(String node, long offset) {
     SortedMap<String, Long> more = new TreeMap<>(candidates);
     more.put(node, offset);
     return new Group(id, epoch, version, leader, members, more, committed, forcedEpoch, bypassed);
@@ -116,8 +116,8 @@ public record Group(
 
   /** Returns a copy whose commit offset is at least {@code offset}. */
   Group committedUpTo(long offset) {
-    long most = Math.max(committed, offset);
-    return new Group(id, epoch, version, leader, members, candidates, most, forcedEpoch, bypassed);
+    long highest = Math.max(committed, offset);
+    return new Group(id, epoch, version, leader, members, candidates, highest, forcedEpoch, bypassed);
   }
 
   /** Starts the next epoch. The previous leader loses its membership unless it is re-elected. */
@@ -136,7 +136,7 @@ public record Group(
     return new Group(
         id,
         epoch + 1,
-        first(epoch + 1),
+        firstVersion(epoch + 1),
         next,
         left,
         new TreeMap<>(),
@@ -166,7 +166,7 @@ public record Group(
    * the other nodes may lack its data.
    */
   Group ledAloneBy(Leader next) {
-    return foundedBy(next, id, epoch + 1);
+    return createdBy(next, id, epoch + 1);
   }
 
   /** Whether the node is the leader or an in-sync replica. */
@@ -175,38 +175,38 @@ public record Group(
   }
 
   /** Encodes this as a list of tokens. */
-  public List<String> words() {
-    List<String> words = new ArrayList<>();
-    words.add(id);
-    words.add(Long.toString(epoch));
-    words.add(Long.toString(version));
-    words.add(leader.node());
-    words.add(Long.toString(leader.incarnation()));
-    words.add(leader.address());
-    words.add(Integer.toString(members.size()));
+  public List<String> tokens() {
+    List<String> tokens = new ArrayList<>();
+    tokens.add(id);
+    tokens.add(Long.toString(epoch));
+    tokens.add(Long.toString(version));
+    tokens.add(leader.node());
+    tokens.add(Long.toString(leader.incarnation()));
+    tokens.add(leader.address());
+    tokens.add(Integer.toString(members.size()));
     members.forEach((node, address) -> {
-      words.add(node);
-      words.add(address);
+      tokens.add(node);
+      tokens.add(address);
     });
     candidates.forEach((node, offset) -> {
-      words.add(node);
-      words.add(Long.toString(offset));
+      tokens.add(node);
+      tokens.add(Long.toString(offset));
     });
     for (Bypassed each : bypassed) {
-      words.add(BYPASSED + each.epoch() + ":" + each.node());
-      words.add(Long.toString(each.offset()));
+      tokens.add(BYPASSED + each.epoch() + ":" + each.node());
+      tokens.add(Long.toString(each.offset()));
     }
-    words.addAll(List.of(COMMITTED, Long.toString(committed), FORCED, Long.toString(forcedEpoch)));
-    return words;
+    tokens.addAll(List.of(COMMITTED, Long.toString(committed), FORCED, Long.toString(forcedEpoch)));
+    return tokens;
   }
 
-  /** Parses the output of {@link #words}; null for an empty list. */
-  public static @Nullable Group of(List<String> words) {
-    if (words.isEmpty()) {
+  /** Parses the output of {@link #tokens}; null for an empty list. */
+  public static @Nullable Group of(List<String> tokens) {
+    if (tokens.isEmpty()) {
       return null;
     }
     try {
-      Iterator<String> next = words.iterator();
+      Iterator<String> next = tokens.iterator();
       String id = next.next();
       long epoch = Long.parseLong(next.next());
       long version = Long.parseLong(next.next());
@@ -232,7 +232,7 @@ public record Group(
       return new Group(
           id, epoch, version, leader, members, candidates, committed, forcedEpoch, bypassed);
     } catch (NumberFormatException | NoSuchElementException e) {
-      throw new IllegalArgumentException("invalid group state: " + words, e);
+      throw new IllegalArgumentException("invalid group state: " + tokens, e);
     }
   }
 }

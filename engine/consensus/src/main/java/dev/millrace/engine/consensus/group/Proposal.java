@@ -9,7 +9,7 @@ public sealed interface Proposal {
   String group();
 
   /** Encodes this as tokens for {@link #of}. */
-  List<String> words();
+  List<String> tokens();
 
   /**
    * Tells the voters an in-sync replica's offset, for the next election. The replica sends this
@@ -20,7 +20,7 @@ public sealed interface Proposal {
    */
   record Stand(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
-    public List<String> words() {
+    public List<String> tokens() {
       return List.of("stand", group, id, text(epoch), node, text(offset));
     }
   }
@@ -35,10 +35,10 @@ public sealed interface Proposal {
    */
   record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
-    public List<String> words() {
+    public List<String> tokens() {
       // Voters of older releases do not know Bypass, so encode it as a Stand with a prefixed node
       // name. They can parse that, and refuse it because no member has such a name.
-      return new Stand(group, id, epoch, Group.BYPASSING + node, offset).words();
+      return new Stand(group, id, epoch, Group.BYPASSING + node, offset).tokens();
     }
   }
 
@@ -46,14 +46,14 @@ public sealed interface Proposal {
    * A request to become the leader.
    *
    * @param epoch the new epoch
-   * @param byForce allows a node that is not in sync to lead, losing the writes that it lacks
+   * @param forced allows a node that is not in sync to lead, losing the writes that it lacks
    */
-  record Lead(String group, String id, long epoch, Leader leader, boolean byForce)
+  record Lead(String group, String id, long epoch, Leader leader, boolean forced)
       implements Proposal {
     @Override
-    public List<String> words() {
+    public List<String> tokens() {
       return List.of(
-          byForce ? "force" : "lead",
+          forced ? "force" : "lead",
           group,
           id,
           text(epoch),
@@ -72,7 +72,7 @@ public sealed interface Proposal {
   record Admit(String group, String id, long version, Leader by, String node, String address)
       implements Proposal {
     @Override
-    public List<String> words() {
+    public List<String> tokens() {
       return List.of(
           "admit",
           group,
@@ -94,7 +94,7 @@ public sealed interface Proposal {
   record Dismiss(String group, String id, long version, Leader by, String node)
       implements Proposal {
     @Override
-    public List<String> words() {
+    public List<String> tokens() {
       return List.of(
           "dismiss",
           group,
@@ -115,7 +115,7 @@ public sealed interface Proposal {
   record Checkpoint(String group, String id, long version, Leader by, long offset)
       implements Proposal {
     @Override
-    public List<String> words() {
+    public List<String> tokens() {
       return List.of(
           "checkpoint",
           group,
@@ -133,68 +133,68 @@ public sealed interface Proposal {
   }
 
   /** Parses a proposal; null if it is malformed. */
-  static @Nullable Proposal of(List<String> words) {
-    if (words.stream().anyMatch(word -> !word.matches("[\\x21-\\x7e]{1,255}"))) {
+  static @Nullable Proposal of(List<String> tokens) {
+    if (tokens.stream().anyMatch(word -> !word.matches("[\\x21-\\x7e]{1,255}"))) {
       return null;
     }
     try {
-      return words.isEmpty() ? null : parsed(words);
+      return tokens.isEmpty() ? null : parsed(tokens);
     } catch (NumberFormatException e) {
       return null;
     }
   }
 
-  private static @Nullable Proposal parsed(List<String> words) {
-    int count = words.size();
-    return switch (words.getFirst()) {
-      case "stand" -> count != 6 ? null : stand(words);
+  private static @Nullable Proposal parsed(List<String> tokens) {
+    int count = tokens.size();
+    return switch (tokens.getFirst()) {
+      case "stand" -> count != 6 ? null : stand(tokens);
       case "lead", "force" ->
           count != 7
               ? null
               : new Lead(
-                  words.get(1),
-                  words.get(2),
-                  number(words, 3),
-                  leader(words),
-                  words.getFirst().equals("force"));
+                  tokens.get(1),
+                  tokens.get(2),
+                  number(tokens, 3),
+                  leader(tokens),
+                  tokens.getFirst().equals("force"));
       case "admit" ->
           count != 9
               ? null
               : new Admit(
-                  words.get(1),
-                  words.get(2),
-                  number(words, 3),
-                  leader(words),
-                  words.get(7),
-                  words.get(8));
+                  tokens.get(1),
+                  tokens.get(2),
+                  number(tokens, 3),
+                  leader(tokens),
+                  tokens.get(7),
+                  tokens.get(8));
       case "dismiss" ->
           count != 8
               ? null
               : new Dismiss(
-                  words.get(1), words.get(2), number(words, 3), leader(words), words.get(7));
+                  tokens.get(1), tokens.get(2), number(tokens, 3), leader(tokens), tokens.get(7));
       case "checkpoint" ->
           count != 8
               ? null
               : new Checkpoint(
-                  words.get(1), words.get(2), number(words, 3), leader(words), number(words, 7));
+                  tokens.get(1), tokens.get(2), number(tokens, 3), leader(tokens), number(tokens, 7));
       default -> null;
     };
   }
 
-  private static Proposal stand(List<String> words) {
-    String node = words.get(4);
+  private static Proposal stand(List<String> tokens) {
+    String node = tokens.get(4);
     if (node.startsWith(Group.BYPASSING)) {
       String name = node.substring(Group.BYPASSING.length());
-      return new Bypass(words.get(1), words.get(2), number(words, 3), name, number(words, 5));
+      return new Bypass(tokens.get(1), tokens.get(2), number(tokens, 3), name, number(tokens, 5));
     }
-    return new Stand(words.get(1), words.get(2), number(words, 3), node, number(words, 5));
+    return new Stand(tokens.get(1), tokens.get(2), number(tokens, 3), node, number(tokens, 5));
   }
 
-  private static Leader leader(List<String> words) {
-    return new Leader(words.get(4), number(words, 5), words.get(6));
+  private static Leader leader(List<String> tokens) {
+    return new Leader(tokens.get(4), number(tokens, 5), tokens.get(6));
   }
 
-  private static long number(List<String> words, int at) {
-    return Long.parseLong(words.get(at));
+  private static long number(List<String> tokens, int at) {
+    return Long.parseLong(tokens.get(at));
   }
 }

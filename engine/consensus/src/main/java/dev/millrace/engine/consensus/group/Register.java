@@ -31,12 +31,12 @@ public class Register {
   /** Applies or refuses a proposal. */
   public final Answer decide(Proposal proposal) {
     String name = proposal.group();
-    Group present = groups.get(name);
-    Group next = present == null ? founded(proposal) : changed(present, proposal);
+    Group current = groups.get(name);
+    Group next = current == null ? created(proposal) : changed(current, proposal);
     if (next == null) {
-      return new Answer(false, present);
+      return new Answer(false, current);
     }
-    if (!next.equals(present)) {
+    if (!next.equals(current)) {
       Map<String, Group> changed = new TreeMap<>(groups);
       changed.put(name, next);
       groups = Collections.unmodifiableMap(changed);
@@ -44,81 +44,81 @@ public class Register {
     return new Answer(true, next);
   }
 
-  private @Nullable Group founded(Proposal proposal) {
-    return proposal instanceof Proposal.Lead asked
-            && (asked.epoch() == 1 || asked.byForce())
+  private @Nullable Group created(Proposal proposal) {
+    return proposal instanceof Proposal.Lead request
+            && (request.epoch() == 1 || request.forced())
             && groups.size() < GROUPS_MAX
-        ? Group.foundedBy(asked.leader(), asked.id(), asked.epoch())
+        ? Group.createdBy(request.leader(), request.id(), request.epoch())
         : null;
   }
 
-  private @Nullable Group changed(Group present, Proposal proposal) {
+  private @Nullable Group changed(Group current, Proposal proposal) {
     return switch (proposal) {
-      case Proposal.Stand asked ->
-          mayStand(present, asked.id(), asked.epoch(), asked.node())
-              ? present.standing(asked.node(), asked.offset())
+      case Proposal.Stand request ->
+          mayStand(current, request.id(), request.epoch(), request.node())
+              ? current.withCandidate(request.node(), request.offset())
               : null;
-      case Proposal.Bypass asked ->
-          mayStand(present, asked.id(), asked.epoch(), asked.node())
-              ? present.standing(Group.BYPASSING + asked.node(), asked.offset())
+      case Proposal.Bypass request ->
+          mayStand(current, request.id(), request.epoch(), request.node())
+              ? current.withCandidate(Group.BYPASSING + request.node(), request.offset())
               : null;
-      case Proposal.Lead asked -> {
-        if (!asked.id().equals(present.id())) {
+      case Proposal.Lead request -> {
+        if (!request.id().equals(current.id())) {
           yield null;
         }
-        if (asked.epoch() == present.epoch() && asked.leader().is(present.leader())) {
-          yield present;
+        if (request.epoch() == current.epoch() && request.leader().is(current.leader())) {
+          yield current;
         }
-        if (asked.epoch() != present.epoch() + 1) {
+        if (request.epoch() != current.epoch() + 1) {
           yield null;
         }
-        if (asked.byForce()) {
-          yield present.ledAloneBy(asked.leader());
+        if (request.forced()) {
+          yield current.ledAloneBy(request.leader());
         }
-        yield mayLead(present, asked) ? present.ledBy(asked.leader()) : null;
+        yield mayLead(current, request) ? current.ledBy(request.leader()) : null;
       }
-      case Proposal.Admit asked ->
-          leads(present, asked.id(), asked.version(), asked.by())
-              ? present.with(asked.node(), asked.address())
+      case Proposal.Admit request ->
+          leads(current, request.id(), request.version(), request.by())
+              ? current.with(request.node(), request.address())
               : null;
-      case Proposal.Checkpoint asked ->
-          leads(present, asked.id(), asked.version(), asked.by())
-              ? present.committedUpTo(asked.offset())
+      case Proposal.Checkpoint request ->
+          leads(current, request.id(), request.version(), request.by())
+              ? current.committedUpTo(request.offset())
               : null;
-      case Proposal.Dismiss asked ->
-          leads(present, asked.id(), asked.version(), asked.by())
-                  && !asked.node().equals(present.leader().node())
-              ? present.without(asked.node())
+      case Proposal.Dismiss request ->
+          leads(current, request.id(), request.version(), request.by())
+                  && !request.node().equals(current.leader().node())
+              ? current.without(request.node())
               : null;
     };
   }
 
   /** Whether a node may be a candidate: it must be a member of the group in the current epoch. */
-  protected boolean mayStand(Group present, String id, long epoch, String node) {
-    return id.equals(present.id()) && epoch == present.epoch() && present.has(node);
+  protected boolean mayStand(Group current, String id, long epoch, String node) {
+    return id.equals(current.id()) && epoch == current.epoch() && current.has(node);
   }
 
   /**
    * Whether a node may be elected. It must be an in-sync member and have reached the recorded
    * commit offset, which rules out a disk restored from an old snapshot.
    */
-  protected boolean mayLead(Group present, Proposal.Lead asked) {
-    String node = asked.leader().node();
-    return present.has(node) && Math.max(0, present.reported(node)) >= present.committed();
+  protected boolean mayLead(Group current, Proposal.Lead request) {
+    String node = request.leader().node();
+    return current.has(node) && Math.max(0, current.reported(node)) >= current.committed();
   }
 
   /**
    * Whether a proposal comes from the current leader and is up to date. The sender must not have
    * restarted since its election, and must know the current group version.
    */
-  protected boolean leads(Group present, String id, long version, Leader by) {
-    return id.equals(present.id()) && version == present.version() && by.is(present.leader());
+  protected boolean leads(Group current, String id, long version, Leader by) {
+    return id.equals(current.id()) && version == current.version() && by.is(current.leader());
   }
 
   /** Serializes all groups for {@link #restore}. */
   public final List<String> lines() {
     List<String> lines = new ArrayList<>();
-    groups.forEach((name, group) -> lines.add(name + " " + String.join(" ", group.words())));
+    groups.forEach((name, group) -> lines.add(name + " " + String.join(" ", group.tokens())));
     return lines;
   }
 
@@ -126,10 +126,10 @@ public class Register {
   public final void restore(List<String> lines) {
     Map<String, Group> restored = new TreeMap<>();
     for (String line : lines) {
-      List<String> words = List.of(line.split(" ", -1));
-      Group group = Group.of(words.subList(1, words.size()));
+      List<String> tokens = List.of(line.split(" ", -1));
+      Group group = Group.of(tokens.subList(1, tokens.size()));
       if (group != null) {
-        restored.put(words.getFirst(), group);
+        restored.put(tokens.getFirst(), group);
       }
     }
     groups = Collections.unmodifiableMap(restored);

@@ -25,7 +25,7 @@ final class GroupClock {
    * set the estimate back is ignored, because it was probably delayed. Afterwards any new sample is
    * accepted.
    */
-  private static final long SAMPLE_LIFE_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long SAMPLE_TTL_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long NO_SAMPLE = -1;
 
@@ -57,7 +57,7 @@ final class GroupClock {
   void refine(long leaderMillis) {
     if (sampleMillis == NO_SAMPLE
         || leaderMillis >= estimate()
-        || nanos.getAsLong() - sampleNanos > SAMPLE_LIFE_NANOS) {
+        || nanos.getAsLong() - sampleNanos > SAMPLE_TTL_NANOS) {
       set(leaderMillis);
     }
   }

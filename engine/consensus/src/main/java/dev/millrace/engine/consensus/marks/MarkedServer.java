@@ -14,7 +14,7 @@ record MarkedServer(PartContext server) implements Marks.Node {
 
   @Override
   public boolean leads() {
-    return server.replication().commit().leads();
+    return server.replication().commit().isLeader();
   }
 
   @Override
@@ -65,13 +65,13 @@ record MarkedServer(PartContext server) implements Marks.Node {
   }
 
   @Override
-  public void show(long offset) {
+  public void setVisibleOffset(long offset) {
     server.replication().commit().announce(offset);
   }
 
   @Override
   public void discardHeldMessages() {
-    server.replies().giveUp("UNCOMMITTED The leader has changed; messages may have been lost.");
+    server.replies().failAll("UNCOMMITTED The leader has changed; messages may have been lost.");
   }
 
   @Override

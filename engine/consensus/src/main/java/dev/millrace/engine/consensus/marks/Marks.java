@@ -43,7 +43,7 @@ final class Marks {
     boolean append(Mark mark);
 
     /** Sets the offset up to which a follower may forward writes and deliver Pub/Sub messages. */
-    void show(long offset);
+    void setVisibleOffset(long offset);
 
     /**
      * Discards Pub/Sub messages that are waiting for a commit, and disconnects their subscribers.
@@ -54,7 +54,7 @@ final class Marks {
   private final Node node;
   private final GroupClock clock;
   private String history = "";
-  private long shown;
+  private long visibleOffset;
   private long announced;
   private int idleTicks;
   private long streamMillis;
@@ -62,7 +62,7 @@ final class Marks {
   Marks(Node node, GroupClock clock) {
     this.node = node;
     this.clock = clock;
-    node.show(0);
+    node.setVisibleOffset(0);
   }
 
   /** Call this ten times a second. */
@@ -77,15 +77,15 @@ final class Marks {
 
   private void lead(long commit) {
     history = node.history();
-    show(Math.max(shown, commit));
+    setVisibleOffset(Math.max(visibleOffset, commit));
     long wall = node.wallMillis();
     if (clock.lagMillis(wall) == 0 || (commit >= node.changesEnd() && !node.hasExpiries())) {
       clock.release();
     }
-    boolean isNews = announced < node.changesEnd() && announced < shown;
-    if ((isNews || node.hasFollowerReads() || ++idleTicks >= TICKS_BETWEEN_IDLE_MARKS)
-        && node.append(new Mark(history, wall - clock.lagMillis(wall), shown))) {
-      announced = shown;
+    boolean hasNewCommit = announced < node.changesEnd() && announced < visibleOffset;
+    if ((hasNewCommit || node.hasFollowerReads() || ++idleTicks >= TICKS_BETWEEN_IDLE_MARKS)
+        && node.append(new Mark(history, wall - clock.lagMillis(wall), visibleOffset))) {
+      announced = visibleOffset;
       idleTicks = 0;
     }
   }
@@ -116,7 +116,7 @@ final class Marks {
       return;
     }
     noticeNewLeader();
-    show(mark.commitOffset());
+    setVisibleOffset(mark.commitOffset());
     // Use only the current leader's clock. While catching up, a follower also replays older
     // leaders' timestamps.
     if (mark.history().equals(history) && node.isLinkUp()) {
@@ -134,12 +134,12 @@ final class Marks {
     if (!history.equals(node.history())) {
       history = node.history();
       node.discardHeldMessages();
-      show(Math.min(shown, node.end()));
+      setVisibleOffset(Math.min(visibleOffset, node.end()));
     }
   }
 
-  private void show(long offset) {
-    shown = offset;
-    node.show(offset);
+  private void setVisibleOffset(long offset) {
+    visibleOffset = offset;
+    node.setVisibleOffset(offset);
   }
 }

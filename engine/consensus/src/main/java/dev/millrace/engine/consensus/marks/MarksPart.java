@@ -43,7 +43,7 @@ public final class MarksPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext server) throws IOException {
+  public void initialize(PartContext server) throws IOException {
     if (!isOn) {
       return;
     }
@@ -90,16 +90,16 @@ public final class MarksPart implements ServerPart {
    */
   private void receive(String text) {
     Mark mark = Mark.parse(text);
-    Running now = running();
+    Running current = running();
     if (mark != null) {
-      now.server()
+      current.server()
           .executor()
           .execute(() -> {
-            now.marks().received(mark);
+            current.marks().received(mark);
             // Refresh the server's cached clock now, so that the very next read uses the mark's
             // time. This cannot wait, because the leader may already have this follower's ACK for
             // the mark.
-            long _ = now.server().clock().refresh();
+            long _ = current.server().clock().refresh();
           });
     }
   }
@@ -114,11 +114,11 @@ public final class MarksPart implements ServerPart {
    * write.
    */
   private void readLeaderClock(MasterConnection leader) throws IOException {
-    String reply = leader.ask("REPLCONF", CLOCK_OPTION, "get");
+    String reply = leader.request("REPLCONF", CLOCK_OPTION, "get");
     if (reply.matches(":\\d{1,18}")) {
       long millis = Long.parseLong(reply.substring(1));
-      Running now = running();
-      now.server().executor().execute(() -> now.marks().connected(millis));
+      Running current = running();
+      current.server().executor().execute(() -> current.marks().connected(millis));
     } else {
       LOG.warn(
           "The leader does not report its clock, so keys may expire early after a failover: {}",
@@ -132,8 +132,8 @@ public final class MarksPart implements ServerPart {
   }
 
   private void tick() {
-    Running now = running();
-    now.marks().tick();
+    Running current = running();
+    current.marks().tick();
     long lag = lagMillis();
     if (Math.abs(lag - warnedLagMillis) > WARNING_MILLIS) {
       warnedLagMillis = lag;
@@ -143,16 +143,16 @@ public final class MarksPart implements ServerPart {
           lag);
     }
     if (!isSaving && Math.abs(lag - savedLagMillis) > UNSAVED_MILLIS_MAX) {
-      save(now, lag);
+      save(current, lag);
     }
   }
 
-  private void save(Running now, long lag) {
+  private void save(Running current, long lag) {
     isSaving = true;
-    now.files()
+    current.files()
         .run(
             () -> {
-              now.file().write(lag);
+              current.file().write(lag);
               return true;
             },
             (_, failure) -> {
@@ -180,9 +180,9 @@ public final class MarksPart implements ServerPart {
 
   @Override
   public void close() {
-    Running now = running;
-    if (now != null) {
-      now.files().close();
+    Running current = running;
+    if (current != null) {
+      current.files().close();
     }
   }
 }

@@ -20,7 +20,7 @@ final class Affiliation {
   private String confirmedBy = "";
 
   private boolean isAsking;
-  private String warned = "";
+  private String lastWarning = "";
 
   Affiliation(String name, NodeIdentity identity, Host host) {
     this.name = name;
@@ -52,10 +52,10 @@ final class Affiliation {
     return identity.group().isEmpty() ? node() + "." + identity.incarnation() : identity.group();
   }
 
-  void become(NodeIdentity next) {
+  void updateIdentity(NodeIdentity next) {
     if (!next.equals(identity)) {
       identity = next;
-      host.keep(next);
+      host.saveIdentity(next);
     }
   }
 
@@ -63,10 +63,10 @@ final class Affiliation {
    * Stores the group ID and epoch that the voters report in this node's identity. If joining that
    * group could lose data, stores nothing and returns false.
    */
-  boolean adopt(Group told) {
-    boolean isOurs = is(told.leader()) || mayJoin(told);
+  boolean adopt(Group group) {
+    boolean isOurs = is(group.leader()) || mayJoin(group);
     if (isOurs) {
-      become(identity.in(told.id(), told.epoch()));
+      updateIdentity(identity.withGroup(group.id(), group.epoch()));
     }
     return isOurs;
   }
@@ -75,8 +75,8 @@ final class Affiliation {
    * Whether a leader was elected in this node's absence, with less data than this node has.
    * Following that leader could discard acknowledged writes; see {@link RollCall}.
    */
-  boolean holdsBypassedWrites(Group told) {
-    for (Bypassed each : told.bypassed()) {
+  boolean holdsBypassedWrites(Group group) {
+    for (Bypassed each : group.bypassed()) {
       if (each.node().equals(node())
           && identity.epoch() < each.epoch()
           && host.end() > each.offset()) {
@@ -95,17 +95,17 @@ final class Affiliation {
     return false;
   }
 
-  private boolean mayJoin(Group told) {
-    if (identity.group().equals(told.id())) {
-      if (told.epoch() < identity.epoch()) {
+  private boolean mayJoin(Group group) {
+    if (identity.group().equals(group.id())) {
+      if (group.epoch() < identity.epoch()) {
         warn(
             "The voters are at an earlier epoch than this node, so they have lost state and their"
                 + " leader may lack acknowledged writes. Run MILLRACE CONSENSUS TAKEOVER FORCE on"
                 + " the node with the most data");
       }
-      return told.epoch() >= identity.epoch();
+      return group.epoch() >= identity.epoch();
     }
-    if (told.has(node())) {
+    if (group.has(node())) {
       return true;
     }
     if (!identity.group().isEmpty()) {
@@ -116,26 +116,26 @@ final class Affiliation {
               + " MILLRACE CONSENSUS TAKEOVER FORCE");
       return false;
     }
-    if (!host.hasKeys() || confirmedBy.equals(told.id())) {
+    if (!host.hasKeys() || confirmedBy.equals(group.id())) {
       return true;
     }
-    askToJoin(told);
+    askToJoin(group);
     return false;
   }
 
-  private void askToJoin(Group told) {
+  private void askToJoin(Group group) {
     if (isAsking) {
       return;
     }
     isAsking = true;
-    String leader = told.leader().address();
+    String leader = group.leader().address();
     host.send(
         leader,
-        new Message.Join(told.id(), told.epoch(), host.replicationId(), host.end()),
+        new Message.Join(group.id(), group.epoch(), host.replicationId(), host.end()),
         verdict -> {
           isAsking = false;
           if (verdict == Verdict.OK) {
-            confirmedBy = told.id();
+            confirmedBy = group.id();
             return;
           }
           warn(
@@ -150,8 +150,8 @@ final class Affiliation {
 
   /** Logs a warning unless it repeats the previous warning. */
   void warn(String text) {
-    if (!text.equals(warned)) {
-      warned = text;
+    if (!text.equals(lastWarning)) {
+      lastWarning = text;
       host.warn(text);
     }
   }

@@ -31,7 +31,7 @@ public final class Availability {
 
   /** Whether this node is a follower and is receiving data from its leader. */
   public boolean hearsLeader() {
-    return isFollowing() && host.silence() >= 0 && !watch.isLost();
+    return isFollowing() && host.leaderIdleNanos() >= 0 && !watch.isLost();
   }
 
   /** Returns the error for a command on the dataset, or null if the command may run. */
@@ -55,7 +55,7 @@ public final class Availability {
 
   /** Whether this node is a serving leader, or a follower that could take over at once. */
   public boolean isInSync() {
-    if (member.leads()) {
+    if (member.isLeader()) {
       return !member.isLeaving() && isServing();
     }
     Group group = member.group();

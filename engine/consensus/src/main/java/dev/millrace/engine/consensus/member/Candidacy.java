@@ -21,10 +21,10 @@ final class Candidacy {
   private long mayLeadFrom;
 
   private long since;
-  private boolean isHurried;
-  private boolean isAskingTwin;
-  private long askedTwinInEpoch;
-  private long calledInEpoch;
+  private boolean skipsDelay;
+  private boolean isCheckingClone;
+  private long cloneCheckEpoch;
+  private long rollCallEpoch;
 
   /**
    * Creates the candidacy.
@@ -60,15 +60,15 @@ final class Candidacy {
   void begin(long notBefore) {
     mayLeadFrom = Math.max(mayLeadFrom, notBefore);
     since = host.nanos();
-    isHurried = false;
+    skipsDelay = false;
   }
 
   /**
    * Makes this node ask to be elected without the usual delay. Once elected, it still does not lead
    * until the old leader's lease has expired.
    */
-  void hurry() {
-    isHurried = true;
+  void skipDelay() {
+    skipsDelay = true;
   }
 
   /**
@@ -84,17 +84,17 @@ final class Candidacy {
    * possible if the recorded leader has this node's name but another address. The check sends a
    * handshake to that address.
    */
-  void ruleOutTwin(Group told, Message.Hello hello, BiConsumer<Message.Hello, Verdict> then) {
-    String address = told.leader().address();
-    if (!isAskingTwin && !address.equals(host.address())) {
-      isAskingTwin = true;
+  void checkForClone(Group group, Message.Hello hello, BiConsumer<Message.Hello, Verdict> then) {
+    String address = group.leader().address();
+    if (!isCheckingClone && !address.equals(host.address())) {
+      isCheckingClone = true;
       host.send(
           address,
           hello,
           verdict -> {
             then.accept(hello, verdict);
-            askedTwinInEpoch = told.epoch();
-            isAskingTwin = false;
+            cloneCheckEpoch = group.epoch();
+            isCheckingClone = false;
           });
     }
   }
@@ -103,7 +103,7 @@ final class Candidacy {
    * Returns a proposal that reports this node's end offset to the voters, or null if they already
    * have that offset.
    */
-  @Nullable Proposal stand(Group known) {
+  @Nullable Proposal reportOffset(Group known) {
     long offset = rollCall.offset(known);
     return known.reported(self.node()) == offset
         ? null
@@ -122,8 +122,8 @@ final class Candidacy {
     if (!isCalled || !known.has(self.node()) || !host.mayBePromoted()) {
       return null;
     }
-    calledInEpoch = known.epoch();
-    return stand(known);
+    rollCallEpoch = known.epoch();
+    return reportOffset(known);
   }
 
   /**
@@ -131,10 +131,10 @@ final class Candidacy {
    * two cases: this node was the last leader, or a {@link RollCall} shows that it has more data
    * than every electable member.
    */
-  boolean isWanted(Group known) {
+  boolean isEligible(Group known) {
     return host.profile().isElectable()
         || known.leader().node().equals(self.node())
-        || (calledInEpoch == known.epoch() && hasMoreThanElectable(known));
+        || (rollCallEpoch == known.epoch() && hasMoreThanElectable(known));
   }
 
   private boolean hasMoreThanElectable(Group known) {
@@ -143,26 +143,26 @@ final class Candidacy {
         .filter(other -> !other.equals(self.node()))
         .allMatch(other ->
             known.reported(other) < offset
-                || (known.reported(other) == offset && !isWantedAnyway(other, known)));
+                || (known.reported(other) == offset && !isAlwaysEligible(other, known)));
   }
 
-  private boolean isWantedAnyway(String other, Group known) {
+  private boolean isAlwaysEligible(String other, Group known) {
     return profiles.of(other).isElectable() || other.equals(known.leader().node());
   }
 
   /** The candidate's next proposal; null while it waits. */
   @Nullable Proposal next(Group known, long now) {
-    if (isAskingTwin && askedTwinInEpoch != known.epoch()) {
+    if (isCheckingClone && cloneCheckEpoch != known.epoch()) {
       return null;
     }
-    Proposal stand = stand(known);
-    if (stand != null) {
-      return stand;
+    Proposal report = reportOffset(known);
+    if (report != null) {
+      return report;
     }
     if (!rollCall.isOver(known)) {
       return rollCall.next(known, now);
     }
-    return isHurried || now >= mayLeadFrom + turnsOfOthers(known) * turnNanos
+    return skipsDelay || now >= mayLeadFrom + turnsOfOthers(known) * turnNanos
         ? new Proposal.Lead(name, known.id(), known.epoch() + 1, self.asLeader(), false)
         : null;
   }

@@ -52,13 +52,13 @@ final class Departure {
     } else if (step == Step.RECORDING && member.recordCommit()) {
       end();
     } else if (member.state() == Member.State.FOLLOWING) {
-      member.lookSoon();
+      member.pollSoon();
     }
   }
 
   private void begin(Group known) {
     if (member.state() == Member.State.FOLLOWING) {
-      member.tell(
+      member.send(
           known.leader().address(),
           Message.Kind.LEAVING,
           known,

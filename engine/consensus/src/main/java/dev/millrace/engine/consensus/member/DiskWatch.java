@@ -31,6 +31,6 @@ class DiskWatch {
   }
 
   boolean isBad() {
-    return host.isDiskLost() || stalledNanos >= limitNanos;
+    return host.isDiskFailing() || stalledNanos >= limitNanos;
   }
 }

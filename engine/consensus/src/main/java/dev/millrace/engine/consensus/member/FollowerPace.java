@@ -26,8 +26,8 @@ final class FollowerPace {
   private static final int WINDOW_MASK = 0xFFFF;
   private static final int SLOW_FROM = 12;
   private static final int FAST_UP_TO = 1;
-  private static final long PENALTY_MIN_NANOS = TimeUnit.SECONDS.toNanos(5);
-  private static final long PENALTY_MAX_NANOS = TimeUnit.MINUTES.toNanos(5);
+  private static final long BACKOFF_MIN_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long BACKOFF_MAX_NANOS = TimeUnit.MINUTES.toNanos(5);
   private static final long UNCONFIRMED = Long.MAX_VALUE;
 
   private static final class History {
@@ -35,8 +35,8 @@ final class FollowerPace {
     int late;
 
     long delayNanos;
-    long penaltyNanos;
-    long barredUntil;
+    long backoffNanos;
+    long backoffUntil;
     boolean isDismissed;
   }
 
@@ -54,16 +54,16 @@ final class FollowerPace {
   private final Map<String, History> histories = new HashMap<>();
   private final List<Probe> probes = new ArrayList<>();
   private long offset;
-  private long begun;
+  private long probeStartNanos;
 
   /**
    * The baseline latency: how long the required number of replicas took to acknowledge the last
    * probe.
    */
-  private long usualNanos;
+  private long baselineNanos;
 
   boolean isProbeDue(long now) {
-    return now - begun >= Math.max(PERIOD_NANOS, (LATE_FACTOR + 1) * usualNanos);
+    return now - probeStartNanos >= Math.max(PERIOD_NANOS, (LATE_FACTOR + 1) * baselineNanos);
   }
 
   /**
@@ -72,15 +72,15 @@ final class FollowerPace {
    * @param needed how many followers must remain in the in-sync set
    */
   void probe(List<Follower> followers, Predicate<String> isMember, int needed, long end, long now) {
-    judge(needed, now);
+    evaluate(needed, now);
     probes.clear();
     followers.forEach(each -> probes.add(new Probe(each, isMember.test(each.node()))));
     offset = end;
-    begun = now;
+    probeStartNanos = now;
     histories
         .entrySet()
         .removeIf(each ->
-            now - each.getValue().barredUntil > 2 * PENALTY_MAX_NANOS
+            now - each.getValue().backoffUntil > 2 * BACKOFF_MAX_NANOS
                 && followers.stream().noneMatch(one -> one.node().equals(each.getKey())));
   }
 
@@ -92,13 +92,13 @@ final class FollowerPace {
       Probe probe = probes.get(i);
       if (probe.delayNanos == UNCONFIRMED
           && Math.min(probe.follower.applied(), probe.follower.durable()) >= offset) {
-        probe.delayNanos = now - begun;
+        probe.delayNanos = now - probeStartNanos;
       }
     }
   }
 
-  private void judge(int needed, long now) {
-    long usual =
+  private void evaluate(int needed, long now) {
+    long baseline =
         probes.stream()
             .filter(probe -> probe.isMember)
             .mapToLong(probe -> probe.delayNanos)
@@ -106,15 +106,15 @@ final class FollowerPace {
             .skip(needed - 1L)
             .findFirst()
             .orElse(UNCONFIRMED);
-    if (usual == UNCONFIRMED) {
-      usualNanos = Math.min(now - begun, PERIOD_NANOS);
+    if (baseline == UNCONFIRMED) {
+      baselineNanos = Math.min(now - probeStartNanos, PERIOD_NANOS);
       return;
     }
-    usualNanos = usual;
+    baselineNanos = baseline;
     for (Probe probe : probes) {
       History history = histories.computeIfAbsent(probe.follower.node(), _ -> new History());
-      long delay = Math.min(probe.delayNanos, now - begun);
-      boolean isLate = delay > LATE_FACTOR * usual + LATE_MARGIN_NANOS;
+      long delay = Math.min(probe.delayNanos, now - probeStartNanos);
+      boolean isLate = delay > LATE_FACTOR * baseline + LATE_MARGIN_NANOS;
       history.late = (history.late << 1 | (isLate ? 1 : 0)) & WINDOW_MASK;
       history.delayNanos = isLate ? delay : history.delayNanos;
     }
@@ -131,16 +131,16 @@ final class FollowerPace {
     return "it stays much slower than the others (%d ms against %d ms for an acknowledgement)"
         .formatted(
             TimeUnit.NANOSECONDS.toMillis(history.delayNanos),
-            TimeUnit.NANOSECONDS.toMillis(usualNanos));
+            TimeUnit.NANOSECONDS.toMillis(baselineNanos));
   }
 
   /** Starts the backoff of a follower that was removed from the in-sync set for being slow. */
   void dismissed(String node, long now) {
     History history = histories.computeIfAbsent(node, _ -> new History());
-    boolean isForgiven = now - history.barredUntil > 2 * PENALTY_MAX_NANOS;
-    history.penaltyNanos =
-        Math.clamp(isForgiven ? 0 : 2 * history.penaltyNanos, PENALTY_MIN_NANOS, PENALTY_MAX_NANOS);
-    history.barredUntil = now + history.penaltyNanos;
+    boolean resetsBackoff = now - history.backoffUntil > 2 * BACKOFF_MAX_NANOS;
+    history.backoffNanos =
+        Math.clamp(resetsBackoff ? 0 : 2 * history.backoffNanos, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+    history.backoffUntil = now + history.backoffNanos;
     history.isDismissed = true;
   }
 
@@ -161,6 +161,6 @@ final class FollowerPace {
     History history = histories.get(node);
     return history != null
         && history.isDismissed
-        && (now < history.barredUntil || Integer.bitCount(history.late) > FAST_UP_TO);
+        && (now < history.backoffUntil || Integer.bitCount(history.late) > FAST_UP_TO);
   }
 }

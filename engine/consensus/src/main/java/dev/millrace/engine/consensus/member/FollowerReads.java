@@ -54,7 +54,7 @@ public final class FollowerReads implements CommitOffset.Reads {
 
   private final Affiliation self;
   private final Host host;
-  private final long patienceNanos;
+  private final long timeoutNanos;
   private final Supplier<@Nullable Group> followed;
   private final Runnable ask = this::ask;
 
@@ -82,10 +82,10 @@ public final class FollowerReads implements CommitOffset.Reads {
    *     otherwise null
    */
   FollowerReads(
-      Affiliation self, Host host, long patienceNanos, Supplier<@Nullable Group> followed) {
+      Affiliation self, Host host, long timeoutNanos, Supplier<@Nullable Group> followed) {
     this.self = self;
     this.host = host;
-    this.patienceNanos = patienceNanos;
+    this.timeoutNanos = timeoutNanos;
     this.followed = followed;
   }
 
@@ -167,14 +167,14 @@ public final class FollowerReads implements CommitOffset.Reads {
     askedTicket = asked;
     step = Step.ASKING;
     askedAt = host.nanos();
-    deadline = askedAt + patienceNanos;
+    deadline = askedAt + timeoutNanos;
     beginNextBatch();
     host.confirmReads(
         known.leader().address(),
         request,
         verdict -> {
           if (step == Step.ASKING && askedTicket == asked) {
-            answered(verdict, request.to(), reads);
+            onVerdict(verdict, request.to(), reads);
           }
         });
   }
@@ -186,7 +186,7 @@ public final class FollowerReads implements CommitOffset.Reads {
     to = 0;
   }
 
-  private void answered(Verdict verdict, long offset, int reads) {
+  private void onVerdict(Verdict verdict, long offset, int reads) {
     if (verdict != Verdict.OK && verdict != Verdict.LEASED) {
       fail("the leader has not confirmed it, because " + verdict.reason());
       return;
@@ -214,8 +214,8 @@ public final class FollowerReads implements CommitOffset.Reads {
   }
 
   /** Extends the confirmation deadline, because the leader has reported a long-running command. */
-  void excuse() {
-    deadline = host.nanos() + patienceNanos;
+  void extendDeadline() {
+    deadline = host.nanos() + timeoutNanos;
   }
 
   /** Drops the read lease and fails pending reads, because they saw the previous leader's data. */
@@ -230,6 +230,6 @@ public final class FollowerReads implements CommitOffset.Reads {
   private void fail(String reason) {
     step = Step.IDLE;
     beginNextBatch();
-    host.giveUpReads(error(reason));
+    host.failReads(error(reason));
   }
 }

@@ -38,10 +38,10 @@ public interface Host {
   boolean isStuck();
 
   /** Whether this node's disk is known to be full or to have failed. */
-  boolean isDiskLost();
+  boolean isDiskFailing();
 
   /** The value of {@code min-replicas-to-write}. */
-  int copiesWanted();
+  int minReplicas();
 
   /** Whether {@code consensus-follower-reads} is enabled. */
   boolean servesFollowerReads();
@@ -53,7 +53,7 @@ public interface Host {
   String address();
 
   /** Stops leading or following, so that nothing is appended to the stream. */
-  void await();
+  void awaitLeader();
 
   /** When data last arrived from a leader; 0 if never. */
   long lastHeard();
@@ -65,7 +65,7 @@ public interface Host {
   void follow(String address, Message.Hello hello);
 
   /** How long the leader has been silent; -1 while it is not connected. */
-  long silence();
+  long leaderIdleNanos();
 
   /** Whether the replication link is up and the dataset matches a prefix of the leader's stream. */
   boolean isLinkUp();
@@ -74,7 +74,7 @@ public interface Host {
   void lead();
 
   /** Requests an ACK from the followers; returns the stream's end offset including that request. */
-  long askFollowers();
+  long requestAcks();
 
   /** The connected followers, newest last. */
   List<Follower> followers();
@@ -95,7 +95,7 @@ public interface Host {
 
   /**
    * Asks the leader to confirm reads. Unlike {@link #send}, this uses a persistent connection, and
-   * the request may stay pending until {@link #giveUpReads}.
+   * the request may stay pending until {@link #failReads}.
    */
   void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then);
 
@@ -103,7 +103,7 @@ public interface Host {
    * Fails the reads that await the leader's confirmation with the given error, and cancels the
    * pending {@link #confirmReads} request.
    */
-  void giveUpReads(String error);
+  void failReads(String error);
 
   /** Sends a message to another node; {@code then} is called later, on this thread. */
   void send(String address, Message message, Consumer<Verdict> then);
@@ -112,7 +112,7 @@ public interface Host {
    * Stops holding replies for a commit. A reply whose data is already committed is sent, and every
    * other reply becomes an UNCOMMITTED error.
    */
-  void giveUpReplies();
+  void failHeldReplies();
 
   /** Closes the connections of clients, so that they ask the voters for the leader again. */
   void disconnectClients();
@@ -121,10 +121,10 @@ public interface Host {
   String newName();
 
   /** Uses this identity from now on, and stores it for the next start. */
-  void keep(NodeIdentity identity);
+  void saveIdentity(NodeIdentity identity);
 
   /** Logs an event. */
-  void note(String text);
+  void info(String text);
 
   /** Logs something that an operator may have to act on. */
   void warn(String text);

@@ -34,8 +34,8 @@ class InSync {
   /** The commit offset value meaning that no write may be acknowledged. */
   static final long NOTHING = CommitOffset.NOTHING;
 
-  private static final int MARKS = 8;
-  private static final int MARKS_PER_LEASE = 4;
+  private static final int RENEWALS = 8;
+  private static final int RENEWALS_PER_LEASE = 4;
 
   /**
    * How long an in-sync replica may take to appear as this leader's replica in the cluster
@@ -70,7 +70,7 @@ class InSync {
      * The group's version when the leader last asked the voters to add this peer to the in-sync
      * set; 0 if it has never asked.
      */
-    long proposedAt;
+    long proposedInVersion;
 
     boolean isMember;
 
@@ -113,9 +113,9 @@ class InSync {
   private int nodes;
 
   // A ring buffer with the end offset and send time of recent lease-renewing ACK requests.
-  private final long[] markOffsets = new long[MARKS];
-  private final long[] markNanos = new long[MARKS];
-  private int marks;
+  private final long[] renewalOffsets = new long[RENEWALS];
+  private final long[] renewalNanos = new long[RENEWALS];
+  private int renewals;
 
   /** Connections of nodes that are about to stop. */
   private final List<Follower> leaving = new ArrayList<>();
@@ -124,7 +124,7 @@ class InSync {
    * The offset at which this node began to lead. Earlier leaders may have acknowledged writes up to
    * it.
    */
-  private final long beginning;
+  private final long startOffset;
 
   private long committed;
 
@@ -134,13 +134,13 @@ class InSync {
     nodes = group.members().size();
     this.host = host;
     this.timeout = timeout;
-    beginning = host.end();
+    startOffset = host.end();
     for (Map.Entry<String, String> member : group.members().entrySet()) {
       if (!member.getKey().equals(group.leader().node())) {
         Peer inherited = new Peer(member.getKey(), member.getValue(), host.nanos());
         inherited.isMember = true;
-        inherited.proposedAt = group.version();
-        host.note("Keeping in-sync replica " + inherited.address + " from the previous epoch");
+        inherited.proposedInVersion = group.version();
+        host.info("Keeping in-sync replica " + inherited.address + " from the previous epoch");
         peers.add(inherited);
       }
     }
@@ -151,21 +151,21 @@ class InSync {
    * {@link #NOTHING} unless the leader holds a valid lease from every peer.
    */
   long committed(long now) {
-    long least = host.durable();
+    long lowest = host.durable();
     for (int i = 0; i < peers.size(); i++) {
       Peer peer = peers.get(i);
       Follower follower = peer.follower;
       if (follower == null || !holdsLease(follower, now)) {
         return NOTHING;
       }
-      least = Math.min(least, follower.durable());
+      lowest = Math.min(lowest, follower.durable());
     }
-    committed = Math.max(committed, least);
+    committed = Math.max(committed, lowest);
     return committed;
   }
 
   /** The number of in-sync replicas, excluding this leader. */
-  int copies() {
+  int replicas() {
     int count = 0;
     for (int i = 0; i < peers.size(); i++) {
       count += peers.get(i).isMember ? 1 : 0;
@@ -176,9 +176,9 @@ class InSync {
   /**
    * Whether it is time to request ACKs to renew the leases, based on the shortest follower lease.
    */
-  boolean isTimeToAsk(List<Follower> followers, long now) {
-    long age = marks == 0 ? Long.MAX_VALUE : now - markNanos[(marks - 1) % MARKS];
-    return followers.stream().anyMatch(follower -> age >= lease(follower) / MARKS_PER_LEASE);
+  boolean isRenewalDue(List<Follower> followers, long now) {
+    long age = renewals == 0 ? Long.MAX_VALUE : now - renewalNanos[(renewals - 1) % RENEWALS];
+    return followers.stream().anyMatch(follower -> age >= lease(follower) / RENEWALS_PER_LEASE);
   }
 
   /** Returns the lease length that a follower grants, capped at this node's timeout. */
@@ -195,11 +195,11 @@ class InSync {
   }
 
   /** Records a lease-renewing ACK request that ends at {@code offset} in the replication stream. */
-  void asked(long offset, long now) {
-    int slot = marks % MARKS;
-    markOffsets[slot] = offset;
-    markNanos[slot] = now;
-    marks++;
+  void renewalSent(long offset, long now) {
+    int slot = renewals % RENEWALS;
+    renewalOffsets[slot] = offset;
+    renewalNanos[slot] = now;
+    renewals++;
   }
 
   /**
@@ -214,9 +214,9 @@ class InSync {
   /** Returns the send time of the newest ACK request that the follower has answered; -1 if none. */
   private long leaseStart(Follower follower) {
     long confirmed = confirmed(follower);
-    for (int i = marks - 1; i >= Math.max(0, marks - MARKS); i--) {
-      if (markOffsets[i % MARKS] <= confirmed) {
-        return markNanos[i % MARKS];
+    for (int i = renewals - 1; i >= Math.max(0, renewals - RENEWALS); i--) {
+      if (renewalOffsets[i % RENEWALS] <= confirmed) {
+        return renewalNanos[i % RENEWALS];
       }
     }
     return -1;
@@ -246,7 +246,7 @@ class InSync {
 
   /** The number of in-sync replicas that must remain after a slow or busy follower is removed. */
   private int needed() {
-    return Math.max(Math.max(1, nodes / 2), host.copiesWanted());
+    return Math.max(Math.max(1, nodes / 2), host.minReplicas());
   }
 
   /**
@@ -265,7 +265,7 @@ class InSync {
   }
 
   /** Records that a follower is running a long command. */
-  void excuse(String node, long now) {
+  void markBusy(String node, long now) {
     Peer peer = find(node);
     if (peer != null) {
       peer.busyAt = now;
@@ -281,7 +281,7 @@ class InSync {
   }
 
   /** Whether the requesting follower had every acknowledged write when it ran these reads. */
-  boolean hadAllAt(Message.Reads reads) {
+  boolean wasInSyncFor(Message.Reads reads) {
     Peer peer = find(reads.node());
     return peer != null
         && incarnation(peer.follower) == reads.incarnation()
@@ -302,7 +302,7 @@ class InSync {
   }
 
   boolean mayStillRead(long leasedAt, long now) {
-    return now - leasedAt < Member.promise(FollowerReads.LEASE_NANOS);
+    return now - leasedAt < Member.withMargin(FollowerReads.LEASE_NANOS);
   }
 
   private static long incarnation(@Nullable Follower follower) {
@@ -318,7 +318,7 @@ class InSync {
   }
 
   /** Refreshes the peers' state, and starts requiring ACKs from followers that have caught up. */
-  void look(List<Follower> followers, long now) {
+  void refresh(List<Follower> followers, long now) {
     for (Follower follower : followers) {
       Peer peer = find(follower.node());
       if (peer != null) {
@@ -340,7 +340,7 @@ class InSync {
         peer.inShardAt = host.isInShard(follower) ? now : peer.inShardAt;
       }
     }
-    peers.removeIf(peer -> !peer.isMember && peer.proposedAt == 0 && isLost(peer, now));
+    peers.removeIf(peer -> !peer.isMember && peer.proposedInVersion == 0 && isLost(peer, now));
     leaving.retainAll(followers);
   }
 
@@ -355,7 +355,7 @@ class InSync {
     // A restarted follower may have been restored from an older disk snapshot, so it must show
     // again that it has reached the commit offset.
     if (peer.follower == null || incarnation(peer.follower) != incarnation(follower)) {
-      peer.floor = Math.max(committed, beginning);
+      peer.floor = Math.max(committed, startOffset);
     }
     peer.follower = follower;
     peer.address = follower.address();
@@ -463,8 +463,8 @@ class InSync {
     }
     for (Peer peer : peers) {
       Follower follower = peer.follower;
-      if (!peer.isMember && follower != null && hasAll(follower)) {
-        peer.proposedAt = group.version();
+      if (!peer.isMember && follower != null && isCaughtUp(follower)) {
+        peer.proposedInVersion = group.version();
         return new Proposal.Admit(
             name, group.id(), group.version(), self, peer.node, follower.address());
       }
@@ -473,8 +473,8 @@ class InSync {
   }
 
   /** Whether the follower has fsynced every acknowledged write, and so may join the in-sync set. */
-  boolean hasAll(Follower follower) {
-    return follower.durable() >= Math.max(committed, beginning);
+  boolean isCaughtUp(Follower follower) {
+    return follower.durable() >= Math.max(committed, startOffset);
   }
 
   /** Applies the membership reported by the voters. */
@@ -484,7 +484,7 @@ class InSync {
       peer.isMember = group.has(peer.node);
       if (peer.isMember && !wasMember) {
         pace.admitted(peer.node);
-        host.note(change("Admitted", peer, "it has caught up", group));
+        host.info(change("Admitted", peer, "it has caught up", group));
       } else if (wasMember && !peer.isMember) {
         dismissed(peer, group);
       }
@@ -493,7 +493,7 @@ class InSync {
     // in-sync set. That is certain once the group's version has advanced, because the voters refuse
     // proposals for an older version.
     peers.removeIf(
-        peer -> !peer.isMember && peer.proposedAt != 0 && peer.proposedAt < group.version());
+        peer -> !peer.isMember && peer.proposedInVersion != 0 && peer.proposedInVersion < group.version());
   }
 
   private void dismissed(Peer peer, Group group) {
@@ -512,7 +512,7 @@ class InSync {
       pace.dismissed(peer.node, host.nanos());
     }
     if (peer.fault == Fault.LEAVING) {
-      host.note(change("Dismissed", peer, reason, group));
+      host.info(change("Dismissed", peer, reason, group));
     } else {
       host.warn(change("Dismissed", peer, reason, group));
     }

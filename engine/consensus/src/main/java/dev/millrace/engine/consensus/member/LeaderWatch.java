@@ -16,13 +16,13 @@ final class LeaderWatch {
 
   private long epoch;
   private int priority;
-  private long introducedInVersion;
+  private long profileSentInVersion;
 
   /** When the leader became unreachable; -1 while it is reachable. */
   private long lostSince = -1;
 
   /** Until this time, the leader's silence is tolerated because it has reported a long command. */
-  private long excusedUntil;
+  private long busyUntil;
 
   LeaderWatch(Affiliation self, Host host, long timeout) {
     this.self = self;
@@ -38,12 +38,12 @@ final class LeaderWatch {
     return epoch;
   }
 
-  Message.Hello hello(Group told) {
+  Message.Hello hello(Group group) {
     NodeIdentity identity = self.identity();
     return new Message.Hello(
-        told.id(),
-        told.epoch(),
-        told.leader().node(),
+        group.id(),
+        group.epoch(),
+        group.leader().node(),
         identity.node(),
         identity.incarnation(),
         host.address(),
@@ -52,12 +52,12 @@ final class LeaderWatch {
         host.profile());
   }
 
-  void follow(Group told) {
-    Message.Hello hello = hello(told);
-    address = told.leader().address();
-    epoch = told.epoch();
+  void follow(Group group) {
+    Message.Hello hello = hello(group);
+    address = group.leader().address();
+    epoch = group.epoch();
     priority = hello.profile().priority();
-    introducedInVersion = 0;
+    profileSentInVersion = 0;
     reset();
     host.follow(address, hello);
   }
@@ -66,9 +66,9 @@ final class LeaderWatch {
    * Whether the link goes to the group's leader, and the handshake's epoch and priority are still
    * current.
    */
-  boolean follows(Group told) {
-    return told.epoch() == epoch
-        && told.leader().address().equals(address)
+  boolean follows(Group group) {
+    return group.epoch() == epoch
+        && group.leader().address().equals(address)
         && host.profile().priority() == priority;
   }
 
@@ -84,11 +84,11 @@ final class LeaderWatch {
    * Sends this node's profile to the other followers after each membership change, because any of
    * them may lead next.
    */
-  void introduce(Group known) {
-    if (known.version() == introducedInVersion || !known.has(self.node())) {
+  void sendProfile(Group known) {
+    if (known.version() == profileSentInVersion || !known.has(self.node())) {
       return;
     }
-    introducedInVersion = known.version();
+    profileSentInVersion = known.version();
     Message.Hello hello = hello(known);
     known
         .members()
@@ -101,14 +101,14 @@ final class LeaderWatch {
 
   void reset() {
     lostSince = -1;
-    excusedUntil = 0;
+    busyUntil = 0;
   }
 
   /**
    * Tolerates silence for another timeout, because the leader has reported a long-running command.
    */
-  void excuse() {
-    excusedUntil = host.nanos() + timeout;
+  void markBusy() {
+    busyUntil = host.nanos() + timeout;
   }
 
   boolean isLost() {
@@ -117,8 +117,8 @@ final class LeaderWatch {
 
   /** Updates {@link #isLost}; returns whether the leader was lost just now. */
   boolean check(long now) {
-    long silence = host.silence();
-    if ((silence >= 0 && silence < timeout) || now < excusedUntil) {
+    long silence = host.leaderIdleNanos();
+    if ((silence >= 0 && silence < timeout) || now < busyUntil) {
       lostSince = -1;
     } else if (lostSince < 0) {
       lostSince = now;
@@ -142,6 +142,6 @@ final class LeaderWatch {
   boolean hasWaitedEnough(long now, long votersReplied, long leaseEnd) {
     return isLost()
         && votersReplied > lostSince
-        && (host.silence() >= 0 || (now - lostSince >= timeout / 2 && now >= leaseEnd));
+        && (host.leaderIdleNanos() >= 0 || (now - lostSince >= timeout / 2 && now >= leaseEnd));
   }
 }

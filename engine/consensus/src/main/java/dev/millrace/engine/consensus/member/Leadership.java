@@ -46,7 +46,7 @@ final class Leadership {
   private final InSync inSync;
   private final Leader self;
   private final long since;
-  private final long beginning;
+  private final long startOffset;
   private Group group;
   private @Nullable Handover handover;
   private boolean quorumLost;
@@ -68,18 +68,18 @@ final class Leadership {
     this.inSync = inSync;
     self = group.leader();
     since = host.nanos();
-    beginning = host.end();
-    seenEnd = beginning;
-    lastWrite = beginning;
-    awaited = beginning;
+    startOffset = host.end();
+    seenEnd = startOffset;
+    lastWrite = startOffset;
+    awaited = startOffset;
   }
 
   long committedOffset() {
     return inSync.committed(host.nanos());
   }
 
-  int copies() {
-    return inSync.copies();
+  int replicas() {
+    return inSync.replicas();
   }
 
   InSync inSync() {
@@ -90,14 +90,14 @@ final class Leadership {
     return new Committed(group.epoch(), committed);
   }
 
-  @Nullable String refusal(boolean isWrite, int copiesWanted) {
-    Handover under = handover;
-    if (under != null) {
+  @Nullable String refusal(boolean isWrite, int minReplicas) {
+    Handover pending = handover;
+    if (pending != null) {
       return "READONLY This node is handing over; send the command to "
-          + under.successor.address()
+          + pending.successor.address()
           + ".";
     }
-    return quorumLost ? QUORUM_LOST : isWrite && copies() < copiesWanted ? NOT_ENOUGH : null;
+    return quorumLost ? QUORUM_LOST : isWrite && replicas() < minReplicas ? NOT_ENOUGH : null;
   }
 
   void tick(long now) {
@@ -105,9 +105,9 @@ final class Leadership {
     if (host.end() != seenEnd) {
       lastWrite = host.end();
     }
-    askFollowers(followers, now);
+    requestAcks(followers, now);
     seenEnd = host.end();
-    inSync.look(followers, now);
+    inSync.refresh(followers, now);
     long offset = inSync.committed(now);
     if (offset >= awaited) {
       committed = offset >= lastWrite ? lastWrite : awaited;
@@ -116,26 +116,26 @@ final class Leadership {
     boolean isQuorumLost = inSync.isQuorumLost(now);
     if (isQuorumLost && !quorumLost) {
       host.warn("Cannot reach the in-sync replicas or the voters; disconnecting clients");
-      host.giveUpReplies();
+      host.failHeldReplies();
       host.disconnectClients();
     }
     quorumLost = isQuorumLost;
     advanceHandover(now);
-    boolean isStarting = offset == InSync.NOTHING || copies() < host.copiesWanted();
+    boolean isStarting = offset == InSync.NOTHING || replicas() < host.minReplicas();
     if (handover != null || (isStarting && now - since < timeout)) {
       host.tickSoon();
     }
   }
 
-  private void askFollowers(List<Follower> followers, long now) {
-    boolean renewsLeases = inSync.isTimeToAsk(followers, now);
+  private void requestAcks(List<Follower> followers, long now) {
+    boolean renewsLeases = inSync.isRenewalDue(followers, now);
     boolean probes = inSync.isTimeToProbe(followers, now);
     if (!renewsLeases && !probes) {
       return;
     }
-    long offset = host.askFollowers();
+    long offset = host.requestAcks();
     if (renewsLeases) {
-      inSync.asked(offset, now);
+      inSync.renewalSent(offset, now);
     }
     if (probes) {
       inSync.probed(followers, offset, now);
@@ -143,13 +143,13 @@ final class Leadership {
   }
 
   private void advanceHandover(long now) {
-    Handover under = handover;
-    if (under == null) {
+    Handover pending = handover;
+    if (pending == null) {
       return;
     }
-    under.drainTo = Math.min(under.drainTo, host.end());
-    if (now - under.since >= timeout) {
-      host.warn("Handover to " + under.successor.address() + " cancelled: writes do not commit");
+    pending.drainTo = Math.min(pending.drainTo, host.end());
+    if (now - pending.since >= timeout) {
+      host.warn("Handover to " + pending.successor.address() + " cancelled: writes do not commit");
       handover = null;
     }
   }
@@ -183,14 +183,14 @@ final class Leadership {
     return group.committed() >= lastWrite;
   }
 
-  void learn(Group told) {
-    int copies = told.members().size() - 1;
-    if (copies < copies() && copies < host.copiesWanted()) {
+  void learn(Group reported) {
+    int replicas = reported.members().size() - 1;
+    if (replicas < replicas() && replicas < host.minReplicas()) {
       // Fail the pending writes. Otherwise they would commit with fewer than min-replicas-to-write
       // replicas.
-      host.giveUpReplies();
+      host.failHeldReplies();
     }
-    if (told.version() != group.version()) {
+    if (reported.version() != group.version()) {
       // The membership has changed, so send the commit offset to the voters now. A restarted node
       // checks for missing writes by comparing its offset with those of the other members (see
       // RollCall). A removed replica is no longer part of that comparison, so the offset stored by
@@ -198,19 +198,19 @@ final class Leadership {
       nextCheckpoint = 0;
       host.tickSoon();
     }
-    group = told;
-    inSync.learn(told);
+    group = reported;
+    inSync.learn(reported);
   }
 
   /** Handles a message addressed to this group and epoch, and returns the reply. */
   Verdict receive(Message message) {
     return switch (message) {
-      case Message.Hello hello -> greet(hello);
+      case Message.Hello hello -> onHello(hello);
       case Message.Join join ->
           host.contains(join.replicationId(), join.offset()) ? Verdict.OK : Verdict.UNRELATED;
       case Message.Reads reads -> confirm(reads);
       case Message.Notice notice when notice.kind() == Message.Kind.BUSY -> {
-        inSync.excuse(notice.node(), host.nanos());
+        inSync.markBusy(notice.node(), host.nanos());
         yield Verdict.OK;
       }
       case Message.Notice notice -> {
@@ -220,7 +220,7 @@ final class Leadership {
               case LEAVING -> inSync.release(notice.node());
               case CONFIRM ->
                   followers().stream()
-                      .anyMatch(each -> each.node().equals(notice.node()) && inSync.hasAll(each));
+                      .anyMatch(each -> each.node().equals(notice.node()) && inSync.isCaughtUp(each));
               default -> handOver(notice.node());
             };
         yield isDone ? Verdict.OK : Verdict.DECLINED;
@@ -229,7 +229,7 @@ final class Leadership {
   }
 
   private Verdict confirm(Message.Reads reads) {
-    if (!inSync.hadAllAt(reads)) {
+    if (!inSync.wasInSyncFor(reads)) {
       return Verdict.NOT_IN_SYNC;
     }
     if (!host.ownsSlots(reads.slots())) {
@@ -241,7 +241,7 @@ final class Leadership {
         : Verdict.OK;
   }
 
-  private Verdict greet(Message.Hello hello) {
+  private Verdict onHello(Message.Hello hello) {
     if (!hello.leader().equals(self.node())) {
       return Verdict.NOT_LEADER;
     }
@@ -255,7 +255,7 @@ final class Leadership {
       }
     }
     Committed theirs = hello.committed();
-    boolean lacksWrites = theirs.epoch() >= group.forcedEpoch() && theirs.offset() > beginning;
+    boolean lacksWrites = theirs.epoch() >= group.forcedEpoch() && theirs.offset() > startOffset;
     return lacksWrites ? Verdict.LACKS_WRITES : Verdict.OK;
   }
 
@@ -269,9 +269,9 @@ final class Leadership {
 
   /** Begins a handover to {@link #successor}; returns whether it is under way. */
   boolean handOver(@Nullable String node) {
-    Handover under = handover;
-    if (under != null) {
-      return node == null || under.successor.node().equals(node);
+    Handover pending = handover;
+    if (pending != null) {
+      return node == null || pending.successor.node().equals(node);
     }
     Follower successor = successor(node);
     if (successor != null) {
@@ -285,15 +285,15 @@ final class Leadership {
    * null.
    */
   @Nullable Follower readySuccessor() {
-    Handover under = handover;
-    if (under == null) {
+    Handover pending = handover;
+    if (pending == null) {
       return null;
     }
     // Prefer to hand over when the whole replication stream is committed. Otherwise a node could be
     // ahead of the new leader, if only by a PING, and would have to roll back. But that moment may
     // never come, because key expiry keeps appending to the stream. So after a deadline, wait only
     // for the writes from before the handover.
-    boolean isOverdue = host.nanos() - under.since >= timeout / QUIET_DIVISOR;
-    return committedOffset() >= (isOverdue ? under.drainTo : host.end()) ? under.successor : null;
+    boolean isOverdue = host.nanos() - pending.since >= timeout / QUIET_DIVISOR;
+    return committedOffset() >= (isOverdue ? pending.drainTo : host.end()) ? pending.successor : null;
   }
 }

@@ -100,13 +100,13 @@ public class Member implements CommitOffset.Source {
     // Reads wait up to two timeouts, as the leader may first have to remove a failed follower.
     reads = new FollowerReads(self, host, 2 * timeout, availability::groupIfReadable);
     peers = new Peers(this, self, host, watch);
-    long mayLeadFrom = host.nanos() + promise(longest);
+    long mayLeadFrom = host.nanos() + withMargin(longest);
     candidacy =
         new Candidacy(
             name, self, host, rollCall, peers.profiles(), timeout / POLLS_PER_TIMEOUT, mayLeadFrom);
   }
 
-  static long promise(long lease) {
+  static long withMargin(long lease) {
     return lease + lease / MARGIN_DIVISOR;
   }
 
@@ -118,7 +118,7 @@ public class Member implements CommitOffset.Source {
   private void enter(State next, String reason) {
     state = next;
     reads.leaderChanged();
-    host.note(reason);
+    host.info(reason);
   }
 
   /** The group as last reported by the voters; null before the first report. */
@@ -127,12 +127,12 @@ public class Member implements CommitOffset.Source {
   }
 
   /** How many in-sync replicas this leader has. */
-  public int copies() {
-    return leadership == null ? 0 : leadership.copies();
+  public int replicas() {
+    return leadership == null ? 0 : leadership.replicas();
   }
 
   @Override
-  public boolean leads() {
+  public boolean isLeader() {
     return leadership != null;
   }
 
@@ -188,7 +188,7 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Cancels a planned stop. */
-  public final void stay() {
+  public final void cancelLeave() {
     if (departure != null) {
       departure = null;
       // Reconnect, because the leader readmits this node only on a new connection.
@@ -203,10 +203,10 @@ public class Member implements CommitOffset.Source {
     }
     if (verdict == Verdict.DUPLICATE) {
       self.warn("This directory is a copy of a running node's; joining the group as a new node");
-      host.await();
+      host.awaitLeader();
       enter(State.SEARCHING, "Looking for the leader under a new node name");
-      self.become(self.identity().named(host.newName()));
-      lookSoon();
+      self.updateIdentity(self.identity().withName(host.newName()));
+      pollSoon();
     } else if (verdict == Verdict.LACKS_WRITES) {
       self.warn(
           "The leader lacks writes that this node has acknowledged, so this node keeps its data and"
@@ -222,7 +222,7 @@ public class Member implements CommitOffset.Source {
     reads.tick(now);
     long leaseMillis = TimeUnit.NANOSECONDS.toMillis(timeout);
     if (self.identity().leaseMillis() > leaseMillis && now >= candidacy.mayLeadFrom()) {
-      self.become(self.identity().withLease(leaseMillis));
+      self.updateIdentity(self.identity().withLease(leaseMillis));
     }
     if (takeover != null && !takeover.isOver()) {
       takeover.tick(now);
@@ -259,7 +259,7 @@ public class Member implements CommitOffset.Source {
     if (proposal != null) {
       requests.propose(proposal, answer -> rollCall.answered(proposal, answer));
     } else if (requests.takePoll(now)) {
-      look();
+      poll();
     }
   }
 
@@ -272,7 +272,7 @@ public class Member implements CommitOffset.Source {
     }
     if (state != State.STANDING) {
       // Report this node's offset now, so that candidates are ranked when the lease expires.
-      return watch.isLost() ? candidacy.stand(known) : null;
+      return watch.isLost() ? candidacy.reportOffset(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
     if (isUnanswered && !known.leader().node().equals(self.node())) {
@@ -283,12 +283,12 @@ public class Member implements CommitOffset.Source {
     return candidacy.next(known, now);
   }
 
-  private void look() {
+  private void poll() {
     if (group == null) {
       askQuorum(this::bootstrapGroup);
       return;
     }
-    requests.look(
+    requests.poll(
         name,
         () -> {
           if (state == State.STANDING) {
@@ -298,7 +298,7 @@ public class Member implements CommitOffset.Source {
         });
   }
 
-  void lookSoon() {
+  void pollSoon() {
     requests.pollSoon();
   }
 
@@ -311,9 +311,9 @@ public class Member implements CommitOffset.Source {
   }
 
   private void onAnswer(Answer answer) {
-    Group told = answer.group();
+    Group view = answer.group();
     Group known = group;
-    if (told == null) {
+    if (view == null) {
       group = null;
       if (!self.identity().group().isEmpty()) {
         self.warn(
@@ -323,11 +323,11 @@ public class Member implements CommitOffset.Source {
                 + " CONSENSUS TAKEOVER FORCE recreates the group from this node's data");
       }
     } else if (known == null
-        || told.version() >= known.version()
-        || !told.id().equals(known.id())) {
-      learn(told, known == null ? "" : known.leader().address());
+        || view.version() >= known.version()
+        || !view.id().equals(known.id())) {
+      learn(view, known == null ? "" : known.leader().address());
       boolean isProgress = watch.isLost() || state == State.STANDING;
-      if (peers.knowsLaterLeader(told) || (isProgress && !told.equals(known))) {
+      if (peers.knowsLaterLeader(view) || (isProgress && !view.equals(known))) {
         host.tickSoon();
       }
     }
@@ -342,51 +342,51 @@ public class Member implements CommitOffset.Source {
     }
   }
 
-  private void learn(Group told, String formerLeader) {
+  private void learn(Group view, String formerLeader) {
     // Skip this for a deposed leader: its successor detects missing writes in the handshake.
-    if (leadership == null && holdsBypassedWrites(told)) {
+    if (leadership == null && holdsBypassedWrites(view)) {
       if (state != State.SEARCHING) {
-        host.await();
+        host.awaitLeader();
         enter(State.SEARCHING, "Leaving the group, whose leader lacks writes of this node");
       }
       group = null;
       return;
     }
-    if (!self.adopt(told)) {
+    if (!self.adopt(view)) {
       return;
     }
-    group = told;
-    if (!isMemberOf(told) || isElected(told) || !needsRollCall(told)) {
+    group = view;
+    if (!isMemberOf(view) || isElected(view) || !needsRollCall(view)) {
       rollCall.confirm();
     }
-    if (leadership != null && isElected(told) && told.epoch() == leadership.committed().epoch()) {
-      leadership.learn(told);
+    if (leadership != null && isElected(view) && view.epoch() == leadership.committed().epoch()) {
+      leadership.learn(view);
       return;
     }
     if (leadership != null) {
-      stepDown(leadership, "Stepping down: the leader is now " + told.leader().address());
+      stepDown(leadership, "Stepping down: the leader is now " + view.leader().address());
     }
-    if (isElected(told)) {
-      begin(told, formerLeader);
+    if (isElected(view)) {
+      begin(view, formerLeader);
     } else {
-      join(told);
+      join(view);
     }
   }
 
-  boolean isElected(Group told) {
-    return self.is(told.leader()) && told.epoch() != resignedEpoch;
+  boolean isElected(Group view) {
+    return self.is(view.leader()) && view.epoch() != resignedEpoch;
   }
 
-  boolean isMemberOf(Group told) {
-    return told.has(self.node());
+  boolean isMemberOf(Group view) {
+    return view.has(self.node());
   }
 
-  boolean needsRollCall(Group told) {
-    return rollCall.isNeeded(told);
+  boolean needsRollCall(Group view) {
+    return rollCall.isNeeded(view);
   }
 
-  boolean holdsBypassedWrites(Group told) {
-    return self.holdsBypassedWrites(told);
+  boolean holdsBypassedWrites(Group view) {
+    return self.holdsBypassedWrites(view);
   }
 
   boolean hasBadDisk() {
@@ -394,17 +394,17 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Whether this node has every acknowledged write and is healthy enough to lead. */
-  boolean mayLead(Group told) {
-    boolean isFit = host.mayBePromoted() && (!hasBadDisk() || told.members().size() == 1);
-    return isFit && departure == null && isMemberOf(told) && hasCommitted(told);
+  boolean mayLead(Group view) {
+    boolean isFit = host.mayBePromoted() && (!hasBadDisk() || view.members().size() == 1);
+    return isFit && departure == null && isMemberOf(view) && hasCommitted(view);
   }
 
-  private boolean mayStand(Group told) {
-    return mayLead(told) && (candidacy.isWanted(told) || (takeover != null && !takeover.isOver()));
+  private boolean mayStand(Group view) {
+    return mayLead(view) && (candidacy.isEligible(view) || (takeover != null && !takeover.isOver()));
   }
 
-  boolean hasCommitted(Group told) {
-    return host.end() >= told.committed();
+  boolean hasCommitted(Group view) {
+    return host.end() >= view.committed();
   }
 
   /** Starts leading after an election, once the lease granted to the old leader has expired. */
@@ -422,22 +422,22 @@ public class Member implements CommitOffset.Source {
     Set<String> others = new TreeSet<>(elected.members().values());
     others.add(formerLeader);
     others.removeAll(Set.of("", elected.leader().address()));
-    others.forEach(address -> tell(address, Message.Kind.ELECTED, elected, _ -> {}));
+    others.forEach(address -> send(address, Message.Kind.ELECTED, elected, _ -> {}));
   }
 
   InSync newInSync(Host of, long lease, Group led) {
     return new InSync(of, lease, led, peers.profiles());
   }
 
-  void tell(String address, Message.Kind kind, Group about, Consumer<Verdict> then) {
+  void send(String address, Message.Kind kind, Group about, Consumer<Verdict> then) {
     host.send(address, new Message.Notice(kind, about.id(), about.epoch(), self.node()), then);
   }
 
   private void becomeCandidate(String reason) {
     if (state != State.STANDING) {
-      host.await();
+      host.awaitLeader();
       // Wait until the old leader's lease expires, counting from the last data received from it.
-      candidacy.begin(host.lastHeard() + promise(timeout));
+      candidacy.begin(host.lastHeard() + withMargin(timeout));
       enter(State.STANDING, reason);
     }
   }
@@ -450,20 +450,20 @@ public class Member implements CommitOffset.Source {
     }
     becomeCandidate(
         "The leader for epoch " + epoch + " is to be replaced: this node is now a candidate");
-    candidacy.hurry();
+    candidacy.skipDelay();
     host.tickSoon();
     return true;
   }
 
   /** Asks to lead as the only member, even if data is lost. The group is null if unknown. */
-  void force(@Nullable Group told) {
+  void force(@Nullable Group view) {
     if (leadership != null) {
       stepDown(leadership, "Stepping down for a forced takeover");
     }
     becomeCandidate("Proposing this node as the only member, for a forced takeover");
     group = null;
-    String id = told == null ? self.groupId() : told.id();
-    long epoch = told == null ? self.identity().epoch() : told.epoch();
+    String id = view == null ? self.groupId() : view.id();
+    long epoch = view == null ? self.identity().epoch() : view.epoch();
     // After losing their state, the voters may elect this node for an epoch it resigned from.
     resignedEpoch = Math.min(resignedEpoch, epoch);
     requests.propose(new Proposal.Lead(name, id, epoch + 1, self.asLeader(), true), _ -> {});
@@ -478,19 +478,19 @@ public class Member implements CommitOffset.Source {
   }
 
   private void stepDown(Leadership ended, String reason) {
-    host.giveUpReplies();
-    host.await();
+    host.failHeldReplies();
+    host.awaitLeader();
     host.disconnectClients();
-    self.become(self.identity().with(ended.committed()));
+    self.updateIdentity(self.identity().with(ended.committed()));
     resignedEpoch = ended.committed().epoch();
     leadership = null;
     enter(State.SEARCHING, reason);
     watch.reset();
   }
 
-  private void join(Group told) {
-    Leader leader = told.leader();
-    if (isMemberOf(told) && host.mayBePromoted() && !hasCommitted(told)) {
+  private void join(Group view) {
+    Leader leader = view.leader();
+    if (isMemberOf(view) && host.mayBePromoted() && !hasCommitted(view)) {
       self.warn(
           "This node's data is older than the group's commit offset, as after restoring a snapshot;"
               + " it will not lead until it has caught up. If no other node has the data, run"
@@ -499,28 +499,28 @@ public class Member implements CommitOffset.Source {
     if (leader.node().equals(self.node())) {
       // Either this node was the last leader, or it runs on a copy of that leader's directory.
       becomeCandidate("This node was the last leader, and is now a candidate");
-      candidacy.ruleOutTwin(told, watch.hello(told), this::refused);
+      candidacy.checkForClone(view, watch.hello(view), this::refused);
       return;
     }
     boolean isCandidate =
-        state == State.STANDING && told.epoch() <= watch.epoch() && mayStand(told);
-    boolean isFollowing = state == State.FOLLOWING && watch.follows(told);
+        state == State.STANDING && view.epoch() <= watch.epoch() && mayStand(view);
+    boolean isFollowing = state == State.FOLLOWING && watch.follows(view);
     if (!isCandidate && !isFollowing && departure == null) {
-      follow(told);
+      follow(view);
     }
   }
 
-  private void follow(Group told) {
+  private void follow(Group view) {
     enter(
         State.FOLLOWING,
-        "Following " + told.leader().address() + ", the leader for epoch " + told.epoch());
-    watch.follow(told);
+        "Following " + view.leader().address() + ", the leader for epoch " + view.epoch());
+    watch.follow(view);
   }
 
   /** Monitors the leader, and becomes a candidate if the leader stays unreachable. */
   private void watch(long now) {
     if (watch.check(now)) {
-      lookSoon();
+      pollSoon();
     }
     Group known = group;
     if (known == null) {
@@ -528,35 +528,35 @@ public class Member implements CommitOffset.Source {
     }
     if (!watch.isLost()) {
       rollCall.askLeader(known);
-      watch.introduce(known);
+      watch.sendProfile(known);
     } else if (mayStand(known)
-        && watch.hasWaitedEnough(now, requests.lastReply(), host.lastHeard() + promise(timeout))) {
+        && watch.hasWaitedEnough(now, requests.lastReply(), host.lastHeard() + withMargin(timeout))) {
       becomeCandidate(
           "Lost contact with leader " + watch.address() + ": this node is now a candidate");
     }
   }
 
-  private void lead(Leadership present, long now) {
-    present.tick(now);
-    Follower ready = present.readySuccessor();
+  private void lead(Leadership current, long now) {
+    current.tick(now);
+    Follower ready = current.readySuccessor();
     if (ready != null) {
-      resign(present, ready, "Handing over to " + ready.address());
-    } else if (hasBadDisk() && present.inSync().hasElectableMember()) {
+      resign(current, ready, "Handing over to " + ready.address());
+    } else if (hasBadDisk() && current.inSync().hasElectableMember()) {
       host.warn("The disk of this leader takes no writes");
       resign(
-          present,
-          present.successor(null),
+          current,
+          current.successor(null),
           "Stepping down because the disk takes no writes, so that another node can lead");
     }
   }
 
-  private void resign(Leadership present, @Nullable Follower successor, String reason) {
-    stepDown(present, reason);
+  private void resign(Leadership current, @Nullable Follower successor, String reason) {
+    stepDown(current, reason);
     // If the successor fails to take over, this node becomes a candidate again.
-    candidacy.begin(host.nanos() + promise(timeout));
+    candidacy.begin(host.nanos() + withMargin(timeout));
     Optional<Departure> stop = Optional.ofNullable(departure);
     if (group != null && successor != null) {
-      tell(successor.address(), Message.Kind.RESIGNED, group, _ -> stop.ifPresent(Departure::end));
+      send(successor.address(), Message.Kind.RESIGNED, group, _ -> stop.ifPresent(Departure::end));
     }
   }
 }

@@ -119,38 +119,38 @@ public sealed interface Message {
     BUSY
   }
 
-  private static String line(Object... words) {
-    return Stream.of(words).map(String::valueOf).collect(Collectors.joining(" "));
+  private static String line(Object... tokens) {
+    return Stream.of(tokens).map(String::valueOf).collect(Collectors.joining(" "));
   }
 
   /** Parses a message; null if it is malformed. Extra fields from a later version are ignored. */
   static @Nullable Message of(String text) {
-    String[] words = text.split(" ", -1);
+    String[] tokens = text.split(" ", -1);
     try {
-      long epoch = Long.parseLong(words[2]);
-      return switch (words[0]) {
+      long epoch = Long.parseLong(tokens[2]);
+      return switch (tokens[0]) {
         case "hello" ->
             new Hello(
-                words[1],
+                tokens[1],
                 epoch,
-                words[3],
-                words[4],
-                Long.parseLong(words[5]),
-                words[6],
-                Long.parseLong(words[7]),
-                new Committed(Long.parseLong(words[8]), Long.parseLong(words[9])),
-                Profile.of(words, 10));
+                tokens[3],
+                tokens[4],
+                Long.parseLong(tokens[5]),
+                tokens[6],
+                Long.parseLong(tokens[7]),
+                new Committed(Long.parseLong(tokens[8]), Long.parseLong(tokens[9])),
+                Profile.of(tokens, 10));
         case "reads" ->
             new Reads(
-                words[1],
+                tokens[1],
                 epoch,
-                words[3],
-                Long.parseLong(words[4]),
-                Long.parseLong(words[5]),
-                Long.parseLong(words[6]),
-                words[7]);
-        case "join" -> new Join(words[1], epoch, words[3], Long.parseLong(words[4]));
-        default -> new Notice(Kind.valueOf(words[0]), words[1], epoch, words[3]);
+                tokens[3],
+                Long.parseLong(tokens[4]),
+                Long.parseLong(tokens[5]),
+                Long.parseLong(tokens[6]),
+                tokens[7]);
+        case "join" -> new Join(tokens[1], epoch, tokens[3], Long.parseLong(tokens[4]));
+        default -> new Notice(Kind.valueOf(tokens[0]), tokens[1], epoch, tokens[3]);
       };
     } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
       return null;

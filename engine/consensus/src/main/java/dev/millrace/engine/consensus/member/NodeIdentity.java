@@ -29,12 +29,12 @@ public record NodeIdentity(
    *     from copies of the same disk get different incarnations
    * @param nextLeaseMillis the lease length that the node will grant from now on
    */
-  public NodeIdentity startedAgain(long step, long nextLeaseMillis) {
+  public NodeIdentity restarted(long step, long nextLeaseMillis) {
     long longest = Math.max(leaseMillis, nextLeaseMillis);
     return new NodeIdentity(node, incarnation + step, group, epoch, longest, committed);
   }
 
-  NodeIdentity in(String newGroup, long newEpoch) {
+  NodeIdentity withGroup(String newGroup, long newEpoch) {
     boolean continues = newGroup.equals(group) && newEpoch >= epoch;
     return new NodeIdentity(
         node,
@@ -45,7 +45,7 @@ public record NodeIdentity(
         continues ? committed : Committed.NOTHING);
   }
 
-  NodeIdentity named(String name) {
+  NodeIdentity withName(String name) {
     return new NodeIdentity(name, incarnation, group, epoch, leaseMillis, committed);
   }
 

@@ -56,8 +56,8 @@ public final class Peers {
     } else if (kind == Message.Kind.RESIGNED) {
       resignedEpoch = message.epoch();
     } else if (kind == Message.Kind.BUSY && isCurrent && leadership == null) {
-      watch.excuse();
-      member.reads().excuse();
+      watch.markBusy();
+      member.reads().extendDeadline();
     } else {
       return leadership != null && isCurrent ? leadership.receive(message) : Verdict.NOT_LEADER;
     }
@@ -92,7 +92,7 @@ public final class Peers {
       Message notice =
           new Message.Notice(Message.Kind.BUSY, known.id(), known.epoch(), self.node());
       List<String> to =
-          member.leads()
+          member.isLeader()
               ? List.copyOf(known.members().values())
               : List.of(known.leader().address());
       to.forEach(address -> notices.put(address, notice));

@@ -32,14 +32,14 @@ public record Profile(int priority, String clusterNode, Set<String> abilities) {
     return priority + " " + clusterNode + " " + String.join(",", new TreeSet<>(abilities));
   }
 
-  static Profile of(String[] words, int first) {
-    if (words.length < first + 3) {
+  static Profile of(String[] tokens, int first) {
+    if (tokens.length < first + 3) {
       return UNKNOWN;
     }
-    String names = words[first + 2];
+    String names = tokens[first + 2];
     return new Profile(
-        Integer.parseInt(words[first]),
-        words[first + 1],
+        Integer.parseInt(tokens[first]),
+        tokens[first + 1],
         names.isEmpty() ? Set.of() : Set.of(names.split(",", -1)));
   }
 }

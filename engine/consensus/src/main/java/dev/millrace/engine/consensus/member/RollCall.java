@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * member was absent. When that member returns, it keeps any extra writes instead of rolling back.
  */
 final class RollCall {
-  private static final int PATIENCE_TIMEOUTS = 30;
-  private static final long PATIENCE_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
+  private static final int WAIT_TIMEOUTS = 30;
+  private static final long WAIT_MAX_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final int POLLS_PER_TIMEOUT = 10;
 
   private enum Step {
@@ -146,8 +146,8 @@ final class RollCall {
     // Wait twice as long if another member has more data. That member then times out first and
     // stands for election before this node.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
-    long patience = Math.min(PATIENCE_TIMEOUTS * timeout, PATIENCE_MAX_NANOS) * (isBehind ? 2 : 1);
-    if (now - since >= patience) {
+    long waitNanos = Math.min(WAIT_TIMEOUTS * timeout, WAIT_MAX_NANOS) * (isBehind ? 2 : 1);
+    if (now - since >= waitNanos) {
       self.warn(
           "Standing for election without the in-sync replicas "
               + addresses
@@ -157,7 +157,7 @@ final class RollCall {
     if (now - since >= 2 * timeout) {
       self.warn(
           "This node has restarted and waits up to "
-              + TimeUnit.NANOSECONDS.toSeconds(patience)
+              + TimeUnit.NANOSECONDS.toSeconds(waitNanos)
               + " s for the in-sync replicas "
               + addresses
               + ", which may have newer data. If they are lost, MILLRACE CONSENSUS TAKEOVER FORCE"
@@ -168,11 +168,11 @@ final class RollCall {
 
   /** Handles the voters' reply to one of this node's proposals. */
   void answered(Proposal proposal, @Nullable Answer answer) {
-    Group told = answer == null ? null : answer.group();
-    if (told == null || told.epoch() != epoch || step != Step.CALLING) {
+    Group group = answer == null ? null : answer.group();
+    if (group == null || group.epoch() != epoch || step != Step.CALLING) {
       return;
     }
-    latest = told;
+    latest = group;
     if (proposal instanceof Proposal.Bypass) {
       step = Step.BYPASSING;
     } else if (proposal instanceof Proposal.Stand stand && stand.offset() == Group.UNREPORTED) {
@@ -181,10 +181,10 @@ final class RollCall {
   }
 
   private List<String> awaited(Group known) {
-    Group told = latest;
-    return told == null || !called.containsAll(others(known))
+    Group group = latest;
+    return group == null || !called.containsAll(others(known))
         ? others(known)
-        : told.mayHaveMore(self.node(), offset(known));
+        : group.mayHaveMore(self.node(), offset(known));
   }
 
   private List<String> others(Group known) {

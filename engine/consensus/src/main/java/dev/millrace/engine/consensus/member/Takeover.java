@@ -76,77 +76,77 @@ public final class Takeover {
     }
     step = Step.WAITING;
     host.tickSoon();
-    Group told = answer == null ? null : answer.group();
+    Group group = answer == null ? null : answer.group();
     if (answer == null) {
       end(false, "TRYAGAIN No quorum of voters is reachable; nothing was changed");
-    } else if (told != null && member.isElected(told)) {
+    } else if (group != null && member.isElected(group)) {
       // This node already leads, or will once the last lease has expired.
       return;
     } else if (member.hasBadDisk()) {
       end(false, "ERR This node cannot lead because its disk takes no writes");
-    } else if (told != null && told.equals(member.group()) && member.mayLead(told)) {
-      askLeader(told);
+    } else if (group != null && group.equals(member.group()) && member.mayLead(group)) {
+      askLeader(group);
     } else {
-      refuseOrForce(told);
+      refuseOrForce(group);
     }
   }
 
-  private void refuseOrForce(@Nullable Group told) {
+  private void refuseOrForce(@Nullable Group group) {
     if (mode == Mode.SAFE) {
       end(
           false,
           "ERR "
-              + obstacle(told)
+              + obstacle(group)
               + ", so a takeover could lose acknowledged writes. TAKEOVER FORCE accepts that");
     } else if (!host.mayBePromoted() && !host.isStuck()) {
       end(false, "TRYAGAIN This node is replacing its dataset and has no complete one");
     } else {
-      success = "OK " + loss(told);
-      host.warn("Forced takeover: " + loss(told));
-      member.force(told);
+      success = "OK " + loss(group);
+      host.warn("Forced takeover: " + loss(group));
+      member.force(group);
     }
   }
 
-  private void askLeader(Group told) {
-    member.tell(
-        told.leader().address(),
+  private void askLeader(Group group) {
+    member.send(
+        group.leader().address(),
         Message.Kind.HAND_OVER,
-        told,
+        group,
         verdict -> {
           if (verdict == Verdict.DECLINED) {
             end(false, "TRYAGAIN The leader declined: " + verdict.reason());
           } else if (verdict != Verdict.OK && !isOver()) {
-            if (member.needsRollCall(told)) {
-              refuseOrForce(told);
+            if (member.needsRollCall(group)) {
+              refuseOrForce(group);
             } else {
-              member.standAtOnce(told.epoch());
+              member.standAtOnce(group.epoch());
             }
           }
         });
   }
 
-  private String obstacle(@Nullable Group told) {
-    if (told == null) {
+  private String obstacle(@Nullable Group group) {
+    if (group == null) {
       return "The voters do not know this group and cannot tell which node has the most data";
     }
-    if (member.isMemberOf(told) && host.end() < told.committed()) {
+    if (member.isMemberOf(group) && host.end() < group.committed()) {
       return "This node's data is older than the commit offset that the voters have recorded";
     }
-    if (member.mayLead(told) && member.needsRollCall(told)) {
+    if (member.mayLead(group) && member.needsRollCall(group)) {
       return "This node has restarted and cannot tell yet whether another in-sync replica has more";
     }
-    return "This node is not an in-sync replica of " + told.leader().address() + " (yet)";
+    return "This node is not an in-sync replica of " + group.leader().address() + " (yet)";
   }
 
-  private String loss(@Nullable Group told) {
+  private String loss(@Nullable Group group) {
     String kept = "leading from offset " + host.end() + "; ";
-    if (told == null) {
+    if (group == null) {
       return kept + "any later writes that other nodes have are discarded";
     }
-    String recorded = " (committed up to offset " + told.committed() + " at least)";
+    String recorded = " (committed up to offset " + group.committed() + " at least)";
     return kept
         + "all writes of "
-        + String.join(", ", told.members().values())
+        + String.join(", ", group.members().values())
         + recorded
         + " that this node lacks are discarded";
   }

@@ -15,25 +15,25 @@ final class VoterRequests {
   private final Voters voters;
   private final Host host;
   private final long pollNanos;
-  private final Consumer<Answer> heard;
-  private int open;
+  private final Consumer<Answer> onReply;
+  private int inFlight;
   private long nextPoll;
   private long lastReply;
 
   /**
    * Creates the tracker, with the first poll due immediately.
    *
-   * @param heard receives every reply, before the request's own callback runs
+   * @param onReply receives every reply, before the request's own callback runs
    */
-  VoterRequests(Voters voters, Host host, long pollNanos, Consumer<Answer> heard) {
+  VoterRequests(Voters voters, Host host, long pollNanos, Consumer<Answer> onReply) {
     this.voters = voters;
     this.host = host;
     this.pollNanos = pollNanos;
-    this.heard = heard;
+    this.onReply = onReply;
   }
 
   boolean isIdle() {
-    return open == 0;
+    return inFlight == 0;
   }
 
   /** The {@link Host#nanos} time of the voters' last reply; 0 if there was none. */
@@ -55,9 +55,9 @@ final class VoterRequests {
   }
 
   /** Reads the state of an existing group from any single voter. */
-  void look(String group, Runnable then) {
-    open++;
-    voters.look(
+  void poll(String group, Runnable then) {
+    inFlight++;
+    voters.poll(
         group,
         answer -> {
           // Ignore a voter that does not know the group, because that voter is lagging.
@@ -68,7 +68,7 @@ final class VoterRequests {
 
   /** See {@link Voters#propose}. */
   void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
-    open++;
+    inFlight++;
     voters.propose(
         proposal,
         answer -> {
@@ -78,10 +78,10 @@ final class VoterRequests {
   }
 
   private void ended(@Nullable Answer answer) {
-    open--;
+    inFlight--;
     if (answer != null) {
       lastReply = host.nanos();
-      heard.accept(answer);
+      onReply.accept(answer);
     }
   }
 }

@@ -12,7 +12,7 @@ public interface Voters {
    *
    * @param then called with the reply, or with null on timeout
    */
-  void look(String group, Consumer<@Nullable Answer> then);
+  void poll(String group, Consumer<@Nullable Answer> then);
 
   /**
    * Submits a proposal.

@@ -46,7 +46,7 @@ final class CatchUp {
    * are reachable and there is no leader, it may vote for the one with the most up-to-date log.
    * That candidate has every surviving entry, so electing it loses nothing.
    */
-  void consider(List<VoterReport> all) {
+  void updateElectable(List<VoterReport> all) {
     boolean isDecidable =
         all.stream().allMatch(VoterReport::isReachable) && VoterReport.leaderOf(all) == null;
     electable =
@@ -102,7 +102,7 @@ final class CatchUp {
    * of the leader's log at the time this voter first queried that leader. The target stays fixed,
    * because under steady load the voter might never reach the leader's newest entry.
    */
-  boolean hasWhatItLost(VoterReport own, @Nullable VoterReport leader) {
+  boolean hasRecoveredEntries(VoterReport own, @Nullable VoterReport leader) {
     if (leader == null) {
       return false;
     }

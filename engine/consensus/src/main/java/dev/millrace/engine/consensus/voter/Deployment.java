@@ -41,9 +41,9 @@ final class Deployment {
   private volatile Set<ReplicaOf> listed;
 
   /** Starts with the voters listed in {@code consensus-voters}. */
-  Deployment(Supplier<String> ownId, List<ReplicaOf> named) {
+  Deployment(Supplier<String> ownId, List<ReplicaOf> configured) {
     this.ownId = ownId;
-    listed = Set.copyOf(named);
+    listed = Set.copyOf(configured);
   }
 
   String id() {
@@ -51,7 +51,7 @@ final class Deployment {
   }
 
   /** Sets the known voters, collected from the configuration, the Raft log and other voters. */
-  void list(Set<ReplicaOf> voters) {
+  void setKnownVoters(Set<ReplicaOf> voters) {
     listed = Set.copyOf(voters);
   }
 
@@ -93,12 +93,12 @@ final class Deployment {
    * and could later help commit a different ID.
    *
    * @param others fresh reports of all other voters
-   * @param isFounder whether this leader has created the Raft log
+   * @param createdLog whether this leader has created the Raft log
    */
-  @Nullable String idToPropose(List<VoterReport> others, boolean isFounder) {
+  @Nullable String idToPropose(List<VoterReport> others, boolean createdLog) {
     List<ReplicaOf> replying =
         others.stream().filter(VoterReport::isReachable).map(VoterReport::voter).toList();
-    if ((replying.size() < others.size() && !isFounder)
+    if ((replying.size() < others.size() && !createdLog)
         || replying.stream().anyMatch(ofEarlierRelease::contains)
         || !isMissingAmong(replying)) {
       return null;

@@ -47,7 +47,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
    * the caller yet. So until it has a deployment ID of its own, it accepts this method from
    * unverified callers.
    */
-  private static final String INTRODUCTION = "groupManagement";
+  private static final String GROUP_MANAGEMENT = "groupManagement";
 
   private final ReplicaOf self;
   private final Deployment deployment;
@@ -71,14 +71,14 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    ServerCall<Q, R> signed =
+    ServerCall<Q, R> tagged =
         new SimpleForwardingServerCall<>(call) {
           @Override
           public void sendHeaders(Metadata reply) {
-            super.sendHeaders(signed(reply));
+            super.sendHeaders(withDeploymentId(reply));
           }
         };
-    return new SimpleForwardingServerCallListener<>(next.startCall(signed, headers)) {
+    return new SimpleForwardingServerCallListener<>(next.startCall(tagged, headers)) {
       // The result of checking this call. It is null until the first message arrives, because only
       // a message says which voter the call is meant for.
       private @Nullable Status verdict;
@@ -122,7 +122,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
     String name = Objects.requireNonNullElse(method.getBareMethodName(), "");
     if (membership == Membership.OURS
         || QUERIES.contains(name)
-        || (name.equals(INTRODUCTION) && deployment.id().equals(Deployment.NO_ID))) {
+        || (name.equals(GROUP_MANAGEMENT) && deployment.id().equals(Deployment.NO_ID))) {
       return Status.OK;
     }
     hasUnverifiedCaller.set(true);
@@ -135,7 +135,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
   }
 
   /** Adds this voter's deployment ID to the headers of a call or a reply. */
-  Metadata signed(Metadata headers) {
+  Metadata withDeploymentId(Metadata headers) {
     headers.put(ID, deployment.id());
     return headers;
   }
@@ -162,7 +162,7 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
 
     @Override
     public void start(Listener<R> listener, Metadata headers) {
-      super.start(new Replies(listener), signed(headers));
+      super.start(new Replies(listener), withDeploymentId(headers));
     }
 
     @Override
@@ -190,9 +190,9 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
       @Override
       public void onMessage(R reply) {
         ReplicaOf to = addressee;
-        ReplicaOf author = RaftPeers.authorOf(reply);
-        if (to != null && author != null && !author.equals(to)) {
-          refusal = wrongVoter(author);
+        ReplicaOf replier = RaftPeers.replierOf(reply);
+        if (to != null && replier != null && !replier.equals(to)) {
+          refusal = wrongVoter(replier);
           cancel(refusal.getDescription(), null);
         } else if (refusal == null) {
           if (isProbe && to != null) {

@@ -23,7 +23,7 @@ final class DeploymentWatch {
   private final PeerFaults faults;
   private final RaftVoters raft;
   private final RaftProbe probe;
-  private final List<ReplicaOf> named;
+  private final List<ReplicaOf> configured;
   private int runsUntilProposal;
 
   DeploymentWatch(
@@ -32,20 +32,20 @@ final class DeploymentWatch {
       PeerFaults faults,
       RaftVoters raft,
       RaftProbe probe,
-      List<ReplicaOf> named) {
+      List<ReplicaOf> configured) {
     this.deployment = deployment;
     this.guard = guard;
     this.faults = faults;
     this.raft = raft;
     this.probe = probe;
-    this.named = named;
+    this.configured = configured;
   }
 
   void run() {
     faults.takeSuspects().forEach(raft::reconnect);
     VoterReport own = raft.report();
     if (guard.takeVerificationRequest()) {
-      askAllForTheirIds(own);
+      queryDeploymentIds(own);
     }
     if (own.state() == VoterState.LEADER
         && deployment.isMissingAmong(own.others())
@@ -59,8 +59,8 @@ final class DeploymentWatch {
    * Asks all voters for their deployment IDs. This includes voters added while this one was down,
    * because one of them may be the leader.
    */
-  private void askAllForTheirIds(VoterReport own) {
-    Set<ReplicaOf> known = new HashSet<>(named);
+  private void queryDeploymentIds(VoterReport own) {
+    Set<ReplicaOf> known = new HashSet<>(configured);
     known.addAll(own.voters());
     List<ReplicaOf> added =
         probe.ask(known.stream().filter(each -> !raft.isSelf(each)).toList()).stream()
@@ -70,12 +70,12 @@ final class DeploymentWatch {
             .distinct()
             .toList();
     known.addAll(added);
-    deployment.list(known);
+    deployment.setKnownVoters(known);
     List<VoterReport> _ = probe.ask(added);
   }
 
   private void proposeId(VoterReport own) {
-    String id = deployment.idToPropose(probe.ask(own.others()), raft.isFounder());
+    String id = deployment.idToPropose(probe.ask(own.others()), raft.isFirstLeader());
     if (id != null) {
       try {
         raft.proposeDeploymentId(id);

@@ -25,7 +25,7 @@ final class EarlierVoters {
   private final OwnAddress.Resolver resolver;
 
   private volatile Set<InetAddress> addresses = Set.of();
-  private volatile boolean wasAsked;
+  private volatile boolean refreshRequested;
 
   /** Creates the tracker. {@code isEarlier} queries one voter's release, and may block. */
   EarlierVoters(
@@ -40,7 +40,7 @@ final class EarlierVoters {
    * #refresh} query the voters again.
    */
   boolean isAt(InetAddress address) {
-    wasAsked = true;
+    refreshRequested = true;
     return addresses.contains(address);
   }
 
@@ -49,10 +49,10 @@ final class EarlierVoters {
    * if an unauthenticated call has arrived.
    */
   void refresh() {
-    if (!wasAsked && addresses.isEmpty()) {
+    if (!refreshRequested && addresses.isEmpty()) {
       return;
     }
-    wasAsked = false;
+    refreshRequested = false;
     Set<InetAddress> found = new HashSet<>();
     for (ReplicaOf other : others) {
       try {

@@ -15,23 +15,23 @@ final class OtherVoters {
   private OtherVoters() {}
 
   /** Whether the other voter accepts our password and runs a release that predates VOTER STATUS. */
-  static boolean isOfEarlierRelease(ReplicaOf other, PartContext around) {
-    if (around.config().replication.masterauth.bytes().length == 0) {
+  static boolean isOfEarlierRelease(ReplicaOf other, PartContext context) {
+    if (context.config().replication.masterauth.bytes().length == 0) {
       return false;
     }
-    try (VoterConnection open = VoterConnection.to(other, around)) {
+    try (VoterConnection open = VoterConnection.to(other, context)) {
       // An earlier release rejects VOTER STATUS as an unknown subcommand. A current release would
       // start collecting the status, so add an invalid argument that makes it fail at once with a
       // different error.
       return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
-    } catch (IOException notThere) {
+    } catch (IOException unreachable) {
       return false;
     }
   }
 
   /** The voter list of the running voters; empty if none replies. */
-  static List<ReplicaOf> known(List<ReplicaOf> named, ReplicaOf self, PartContext around) {
-    return known(named, self, other -> listOf(other, around));
+  static List<ReplicaOf> known(List<ReplicaOf> configured, ReplicaOf self, PartContext context) {
+    return known(configured, self, other -> listOf(other, context));
   }
 
   /**
@@ -42,31 +42,31 @@ final class OtherVoters {
    * one.
    */
   static List<ReplicaOf> known(
-      List<ReplicaOf> named, ReplicaOf self, Function<ReplicaOf, List<ReplicaOf>> ask) {
+      List<ReplicaOf> configured, ReplicaOf self, Function<ReplicaOf, List<ReplicaOf>> ask) {
     List<ReplicaOf> best = List.of();
-    for (ReplicaOf other : named) {
+    for (ReplicaOf other : configured) {
       List<ReplicaOf> list = other.equals(self) ? List.of() : ask.apply(other);
       if (list.contains(other) && list.contains(self)) {
         return list;
       }
-      if (list.contains(other) && countNamed(list, named) > countNamed(best, named)) {
+      if (list.contains(other) && countConfigured(list, configured) > countConfigured(best, configured)) {
         best = list;
       }
     }
     return best;
   }
 
-  private static long countNamed(List<ReplicaOf> list, List<ReplicaOf> named) {
-    return list.stream().filter(named::contains).count();
+  private static long countConfigured(List<ReplicaOf> list, List<ReplicaOf> configured) {
+    return list.stream().filter(configured::contains).count();
   }
 
-  private static List<ReplicaOf> listOf(ReplicaOf other, PartContext around) {
-    try (VoterConnection open = VoterConnection.to(other, around)) {
+  private static List<ReplicaOf> listOf(ReplicaOf other, PartContext context) {
+    try (VoterConnection open = VoterConnection.to(other, context)) {
       return open.ask(List.of("VOTER", "LIST")).stream()
           .map(ReplicaOf::parse)
           .filter(Objects::nonNull)
           .toList();
-    } catch (IOException startsLaterOrIsLost) {
+    } catch (IOException unreachable) {
       return List.of();
     }
   }

@@ -85,7 +85,7 @@ final class OwnAddress {
    * Finds this voter's entry in the list by its port and local address, preferring an address in
    * {@code bind}. Unresolvable names are skipped, because a stopped container has no DNS name.
    */
-  ReplicaOf among(List<ReplicaOf> voters, List<Integer> ports) throws IOException {
+  ReplicaOf findIn(List<ReplicaOf> voters, List<Integer> ports) throws IOException {
     ReplicaOf unbound = null;
     List<String> unresolved = new ArrayList<>();
     for (ReplicaOf voter : voters.stream().filter(each -> ports.contains(each.port())).toList()) {

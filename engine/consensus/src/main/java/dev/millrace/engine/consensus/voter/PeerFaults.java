@@ -30,16 +30,16 @@ final class PeerFaults {
   }
 
   synchronized void unresolved(ReplicaOf voter) {
-    begin(voter, "its host name does not resolve");
+    logIfNew(voter, "its host name does not resolve");
   }
 
   /** Records that a call addressed to the given voter reached a different voter. */
-  synchronized void misdirected(ReplicaOf voter, String how) {
+  synchronized void misdirected(ReplicaOf voter, String reason) {
     suspects.add(voter);
-    begin(voter, how);
+    logIfNew(voter, reason);
   }
 
-  private void begin(ReplicaOf voter, String fault) {
+  private void logIfNew(ReplicaOf voter, String fault) {
     if (!fault.equals(logged.put(voter, fault))) {
       log.accept("Cannot reach the voter " + voter.text() + ", will keep trying: " + fault);
     }

@@ -28,7 +28,7 @@ final class RaftPeers {
       RaftGroupId.valueOf(
           UUID.nameUUIDFromBytes("millrace voters".getBytes(StandardCharsets.US_ASCII)));
 
-  private static final int PORT_DISTANCE = 10_000;
+  private static final int PORT_OFFSET = 10_000;
   static final int PORT_MAX = 65535;
 
   private RaftPeers() {}
@@ -60,7 +60,7 @@ final class RaftPeers {
    * Returns the voter that sent a reply, or null if the reply does not reveal that. Some reply
    * types merely copy the voter's ID from the request.
    */
-  static @Nullable ReplicaOf authorOf(Object reply) {
+  static @Nullable ReplicaOf replierOf(Object reply) {
     return switch (reply) {
       case RequestVoteReplyProto vote -> voterOf(vote.getServerReply().getReplyId());
       case AppendEntriesReplyProto append -> voterOf(append.getServerReply().getReplyId());
@@ -78,8 +78,8 @@ final class RaftPeers {
    * Returns the Raft port: {@code port + 10000}, or {@code port - 10000} if the sum is too large.
    */
   static int raftPort(ReplicaOf voter) {
-    int above = voter.port() + PORT_DISTANCE;
-    return above <= PORT_MAX ? above : voter.port() - PORT_DISTANCE;
+    int above = voter.port() + PORT_OFFSET;
+    return above <= PORT_MAX ? above : voter.port() - PORT_OFFSET;
   }
 
   static RaftPeer peerOf(ReplicaOf voter) {

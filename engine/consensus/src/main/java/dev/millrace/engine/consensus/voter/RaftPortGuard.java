@@ -123,13 +123,13 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
     return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
       @Override
       public void start(Listener<R> listener, Metadata headers) {
-        super.start(listener, signed(headers));
+        super.start(listener, withCredentials(headers));
       }
     };
   }
 
   /** Adds the sender and the password to the headers of an outgoing call. */
-  Metadata signed(Metadata headers) {
+  Metadata withCredentials(Metadata headers) {
     headers.put(SENDER, self);
     if (requiresPassword()) {
       headers.put(PASSWORD, digests.getFirst());

@@ -41,7 +41,7 @@ final class RaftSettings {
    */
   private static final int STEP_DOWN_MILLIS = 2000;
 
-  private static final int SNAPSHOT_EACH = 1000;
+  private static final int SNAPSHOT_INTERVAL_ENTRIES = 1000;
 
   /** The interceptors for the outgoing calls of this process's voter. */
   private static final AtomicReference<List<ClientInterceptor>> OUTGOING = new AtomicReference<>();
@@ -113,7 +113,7 @@ final class RaftSettings {
   private void setStorage(Path storage) {
     RaftServerConfigKeys.setStorageDir(properties, List.of(storage.toFile()));
     RaftServerConfigKeys.Snapshot.setAutoTriggerEnabled(properties, true);
-    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, SNAPSHOT_EACH);
+    RaftServerConfigKeys.Snapshot.setAutoTriggerThreshold(properties, SNAPSHOT_INTERVAL_ENTRIES);
     RaftServerConfigKeys.Snapshot.setRetentionFileNum(properties, 2);
     RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(properties, true);
     RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("1MB"));
@@ -141,8 +141,8 @@ final class RaftSettings {
   }
 
   RaftClient.Builder client(int requestMillis) {
-    RaftProperties its = new RaftProperties(properties);
-    RaftClientConfigKeys.Rpc.setRequestTimeout(its, millis(requestMillis));
-    return RaftClient.newBuilder().setProperties(its).setParameters(parameters);
+    RaftProperties clientProperties = new RaftProperties(properties);
+    RaftClientConfigKeys.Rpc.setRequestTimeout(clientProperties, millis(requestMillis));
+    return RaftClient.newBuilder().setProperties(clientProperties).setParameters(parameters);
   }
 }

@@ -142,7 +142,7 @@ final class RaftVoters implements AutoCloseable {
   }
 
   /** Whether this voter was the Raft group's very first leader, and is still in that term. */
-  boolean isFounder() {
+  boolean isFirstLeader() {
     try {
       RaftServer.Division division = server.getDivision(GROUP);
       TermIndex first = division.getRaftLog().getTermIndex(0);
@@ -160,19 +160,19 @@ final class RaftVoters implements AutoCloseable {
   void reconnect(ReplicaOf voter) {
     IOException reason = new IOException("the address leads to another voter");
     server.getServerRpc().handleException(idOf(voter), reason, true);
-    RaftClient present;
+    RaftClient current;
     synchronized (this) {
-      present = client;
+      current = client;
     }
-    if (present != null) {
-      boolean _ = present.getClientRpc().handleException(idOf(voter), reason, true);
+    if (current != null) {
+      boolean _ = current.getClientRpc().handleException(idOf(voter), reason, true);
     }
   }
 
   /** Commits a deployment ID to the Raft log. Voters that already have an ID ignore the entry. */
   void proposeDeploymentId(String id) throws IOException {
-    RaftClient by = client(awaitLeader());
-    decided(() -> by.io().send(Message.valueOf(DeploymentIdFile.lineOf(id))));
+    RaftClient raftClient = client(awaitLeader());
+    requireSuccess(() -> raftClient.io().send(Message.valueOf(DeploymentIdFile.lineOf(id))));
   }
 
   /**
@@ -180,9 +180,9 @@ final class RaftVoters implements AutoCloseable {
    * null.
    */
   void transferLeadership(@Nullable ReplicaOf voter) throws IOException {
-    try (RaftClient by = newClient(present(), CHANGE_MILLIS, report().leader())) {
-      decided(
-          () -> by.admin().transferLeadership(voter == null ? null : idOf(voter), PROPOSAL_MILLIS));
+    try (RaftClient raftClient = newClient(currentVoters(), CHANGE_MILLIS, report().leader())) {
+      requireSuccess(
+          () -> raftClient.admin().transferLeadership(voter == null ? null : idOf(voter), PROPOSAL_MILLIS));
     }
   }
 
@@ -192,9 +192,9 @@ final class RaftVoters implements AutoCloseable {
    * @throws IOException if there is no quorum; the proposal may still be committed
    */
   Answer propose(Proposal proposal) throws IOException {
-    RaftClient by = client(awaitLeader());
+    RaftClient raftClient = client(awaitLeader());
     return RegisterMachine.answer(
-        decided(() -> by.io().send(RegisterMachine.message(proposal))).getMessage());
+        requireSuccess(() -> raftClient.io().send(RegisterMachine.message(proposal))).getMessage());
   }
 
   /** Waits until a Raft leader is known, because a request to a dead leader would only time out. */
@@ -212,7 +212,7 @@ final class RaftVoters implements AutoCloseable {
     throw new IOException(NO_QUORUM);
   }
 
-  private static RaftClientReply decided(CheckedSupplier<RaftClientReply, IOException> request)
+  private static RaftClientReply requireSuccess(CheckedSupplier<RaftClientReply, IOException> request)
       throws IOException {
     try {
       RaftClientReply reply = request.get();
@@ -227,26 +227,26 @@ final class RaftVoters implements AutoCloseable {
 
   /** Adds a running voter to the Raft group. Safe to retry after a failure. */
   void add(ReplicaOf voter) throws IOException {
-    List<ReplicaOf> present = present();
-    MembershipRules.requireNoAlias(voter, present, InetAddress::getByName);
-    List<ReplicaOf> more = Stream.concat(present.stream(), Stream.of(voter)).distinct().toList();
-    try (RaftClient by = newClient(more, CHANGE_MILLIS, report().leader())) {
-      if (!present.contains(voter)) {
-        introduce(by.getGroupManagementApi(idOf(voter)), voter, present);
+    List<ReplicaOf> current = currentVoters();
+    MembershipRules.requireNoAlias(voter, current, InetAddress::getByName);
+    List<ReplicaOf> more = Stream.concat(current.stream(), Stream.of(voter)).distinct().toList();
+    try (RaftClient raftClient = newClient(more, CHANGE_MILLIS, report().leader())) {
+      if (!current.contains(voter)) {
+        createGroupOn(raftClient.getGroupManagementApi(idOf(voter)), voter, current);
       }
-      change(by, present, more);
+      change(raftClient, current, more);
     }
   }
 
   /** Creates the Raft group on a new voter, unless an earlier attempt already did. */
-  private static void introduce(GroupManagementApi at, ReplicaOf voter, List<ReplicaOf> present)
+  private static void createGroupOn(GroupManagementApi api, ReplicaOf voter, List<ReplicaOf> current)
       throws IOException {
-    if (!groupsOf(at, voter).contains(GROUP)) {
-      RaftClientReply told = at.add(groupOf(present));
-      if (!told.isSuccess()) {
-        throw new IOException(voter.text() + " failed to join: " + told.getException());
+    if (!groupsOf(api, voter).contains(GROUP)) {
+      RaftClientReply reply = api.add(groupOf(current));
+      if (!reply.isSuccess()) {
+        throw new IOException(voter.text() + " failed to join: " + reply.getException());
       }
-    } else if (couldVoteWithout(present, voter, at.info(GROUP).getGroup())) {
+    } else if (couldVoteWithout(current, voter, api.info(GROUP).getGroup())) {
       // Refuse a voter with an unrelated Raft log: entries with the same term and index would be
       // mistaken for ours.
       throw new IOException(
@@ -256,10 +256,10 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  private static List<RaftGroupId> groupsOf(GroupManagementApi at, ReplicaOf voter)
+  private static List<RaftGroupId> groupsOf(GroupManagementApi api, ReplicaOf voter)
       throws IOException {
     try {
-      return at.list().getGroupIds();
+      return api.list().getGroupIds();
     } catch (IOException e) {
       Status status = Status.fromThrowable(e);
       if (status.getCode() == DeploymentGuard.WRONG_VOTER.getCode()) {
@@ -270,24 +270,24 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  private static boolean couldVoteWithout(List<ReplicaOf> us, ReplicaOf voter, RaftGroup its) {
-    List<RaftPeer> others = new ArrayList<>(its.getPeers());
+  private static boolean couldVoteWithout(List<ReplicaOf> currentVoters, ReplicaOf voter, RaftGroup group) {
+    List<RaftPeer> others = new ArrayList<>(group.getPeers());
     boolean isAlone = others.remove(RaftPeers.peerOf(voter)) && others.isEmpty();
-    return isAlone || !peersOf(us).containsAll(others);
+    return isAlone || !peersOf(currentVoters).containsAll(others);
   }
 
   /** Removes a voter, given the current reports of all voters. */
   void remove(ReplicaOf voter, List<VoterReport> all) throws IOException {
     MembershipRules.requireQuorumWithout(voter, all);
-    List<ReplicaOf> present = present();
-    try (RaftClient by = newClient(present, CHANGE_MILLIS, report().leader())) {
-      change(by, present, present.stream().filter(each -> !each.equals(voter)).toList());
+    List<ReplicaOf> current = currentVoters();
+    try (RaftClient raftClient = newClient(current, CHANGE_MILLIS, report().leader())) {
+      change(raftClient, current, current.stream().filter(each -> !each.equals(voter)).toList());
     }
-    if (!present.contains(voter)) {
+    if (!current.contains(voter)) {
       throw new MembershipRules.RefusedException(
           voter.text()
               + " is not a voter; the voters are "
-              + present.stream().map(ReplicaOf::text).toList());
+              + current.stream().map(ReplicaOf::text).toList());
     }
   }
 
@@ -297,7 +297,7 @@ final class RaftVoters implements AutoCloseable {
    * <p>The request is sent even if the old and new lists are equal. The old list is only this
    * voter's view and may be stale or uncommitted, so the leader must confirm it.
    */
-  private static void change(RaftClient by, List<ReplicaOf> from, List<ReplicaOf> to)
+  private static void change(RaftClient raftClient, List<ReplicaOf> from, List<ReplicaOf> to)
       throws IOException {
     SetConfigurationRequest.Arguments change =
         SetConfigurationRequest.Arguments.newBuilder()
@@ -305,10 +305,10 @@ final class RaftVoters implements AutoCloseable {
             .setServersInCurrentConf(peersOf(from))
             .setServersInNewConf(peersOf(to))
             .build();
-    decided(() -> by.admin().setConfiguration(change));
+    requireSuccess(() -> raftClient.admin().setConfiguration(change));
   }
 
-  private List<ReplicaOf> present() throws IOException {
+  private List<ReplicaOf> currentVoters() throws IOException {
     List<ReplicaOf> voters = report().voters();
     if (voters.isEmpty()) {
       throw new IOException("this voter has not been added to the Raft group yet");
@@ -318,7 +318,7 @@ final class RaftVoters implements AutoCloseable {
 
   /** The client for proposals. It is replaced when the voters or their leader change. */
   private synchronized RaftClient client(ReplicaOf leader) throws IOException {
-    List<ReplicaOf> voters = present();
+    List<ReplicaOf> voters = currentVoters();
     RaftClient known = client;
     if (known != null && clientVoters.equals(voters) && leader.equals(clientLeader)) {
       return known;
@@ -326,11 +326,11 @@ final class RaftVoters implements AutoCloseable {
     if (known != null) {
       known.close();
     }
-    RaftClient made = newClient(voters, PROPOSAL_MILLIS, leader);
-    client = made;
+    RaftClient created = newClient(voters, PROPOSAL_MILLIS, leader);
+    client = created;
     clientVoters = voters;
     clientLeader = leader;
-    return made;
+    return created;
   }
 
   private RaftClient newClient(

@@ -81,15 +81,15 @@ final class RegisterMachine extends BaseStateMachine {
 
   /** Encodes a proposal as a Raft log entry. */
   static Message message(Proposal proposal) {
-    return Message.valueOf(String.join(SEPARATOR, proposal.words()));
+    return Message.valueOf(String.join(SEPARATOR, proposal.tokens()));
   }
 
   /** Decodes the state machine's reply to a proposal. */
   static Answer answer(Message message) {
-    return Answer.of(words(message.getContent().toStringUtf8()));
+    return Answer.of(tokens(message.getContent().toStringUtf8()));
   }
 
-  private static List<String> words(String text) {
+  private static List<String> tokens(String text) {
     return List.of(text.split(SEPARATOR, -1));
   }
 
@@ -179,12 +179,12 @@ final class RegisterMachine extends BaseStateMachine {
     } catch (IOException e) {
       listener.failed("cannot write the deployment ID: " + e);
     }
-    Proposal proposal = Proposal.of(words(text));
+    Proposal proposal = Proposal.of(tokens(text));
     // Refuse an unknown proposal, which may come from a later version.
     Answer answer = proposal == null ? new Answer(false, null) : decide(proposal);
     boolean _ = updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
     return CompletableFuture.completedFuture(
-        Message.valueOf(String.join(SEPARATOR, answer.words())));
+        Message.valueOf(String.join(SEPARATOR, answer.tokens())));
   }
 
   private Answer decide(Proposal proposal) {

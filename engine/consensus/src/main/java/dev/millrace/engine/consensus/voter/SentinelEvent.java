@@ -16,20 +16,20 @@ record SentinelEvent(String channel, String text) {
     if (from == null || to == null) {
       return events;
     }
-    String master = " @ " + name + " " + words(to);
+    String master = " @ " + name + " " + hostAndPort(to);
     if (!from.equals(to)) {
-      events.add(new SentinelEvent("+switch-master", name + " " + words(from) + " " + words(to)));
+      events.add(new SentinelEvent("+switch-master", name + " " + hostAndPort(from) + " " + hostAndPort(to)));
       // Announce the old leader as a replica, as Sentinel does. The node-redis client needs this
       // event, because it listens for +slave and not for +switch-master.
       events.add(ofFollower("+slave", from, master));
     }
     if (listsFollowers) {
       List<ReplicaOf> former = followers(before);
-      List<ReplicaOf> present = followers(now);
+      List<ReplicaOf> current = followers(now);
       former.stream()
-          .filter(each -> !present.contains(each) && !each.equals(to))
+          .filter(each -> !current.contains(each) && !each.equals(to))
           .forEach(each -> events.add(ofFollower("+sdown", each, master)));
-      present.stream()
+      current.stream()
           .filter(each -> !former.contains(each))
           .forEach(each -> events.add(ofFollower("+slave", each, master)));
     }
@@ -47,10 +47,10 @@ record SentinelEvent(String channel, String text) {
   }
 
   private static SentinelEvent ofFollower(String channel, ReplicaOf follower, String master) {
-    return new SentinelEvent(channel, "slave " + follower.text() + " " + words(follower) + master);
+    return new SentinelEvent(channel, "slave " + follower.text() + " " + hostAndPort(follower) + master);
   }
 
-  private static String words(ReplicaOf address) {
+  private static String hostAndPort(ReplicaOf address) {
     return address.host() + " " + address.port();
   }
 }

@@ -33,21 +33,21 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
   private @Nullable RaftVoters voters;
 
   /** Joins the other voters. */
-  void settle(PartContext around) throws IOException {
-    server = around;
-    Config config = around.config();
-    List<ReplicaOf> named = config.consensus.voters.value();
+  void start(PartContext context) throws IOException {
+    server = context;
+    Config config = context.config();
+    List<ReplicaOf> configured = config.consensus.voters.value();
     OwnAddress address = new OwnAddress(config.network.bind.value(), InetAddress::getByName);
     List<Integer> ports =
         Stream.of(config.network.port.intValue(), config.tls.port.intValue())
             .sorted(Comparator.comparing(port -> port == 0))
             .toList();
-    ReplicaOf self = address.among(named, ports);
+    ReplicaOf self = address.findIn(configured, ports);
     CatchUp catchUp = new CatchUp(config.persistence.directory());
     EarlierVoters earlier =
         new EarlierVoters(
-            named.stream().filter(each -> !each.equals(self)).toList(),
-            other -> OtherVoters.isOfEarlierRelease(other, around),
+            configured.stream().filter(each -> !each.equals(self)).toList(),
+            other -> OtherVoters.isOfEarlierRelease(other, context),
             InetAddress::getByName);
     RaftPortGuard guard =
         new RaftPortGuard(
@@ -63,16 +63,16 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
           "The Raft port {} accepts any connection: set requirepass and masterauth on all voters",
           RaftPeers.raftPort(self));
     }
-    Deployment deployment = new Deployment(machine::deploymentId, named);
+    Deployment deployment = new Deployment(machine::deploymentId, configured);
     PeerFaults faults = new PeerFaults(LOG::warn);
-    DeploymentGuard border = new DeploymentGuard(self, deployment, faults);
+    DeploymentGuard deploymentGuard = new DeploymentGuard(self, deployment, faults);
     RaftSettings settings =
-        new RaftSettings(around, listening, RaftPeers.raftPort(self), guard, border);
-    List<ReplicaOf> there = OtherVoters.known(named, self, around);
-    RaftVoters raft = new RaftVoters(settings, self, there.isEmpty() ? named : there, machine);
+        new RaftSettings(context, listening, RaftPeers.raftPort(self), guard, deploymentGuard);
+    List<ReplicaOf> running = OtherVoters.known(configured, self, context);
+    RaftVoters raft = new RaftVoters(settings, self, running.isEmpty() ? configured : running, machine);
     voters = raft;
     RaftProbe probe = new RaftProbe(settings, self);
-    DeploymentWatch watch = new DeploymentWatch(deployment, border, faults, raft, probe, named);
+    DeploymentWatch watch = new DeploymentWatch(deployment, deploymentGuard, faults, raft, probe, configured);
     health = new VoterHealth(raft, probe, catchUp, earlier, watch, this::failed);
   }
 
@@ -108,13 +108,13 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
 
   @Override
   public void changed(String name, Group before, Group now) {
-    PartContext around = server;
-    if (around != null) {
-      boolean listsFollowers = around.config().consensus.followerReads.value();
+    PartContext context = server;
+    if (context != null) {
+      boolean listsFollowers = context.config().consensus.followerReads.value();
       List<SentinelEvent> events = SentinelEvent.between(name, before, now, listsFollowers);
-      around
+      context
           .executor()
-          .execute(() -> events.forEach(event -> publishEvent(around.channels(), event)));
+          .execute(() -> events.forEach(event -> publishEvent(context.channels(), event)));
     }
   }
 

@@ -45,8 +45,8 @@ import org.jspecify.annotations.Nullable;
 final class VoterCommands implements CommandGroup {
   private static final CommandError NO_SUCH_GROUP =
       new CommandError("ERR No such master with that name");
-  private static final CommandError NO_PROPOSAL = new CommandError("ERR invalid proposal");
-  private static final CommandError NO_ADDRESS =
+  private static final CommandError INVALID_PROPOSAL = new CommandError("ERR invalid proposal");
+  private static final CommandError INVALID_ADDRESS =
       new CommandError("ERR a voter address must be host:port");
 
   private final Register register;
@@ -72,7 +72,7 @@ final class VoterCommands implements CommandGroup {
     this.voters = voters;
   }
 
-  private static Command.Builder one(
+  private static Command.Builder subcommand(
       String name, int arity, String summary, CommandHandler handler, Argument... arguments) {
     return Command.named(name)
         .arity(arity)
@@ -101,33 +101,33 @@ final class VoterCommands implements CommandGroup {
             .traits(Trait.FOR_SENTINEL)
             .complexity("Depends on subcommand.")
             .summary("Groups the subcommands that nodes and operators send to a voter.")
-            .subcommand(one("ask", 3, "Returns the state of a group.", this::ask, text("group")))
+            .subcommand(subcommand("ask", 3, "Returns the state of a group.", this::ask, text("group")))
             .subcommand(
-                one(
+                subcommand(
                     "put",
                     -3,
                     "Internal: submits a node's proposal to the voters.",
                     this::propose,
                     text("proposal")))
             .subcommand(
-                one(
+                subcommand(
                     "identity",
                     3,
                     "Internal: returns what a node verifies a voter by.",
                     this::identity,
                     text("group")))
-            .subcommand(one("list", 2, "Lists all voters.", this::list))
-            .subcommand(one("status", 2, "Returns the state and lag of each voter.", this::status))
+            .subcommand(subcommand("list", 2, "Lists all voters.", this::list))
+            .subcommand(subcommand("status", 2, "Returns the state and lag of each voter.", this::status))
             .subcommand(
-                one("add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
+                subcommand("add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
             .subcommand(
-                one(
+                subcommand(
                     "remove",
                     3,
                     "Removes a voter.",
                     call ->
                         change(call, (raft, voter) -> raft.remove(voter, health.get().reports()))))
-            .subcommand(one("help", 2, "Lists the subcommands.", help())));
+            .subcommand(subcommand("help", 2, "Lists the subcommands.", help())));
     table.add(
         Command.named("sentinel")
             .arity(-2)
@@ -138,31 +138,31 @@ final class VoterCommands implements CommandGroup {
             .complexity("Depends on subcommand.")
             .summary("Groups the Sentinel subcommands that clients use to discover a master.")
             .subcommand(
-                one(
+                subcommand(
                     "get-master-addr-by-name",
                     3,
                     "Returns the current address of a master.",
                     this::leader,
                     text("master-name")))
             .subcommand(
-                one("master", 3, "Returns the state of a master.", this::master, text("name")))
-            .subcommand(one("masters", 2, "Returns the state of all masters.", this::masters))
+                subcommand("master", 3, "Returns the state of a master.", this::master, text("name")))
+            .subcommand(subcommand("masters", 2, "Returns the state of all masters.", this::masters))
             .subcommand(
-                one(
+                subcommand(
                     "replicas",
                     3,
                     "Lists the in-sync replicas, if consensus-follower-reads is set.",
                     this::replicas,
                     text("name")))
             .subcommand(
-                one(
+                subcommand(
                     "slaves",
                     3,
                     "Lists the in-sync replicas, if consensus-follower-reads is set.",
                     this::replicas,
                     text("name")))
             .subcommand(
-                one("sentinels", 3, "Lists the other voters.", this::sentinels, text("name"))));
+                subcommand("sentinels", 3, "Lists the other voters.", this::sentinels, text("name"))));
     table.add(
         Command.named("role")
             .arity(1)
@@ -206,7 +206,7 @@ final class VoterCommands implements CommandGroup {
     if (problem != null && health.get().state() != VoterState.CANDIDATE) {
       throw new CommandError("TRYAGAIN " + problem);
     }
-    write(call.reply(), new Answer(true, register.find(call.text(2))).words());
+    write(call.reply(), new Answer(true, register.find(call.text(2))).tokens());
     if (problem != null) {
       call.client().closeAfterReply();
     }
@@ -221,24 +221,24 @@ final class VoterCommands implements CommandGroup {
     replyAsync(call, health.get()::status, VoterCommands::write);
   }
 
-  private static void write(ReplyWriter reply, List<String> words) {
-    reply.array(words.size());
-    words.forEach(reply::bulk);
+  private static void write(ReplyWriter reply, List<String> tokens) {
+    reply.array(tokens.size());
+    tokens.forEach(reply::bulk);
   }
 
   private void propose(Call call) {
-    List<String> words = new ArrayList<>();
+    List<String> tokens = new ArrayList<>();
     for (int i = 2; i < call.argc(); i++) {
-      words.add(call.text(i));
+      tokens.add(call.text(i));
     }
-    Proposal proposal = Proposal.of(words);
+    Proposal proposal = Proposal.of(tokens);
     if (proposal == null) {
-      throw NO_PROPOSAL;
+      throw INVALID_PROPOSAL;
     }
     replyAsync(
         call,
         () -> voters.get().propose(proposal),
-        (reply, answer) -> write(reply, answer.words()));
+        (reply, answer) -> write(reply, answer.tokens()));
   }
 
   private void identity(Call call) {
@@ -255,18 +255,18 @@ final class VoterCommands implements CommandGroup {
 
   /** A change to the set of voters. */
   private interface Change {
-    void make(RaftVoters among, ReplicaOf voter) throws IOException;
+    void apply(RaftVoters raft, ReplicaOf voter) throws IOException;
   }
 
   private void change(Call call, Change change) {
     ReplicaOf voter = ReplicaOf.parse(call.text(2));
     if (voter == null || voter.port() < 1 || voter.port() > RaftPeers.PORT_MAX) {
-      throw NO_ADDRESS;
+      throw INVALID_ADDRESS;
     }
     replyAsync(
         call,
         () -> {
-          change.make(voters.get(), voter);
+          change.apply(voters.get(), voter);
           health.get().refresh();
           return true;
         },

@@ -32,7 +32,7 @@ final class VoterHealth implements AutoCloseable {
    * How long a voter still counts as up to date after it has lost its Raft leader. This is longer
    * than a Raft election takes, so clients do not notice elections.
    */
-  private static final long CURRENT_NANOS = TimeUnit.SECONDS.toNanos(3);
+  private static final long LEADERLESS_GRACE_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   private static final long STUCK_NANOS = TimeUnit.SECONDS.toNanos(2);
   private static final long BETWEEN_TRANSFERS_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -46,7 +46,7 @@ final class VoterHealth implements AutoCloseable {
           4, Thread.ofPlatform().daemon().name("voter-health-", 0).factory());
 
   private volatile VoterReport own;
-  private volatile long healthyNanos = System.nanoTime() - CURRENT_NANOS;
+  private volatile long healthyNanos = System.nanoTime() - LEADERLESS_GRACE_NANOS;
   private volatile long lagEntries;
   private volatile Finding finding = Finding.NONE;
 
@@ -125,7 +125,7 @@ final class VoterHealth implements AutoCloseable {
   @Nullable String problem() {
     VoterState state = state();
     boolean isElecting =
-        state == VoterState.CANDIDATE && System.nanoTime() - healthyNanos < CURRENT_NANOS;
+        state == VoterState.CANDIDATE && System.nanoTime() - healthyNanos < LEADERLESS_GRACE_NANOS;
     return state.isHealthy() || isElecting ? null : state.problem();
   }
 
@@ -146,7 +146,7 @@ final class VoterHealth implements AutoCloseable {
       healthyNanos = System.nanoTime();
     }
     if (state != logged && state.isHealthy()) {
-      LOG.info("This voter is voting, as Raft {} in term {}", state.word(), own.term());
+      LOG.info("This voter is voting, as Raft {} in term {}", state.label(), own.term());
       logged = state;
     } else if (state != logged && problem() != null) {
       LOG.warn("Not ready: {}", state.problem());
@@ -159,29 +159,29 @@ final class VoterHealth implements AutoCloseable {
       return;
     }
     List<VoterReport> others = probe.ask(own.others());
-    VoterReport now = raft.report();
-    catchUp.consider(Stream.concat(others.stream(), Stream.of(now)).toList());
-    VoterReport leader = now.state() == VoterState.LEADER ? null : VoterReport.leaderOf(others);
-    lagEntries = leader == null ? 0 : Math.max(0, leader.appliedIndex() - now.appliedIndex());
-    if (now.appliedIndex() != progressIndex || lagEntries == 0) {
-      progressIndex = now.appliedIndex();
+    VoterReport local = raft.report();
+    catchUp.updateElectable(Stream.concat(others.stream(), Stream.of(local)).toList());
+    VoterReport leader = local.state() == VoterState.LEADER ? null : VoterReport.leaderOf(others);
+    lagEntries = leader == null ? 0 : Math.max(0, leader.appliedIndex() - local.appliedIndex());
+    if (local.appliedIndex() != progressIndex || lagEntries == 0) {
+      progressIndex = local.appliedIndex();
       progressNanos = System.nanoTime();
     }
     if (leader != null) {
       boolean isStuck = System.nanoTime() - progressNanos > STUCK_NANOS;
       finding =
-          !leader.voters().contains(now.voter())
+          !leader.voters().contains(local.voter())
               ? Finding.REMOVED
               : isStuck ? Finding.STUCK : Finding.NONE;
-    } else if (now.state() == VoterState.LEADER) {
+    } else if (local.state() == VoterState.LEADER) {
       finding = Finding.NONE;
     }
-    if (now.state() == VoterState.FAILED && finding != Finding.REMOVED) {
+    if (local.state() == VoterState.FAILED && finding != Finding.REMOVED) {
       fail("the Raft server has stopped");
-    } else if (leader != null && finding == Finding.STUCK && needsNewLeader(now, leader)) {
-      recover(now, leader, others);
+    } else if (leader != null && finding == Finding.STUCK && needsNewLeader(local, leader)) {
+      recover(local, leader, others);
     } else if (!catchUp.mayVote()
-        && (CatchUp.isComplete(now, others) || catchUp.hasWhatItLost(now, leader))) {
+        && (CatchUp.isComplete(local, others) || catchUp.hasRecoveredEntries(local, leader))) {
       catchUp.end();
     }
   }
@@ -190,8 +190,8 @@ final class VoterHealth implements AutoCloseable {
    * Whether this voter has lost log entries or has been stalled for a long time. A new Raft leader
    * fixes both, because it restarts replication from scratch.
    */
-  private boolean needsNewLeader(VoterReport now, VoterReport leader) {
-    return CatchUp.hasLostEntries(now, leader)
+  private boolean needsNewLeader(VoterReport local, VoterReport leader) {
+    return CatchUp.hasLostEntries(local, leader)
         || System.nanoTime() - progressNanos > BETWEEN_TRANSFERS_NANOS;
   }
 
@@ -200,9 +200,9 @@ final class VoterHealth implements AutoCloseable {
    * never resends entries that a follower has acknowledged, but a new leader does. Leadership goes
    * to an up-to-date follower; if there is none, a new election is held.
    */
-  private void recover(VoterReport now, VoterReport leader, List<VoterReport> others)
+  private void recover(VoterReport local, VoterReport leader, List<VoterReport> others)
       throws IOException {
-    if (catchUp.mayVote() && CatchUp.hasLostEntries(now, leader)) {
+    if (catchUp.mayVote() && CatchUp.hasLostEntries(local, leader)) {
       LOG.warn("This voter's directory lacks Raft entries that it once had; catching up");
       catchUp.begin();
     }
@@ -246,7 +246,7 @@ final class VoterHealth implements AutoCloseable {
         .map(each ->
             each.voter().text()
                 + " state="
-                + (each.voter().equals(self.voter()) ? state() : each.state()).word()
+                + (each.voter().equals(self.voter()) ? state() : each.state()).label()
                 + " lag="
                 + (each.isReachable() ? newest - each.appliedIndex() : -1))
         .toList();
@@ -257,7 +257,7 @@ final class VoterHealth implements AutoCloseable {
     VoterReport report = own;
     ReplicaOf leader = report.leader();
     out.field("voter_address", report.voter().text());
-    out.field("voter_state", state().word());
+    out.field("voter_state", state().label());
     out.field("voter_ready", problem() == null);
     out.field("voter_count", report.voters().size());
     out.field("voter_raft_leader", leader == null ? "" : leader.text());

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The plugin that runs a server as a voter, without a dataset.
  *
- * <p>Every server instantiates this class, just to ask {@code joins} whether the plugin applies. So
+ * <p>Every server instantiates this class, just to ask {@code appliesTo} whether the plugin applies. So
  * the class loads Ratis and its other dependencies only in voter mode.
  */
 public final class VoterPart implements ServerPart {
   private @Nullable Voter voter;
 
   @Override
-  public boolean joins(Mode mode) {
+  public boolean appliesTo(Mode mode) {
     return mode == Mode.VOTER;
   }
 
@@ -34,9 +34,9 @@ public final class VoterPart implements ServerPart {
   }
 
   @Override
-  public void settle(PartContext server) throws IOException {
+  public void initialize(PartContext server) throws IOException {
     if (voter != null) {
-      voter.settle(server);
+      voter.start(server);
     }
   }
 

@@ -27,7 +27,7 @@ enum VoterState {
     return problem;
   }
 
-  String word() {
+  String label() {
     return name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 }

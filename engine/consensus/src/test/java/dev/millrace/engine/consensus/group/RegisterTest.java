@@ -115,8 +115,8 @@ class RegisterTest {
     read.restore(register.lines());
     assertThat(read.all()).isEqualTo(register.all());
     Answer answer = new Answer(true, group());
-    assertThat(Answer.of(answer.words())).isEqualTo(answer);
-    assertThat(Answer.of(new Answer(false, null).words())).isEqualTo(new Answer(false, null));
+    assertThat(Answer.of(answer.tokens())).isEqualTo(answer);
+    assertThat(Answer.of(new Answer(false, null).tokens())).isEqualTo(new Answer(false, null));
   }
 
   @Test
@@ -129,7 +129,7 @@ class RegisterTest {
             new Proposal.Admit("g", "id", 3, A, "n", "h:1"),
             new Proposal.Dismiss("g", "id", 3, A, "n"));
     for (Proposal proposal : all) {
-      List<String> words = proposal.words();
+      List<String> words = proposal.tokens();
       assertThat(Proposal.of(words)).isEqualTo(proposal);
       assertThat(Proposal.of(words.subList(1, words.size()))).isNull();
       assertThat(Proposal.of(words.subList(0, words.size() - 1))).isNull();
@@ -144,7 +144,7 @@ class RegisterTest {
     Group led =
         Objects.requireNonNull(register.decide(new Proposal.Lead("h", "id", 1, A, false)).group());
     Proposal checkpoint = new Proposal.Checkpoint("h", "id", led.version(), A, 100);
-    assertThat(Proposal.of(checkpoint.words())).isEqualTo(checkpoint);
+    assertThat(Proposal.of(checkpoint.tokens())).isEqualTo(checkpoint);
     assertThat(register.decide(checkpoint).granted()).isTrue();
     register.restore(register.lines());
     Proposal lead = new Proposal.Lead("h", "id", 2, new Leader(A.node(), 9, A.address()), false);

@@ -24,7 +24,7 @@ class MarksTest {
     long skewMillis;
     long commit = NOT_LEADER;
     long end;
-    long shown;
+    long visibleOffset;
     int discards;
     String history = "a";
     boolean hasExpiries = true;
@@ -87,8 +87,8 @@ class MarksTest {
     }
 
     @Override
-    public void show(long offset) {
-      shown = offset;
+    public void setVisibleOffset(long offset) {
+      visibleOffset = offset;
     }
 
     @Override
@@ -138,7 +138,7 @@ class MarksTest {
     follower.clock.set(trueMillis - HOUR);
     follower.marks.received(new Mark("earlier", trueMillis, 5));
     assertThat(follower.groupMillis()).isEqualTo(trueMillis - HOUR);
-    assertThat(follower.shown).isEqualTo(5);
+    assertThat(follower.visibleOffset).isEqualTo(5);
   }
 
   @Test
@@ -189,7 +189,7 @@ class MarksTest {
     node.commit = 0;
     node.marks.tick();
     assertThat(node.discards).isEqualTo(1);
-    assertThat(node.shown).isEqualTo(20);
+    assertThat(node.visibleOffset).isEqualTo(20);
   }
 
   @Test

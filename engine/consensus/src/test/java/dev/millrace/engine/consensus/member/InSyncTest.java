@@ -34,7 +34,7 @@ class InSyncTest {
   }
 
   private void requestAck() {
-    inSync.asked(host.askFollowers(), host.nanos);
+    inSync.renewalSent(host.requestAcks(), host.nanos);
     host.durable = host.end;
   }
 
@@ -42,7 +42,7 @@ class InSyncTest {
     host.followers.add(b);
     requestAck();
     acknowledge(host.end);
-    inSync.look(host.followers, host.nanos);
+    inSync.refresh(host.followers, host.nanos);
     Proposal proposal = inSync.proposal("g", group, SELF, host.nanos);
     group = propose(Objects.requireNonNull(proposal));
     inSync.learn(group);
@@ -53,7 +53,7 @@ class InSyncTest {
     host.end = 9;
     host.durable = 7;
     assertThat(inSync.committed(host.nanos)).isEqualTo(7);
-    assertThat(inSync.copies()).isZero();
+    assertThat(inSync.replicas()).isZero();
   }
 
   @Test
@@ -61,7 +61,7 @@ class InSyncTest {
     host.followers.add(b);
     requestAck();
     acknowledge(host.end);
-    inSync.look(host.followers, host.nanos);
+    inSync.refresh(host.followers, host.nanos);
     long committed = inSync.committed(host.nanos);
     host.end = 50;
     host.durable = 50;
@@ -71,15 +71,15 @@ class InSyncTest {
     group = propose(Objects.requireNonNull(inSync.proposal("g", group, SELF, host.nanos)));
     inSync.learn(group);
     assertThat(group.has("b")).isTrue();
-    assertThat(inSync.copies()).isEqualTo(1);
+    assertThat(inSync.replicas()).isEqualTo(1);
 
-    host.pass(1_000);
+    host.advance(1_000);
     Proposal proposal = inSync.proposal("g", group, SELF, host.nanos);
     assertThat(proposal).isInstanceOf(Proposal.Dismiss.class);
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
     group = propose(Objects.requireNonNull(proposal));
     inSync.learn(group);
-    inSync.look(host.followers, host.nanos);
+    inSync.refresh(host.followers, host.nanos);
     assertThat(inSync.committed(host.nanos)).isEqualTo(50);
   }
 
@@ -91,9 +91,9 @@ class InSyncTest {
   void shouldCommitNothingAfterALeaseExpires() {
     admitB();
     long committed = host.end;
-    host.pass(999);
+    host.advance(999);
     assertThat(inSync.committed(host.nanos)).isEqualTo(committed);
-    host.pass(1);
+    host.advance(1);
     assertThat(inSync.committed(host.nanos)).isEqualTo(InSync.NOTHING);
 
     // The lease is renewed only when the follower replies to this new ACK request. The follower's
@@ -110,9 +110,9 @@ class InSyncTest {
     InSync ofNewLeader = new InSync(host, TIMEOUT, group, new Profiles());
     b.applied = 50;
     b.durable = 49;
-    assertThat(ofNewLeader.hasAll(b)).isFalse();
+    assertThat(ofNewLeader.isCaughtUp(b)).isFalse();
     b.durable = 50;
-    assertThat(ofNewLeader.hasAll(b)).isTrue();
+    assertThat(ofNewLeader.isCaughtUp(b)).isTrue();
   }
 
   @Test
@@ -124,10 +124,10 @@ class InSyncTest {
     requestAck();
     b.applied = host.end;
     b.durable = 49;
-    inSync.look(host.followers, host.nanos);
+    inSync.refresh(host.followers, host.nanos);
     assertThat(inSync.proposal("g", group, SELF, host.nanos)).isNull();
     b.durable = host.end;
-    inSync.look(host.followers, host.nanos);
+    inSync.refresh(host.followers, host.nanos);
     assertThat(inSync.proposal("g", group, SELF, host.nanos)).isInstanceOf(Proposal.Admit.class);
   }
 }

@@ -10,7 +10,7 @@ final class LeaderChanges {
 
   LeaderChanges(Simulation world) {
     this.world = world;
-    world.think(20);
+    world.setThinkTime(20);
   }
 
   /** Returns a node by its current role: 0 selects the leader, and 1 and 2 select the followers. */
@@ -27,20 +27,20 @@ final class LeaderChanges {
     world.begin();
     SimulatedNode slow = node(1);
     slow.fsyncNanos = 100 * MILLI;
-    world.pass(6_000);
-    world.require(!world.isMember(slow), "the slow follower is dismissed");
-    world.pass(20_000);
+    world.advance(6_000);
+    world.require(!world.isInSync(slow), "the slow follower is dismissed");
+    world.advance(20_000);
     world.require(world.count("Dismissed") == 1, "it does not return while it is slow");
     slow.fsyncNanos = 0;
-    world.pass(6_000);
-    world.require(world.isMember(slow), "it returns when it is fast");
+    world.advance(6_000);
+    world.require(world.isInSync(slow), "it returns when it is fast");
 
     // A new leader must also remove the slow follower.
     SimulatedNode first = node(0);
     node(2).takeOver();
-    world.pass(2_000);
+    world.advance(2_000);
     slow.fsyncNanos = 100 * MILLI;
-    world.pass(20_000);
+    world.advance(20_000);
     world.require(!first.leads() && world.count("much slower") == 2, "it is dismissed once more");
     return world;
   }
@@ -53,19 +53,19 @@ final class LeaderChanges {
    */
   Simulation needSlowFollower() {
     world.voters.isReliable = true;
-    world.copiesWanted = 2;
+    world.minReplicasToWrite = 2;
     world.begin();
     SimulatedNode slow = node(1);
     SimulatedNode fast = node(2);
     slow.fsyncNanos = 100 * MILLI;
-    world.pass(8_000);
-    world.require(world.isMember(slow), "min-replicas-to-write keeps the slow follower");
-    world.copiesWanted = 0;
-    world.pass(6_000);
-    world.require(!world.isMember(slow), "the slow follower is dismissed");
+    world.advance(8_000);
+    world.require(world.isInSync(slow), "min-replicas-to-write keeps the slow follower");
+    world.minReplicasToWrite = 0;
+    world.advance(6_000);
+    world.require(!world.isInSync(slow), "the slow follower is dismissed");
     fast.kill();
-    world.pass(2_500);
-    world.require(world.isMember(slow), "it returns at once when the majority needs it");
+    world.advance(2_500);
+    world.require(world.isInSync(slow), "it returns at once when the majority needs it");
     return world;
   }
 
@@ -75,16 +75,16 @@ final class LeaderChanges {
    */
   Simulation runLongCommands() {
     world.voters.isReliable = true;
-    world.copiesWanted = 1;
+    world.minReplicasToWrite = 1;
     world.begin();
     SimulatedNode leader = node(0);
     for (int i = 0; i < 3; i++) {
       leader.runLongCommand(1_600 * MILLI);
-      world.pass(1_650);
+      world.advance(1_650);
     }
     node(1).runLongCommand(1_600 * MILLI);
     node(2).runLongCommand(1_600 * MILLI);
-    world.pass(3_000);
+    world.advance(3_000);
     world.require(leader.leads() && world.count("is the leader") == 1, "there is no failover");
     world.require(world.count("Cannot reach") == 0, "no reply is given up");
     return world;
@@ -105,24 +105,24 @@ final class LeaderChanges {
             .findAny()
             .orElseThrow();
     preferred.priority = 10;
-    world.pass(2_000);
+    world.advance(2_000);
     first.kill();
-    world.pass(2_000);
+    world.advance(2_000);
     world.require(preferred.leads(), "the lowest priority is elected");
     never.priority = 0;
-    world.pass(1_000);
+    world.advance(1_000);
     preferred.kill();
-    world.pass(3_000);
+    world.advance(3_000);
     world.require(!never.leads(), "priority 0 is not elected");
     preferred.start();
     first.start();
-    world.pass(4_000);
+    world.advance(4_000);
     world.require(preferred.leads(), "the last leader resumes");
     preferred.stop();
-    world.pass(1_000);
+    world.advance(1_000);
     world.require(first.leads(), "a planned stop passes over priority 0");
     never.takeOver();
-    world.pass(2_000);
+    world.advance(2_000);
     world.require(never.leads(), "a takeover overrides priority 0");
     return world;
   }
@@ -138,15 +138,15 @@ final class LeaderChanges {
     SimulatedNode leader = node(0);
     node(1).priority = 0;
     node(2).priority = 0;
-    world.pass(2_000);
-    world.silenceClients();
-    world.pass(1_000);
+    world.advance(2_000);
+    world.stopClients();
+    world.advance(1_000);
     SimulatedNode.Disk snapshot = leader.snapshot();
-    world.pass(400);
+    world.advance(400);
     leader.kill();
     leader.restore(snapshot);
     leader.start();
-    world.pass(5_000);
+    world.advance(5_000);
     world.require(world.nodes().stream().anyMatch(SimulatedNode::leads), "a node leads");
     return world;
   }
@@ -162,7 +162,7 @@ final class LeaderChanges {
     node(0).kill();
     for (int i = 0; i < 12; i++) {
       followers.forEach(each -> each.runLongCommand(160 * MILLI));
-      world.pass(300);
+      world.advance(300);
     }
     world.require(followers.stream().anyMatch(SimulatedNode::leads), "a follower leads");
     return world;
@@ -174,30 +174,30 @@ final class LeaderChanges {
    */
   Simulation readOnFollowers() {
     world.followerReads = true;
-    world.think(8);
+    world.setThinkTime(8);
     world.begin();
     for (int i = 0; i < 3; i++) {
       SimulatedNode reader = node(1);
       world.onlyReadAt = world.nodes().indexOf(reader);
-      world.part(List.of(world.onlyReadAt));
-      world.pass(1_500);
-      world.part(List.of());
-      world.pass(1_500);
+      world.partition(List.of(world.onlyReadAt));
+      world.advance(1_500);
+      world.partition(List.of());
+      world.advance(1_500);
       // Partition the other follower, so that it misses some writes. Then kill the leader and the
       // follower that serves the reads. The node that lacks those writes becomes the leader.
       SimulatedNode leader = node(0);
       reader = node(1);
-      world.part(List.of(world.nodes().indexOf(node(2))));
+      world.partition(List.of(world.nodes().indexOf(node(2))));
       for (int client = 0; client < 3; client++) {
         world.addReader(world.nodes().indexOf(reader));
       }
-      world.pass(200);
+      world.advance(200);
       leader.kill();
       reader.kill();
-      world.part(List.of());
-      world.pass(1_500);
+      world.partition(List.of());
+      world.advance(1_500);
       world.restartAll();
-      world.pass(3_000);
+      world.advance(3_000);
     }
     world.require(world.followerReadsServed > 50, "followers serve reads");
     return world;
@@ -209,13 +209,13 @@ final class LeaderChanges {
    */
   Simulation readOnDismissedFollower() {
     world.followerReads = true;
-    world.think(8);
+    world.setThinkTime(8);
     world.begin();
     SimulatedNode reader = node(1);
     reader.isStreamStuck = true;
     for (int i = 0; i < 100; i++) {
       world.addReader(world.nodes().indexOf(reader));
-      world.pass(10);
+      world.advance(10);
     }
     return world;
   }

@@ -37,7 +37,7 @@ public final class Linearizability {
       return isEnd ? operation.returned() : operation.invoked();
     }
 
-    void take() {
+    void unlink() {
       Event previous = Objects.requireNonNull(before);
       previous.after = after;
       if (after != null) {
@@ -45,7 +45,7 @@ public final class Linearizability {
       }
     }
 
-    void putBack() {
+    void relink() {
       Objects.requireNonNull(before).after = this;
       if (after != null) {
         after.before = this;
@@ -55,7 +55,7 @@ public final class Linearizability {
 
   private record Step(Event call, @Nullable String valueBefore) {}
 
-  private record Situation(BitSet done, @Nullable String value) {}
+  private record State(BitSet done, @Nullable String value) {}
 
   private Linearizability() {}
 
@@ -63,7 +63,7 @@ public final class Linearizability {
   public static boolean holds(List<Operation> history) {
     Event head = eventsOf(history);
     BitSet done = new BitSet();
-    Set<Situation> tried = new HashSet<>();
+    Set<State> tried = new HashSet<>();
     ArrayDeque<Step> steps = new ArrayDeque<>();
     String value = null;
     Event at = head.after;
@@ -77,21 +77,21 @@ public final class Linearizability {
         Step last = steps.pop();
         value = last.valueBefore();
         done.clear(last.call().number);
-        Objects.requireNonNull(last.call().end).putBack();
-        last.call().putBack();
+        Objects.requireNonNull(last.call().end).relink();
+        last.call().relink();
         at = last.call().after;
         continue;
       }
-      Operation asked = at.operation;
-      boolean isPossible = asked.written() != null || isReadOf(asked, value);
+      Operation candidate = at.operation;
+      boolean isPossible = candidate.written() != null || isReadOf(candidate, value);
       if (isPossible) {
-        String next = asked.written() != null ? asked.written() : value;
+        String next = candidate.written() != null ? candidate.written() : value;
         done.set(at.number);
-        if (tried.add(new Situation((BitSet) done.clone(), next))) {
+        if (tried.add(new State((BitSet) done.clone(), next))) {
           steps.push(new Step(at, value));
           value = next;
-          at.take();
-          Objects.requireNonNull(at.end).take();
+          at.unlink();
+          Objects.requireNonNull(at.end).unlink();
           at = head.after;
           continue;
         }
@@ -102,8 +102,8 @@ public final class Linearizability {
     return true;
   }
 
-  private static boolean isReadOf(Operation asked, @Nullable String value) {
-    return asked.returned() == Long.MAX_VALUE || Objects.equals(asked.read(), value);
+  private static boolean isReadOf(Operation candidate, @Nullable String value) {
+    return candidate.returned() == Long.MAX_VALUE || Objects.equals(candidate.read(), value);
   }
 
   private static Event eventsOf(List<Operation> history) {

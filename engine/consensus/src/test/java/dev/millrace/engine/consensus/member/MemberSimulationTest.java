@@ -20,7 +20,7 @@ class MemberSimulationTest {
    */
   private static final int SIMULATIONS = Integer.getInteger("consensus.simulations", 170);
 
-  private static final int SITUATIONS = SIMULATIONS / 8;
+  private static final int SCENARIO_RUNS = SIMULATIONS / 8;
   private static final int FAILURES = 6;
   private static final int TRIES = 1_000;
 
@@ -39,24 +39,24 @@ class MemberSimulationTest {
     for (long seed = firstSeed; seed < endSeed; seed++) {
       Simulation simulation = new Simulation(seed, Rules.ALL).run(FAILURES);
       assertLinearizable(simulation);
-      assertThat(simulation.servesIfItCan()).as(() -> "serves:\n" + simulation.story()).isTrue();
+      assertThat(simulation.recoversIfPossible()).as(() -> "serves:\n" + simulation.traceText()).isTrue();
     }
   }
 
   @Test
   void shouldBeLinearizableInEachScenario() {
-    simulateSituations(0, SITUATIONS / 4);
+    simulateScenarios(0, SCENARIO_RUNS / 4);
   }
 
   @Test
   @Tag("long")
   void eachScenarioShouldBeLinearizableInMoreRandomRuns() {
-    simulateSituations(SITUATIONS / 4, SITUATIONS);
+    simulateScenarios(SCENARIO_RUNS / 4, SCENARIO_RUNS);
   }
 
-  private static void simulateSituations(long firstSeed, long endSeed) {
+  private static void simulateScenarios(long firstSeed, long endSeed) {
     for (long seed = firstSeed; seed < endSeed; seed++) {
-      assertLinearizable(new Situations(new Simulation(seed, Rules.ALL)).cutLeadersOff());
+      assertLinearizable(new Situations(new Simulation(seed, Rules.ALL)).partitionLeaders());
       assertLinearizable(new LeaderChanges(new Simulation(seed, Rules.ALL)).needSlowFollower());
       assertLinearizable(new LeaderChanges(new Simulation(seed, Rules.ALL)).rankFollowers());
       assertLinearizable(
@@ -71,7 +71,7 @@ class MemberSimulationTest {
 
   private static void assertLinearizable(Simulation simulation) {
     assertThat(simulation.operations()).isGreaterThan(100);
-    assertThat(simulation.isCorrect()).as(() -> "one server:\n" + simulation.story()).isTrue();
+    assertThat(simulation.isCorrect()).as(() -> "one server:\n" + simulation.traceText()).isTrue();
   }
 
   @ParameterizedTest

@@ -22,22 +22,22 @@ class MemberTest {
 
   private final StillHost host = new StillHost();
   private final Register register = new Register();
-  private boolean votersAnswer = true;
+  private boolean votersReachable = true;
 
   /** If not null, the voters return this stale reply to queries, as a lagging voter would. */
-  private @Nullable Answer old;
+  private @Nullable Answer staleReply;
 
   private final Voters voters =
       new Voters() {
         @Override
-        public void look(String group, Consumer<@Nullable Answer> then) {
+        public void poll(String group, Consumer<@Nullable Answer> then) {
           Answer now = new Answer(true, register.find(group));
-          then.accept(votersAnswer ? Objects.requireNonNullElse(old, now) : null);
+          then.accept(votersReachable ? Objects.requireNonNullElse(staleReply, now) : null);
         }
 
         @Override
         public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
-          then.accept(votersAnswer ? register.decide(proposal) : null);
+          then.accept(votersReachable ? register.decide(proposal) : null);
         }
       };
 
@@ -47,7 +47,7 @@ class MemberTest {
 
   private void ticks(Member member, int count) {
     for (int i = 0; i < count; i++) {
-      host.pass(100);
+      host.advance(100);
       member.tick();
     }
   }
@@ -121,7 +121,7 @@ class MemberTest {
     ticks(member, 50);
 
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
-    assertThat(host.notes)
+    assertThat(host.logLines)
         .containsSubsequence(
             "Following there:1, the leader for epoch 1",
             "Lost contact with leader there:1: this node is now a candidate",
@@ -169,7 +169,7 @@ class MemberTest {
     Member member = restarted(50);
     ticks(member, 50);
     assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("restarted");
-    assertThat(host.notes).anyMatch(note -> note.contains("waits up to 30 s"));
+    assertThat(host.logLines).anyMatch(note -> note.contains("waits up to 30 s"));
 
     report("other", 51);
     ticks(member, 300);
@@ -191,7 +191,7 @@ class MemberTest {
     ticks(member, 20);
     assertThat(host.leads).isTrue();
     assertThat(group().bypassed()).containsExactly(new Bypassed("other", 2, 50));
-    assertThat(Group.of(group().words())).isEqualTo(group());
+    assertThat(Group.of(group().tokens())).isEqualTo(group());
   }
 
   @Test
@@ -204,7 +204,7 @@ class MemberTest {
     followOther();
     propose(
         Objects.requireNonNull(
-            Proposal.of(new Proposal.Bypass("g", "id", 1, "other", offset).words())));
+            Proposal.of(new Proposal.Bypass("g", "id", 1, "other", offset).tokens())));
     propose(new Proposal.Lead("g", "id", 2, OTHER, false));
   }
 
@@ -214,7 +214,7 @@ class MemberTest {
     Member member = restarted(50);
     ticks(member, 30);
     assertThat(host.followed).isEmpty();
-    assertThat(host.notes).singleElement().asString().contains("from offset 49 to 50");
+    assertThat(host.logLines).singleElement().asString().contains("from offset 49 to 50");
 
     assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR");
     assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK");
@@ -257,7 +257,7 @@ class MemberTest {
     Member member = node("");
     ticks(member, 30);
     assertThat(host.followed).isEmpty();
-    assertThat(host.notes).singleElement().asString().contains("keys of its own");
+    assertThat(host.logLines).singleElement().asString().contains("keys of its own");
     assertThat(member.availability().refusal(false, 0, false)).startsWith("MASTERDOWN");
   }
 
@@ -312,14 +312,14 @@ class MemberTest {
     followOther();
     ticks(new Member("g", 1_000, new NodeIdentity("self", 1, "id", 5), host, voters), 30);
     assertThat(host.followed).isEmpty();
-    assertThat(host.notes).singleElement().asString().contains("earlier epoch");
+    assertThat(host.logLines).singleElement().asString().contains("earlier epoch");
   }
 
   @Test
   void restartingWithAShorterTimeoutShouldNotShortenAGrantedLease() {
     followOther();
     NodeIdentity before = new NodeIdentity("self", 1, "id", 1, 20_000, Committed.NOTHING);
-    Member member = new Member("g", 1_000, before.startedAgain(1, 1_000), host, voters);
+    Member member = new Member("g", 1_000, before.restarted(1, 1_000), host, voters);
     confirm(member);
     ticks(member, 197);
     assertThat(host.leads).isFalse();
@@ -357,7 +357,7 @@ class MemberTest {
     Member member = node("id");
     ticks(member, 30);
     assertThat(register.find("g")).isNull();
-    assertThat(host.notes).singleElement().asString().contains("MILLRACE CONSENSUS TAKEOVER");
+    assertThat(host.logLines).singleElement().asString().contains("MILLRACE CONSENSUS TAKEOVER");
     assertThat(takeOver(member, Takeover.Mode.SAFE)).startsWith("ERR").contains("FORCE");
     assertThat(takeOver(member, Takeover.Mode.FORCE)).startsWith("OK").contains("discarded");
     assertThat(member.state()).isEqualTo(Member.State.LEADING);
@@ -391,7 +391,7 @@ class MemberTest {
     followOther();
     Member member = node("id");
     ticks(member, 3);
-    votersAnswer = false;
+    votersReachable = false;
     ticks(member, 50);
     assertThat(member.state()).isEqualTo(Member.State.FOLLOWING);
     assertThat(host.followed).isEqualTo("there:1");
@@ -400,7 +400,7 @@ class MemberTest {
   @Test
   void shouldNotLeadWithAnIncompleteDataset() {
     followOther();
-    host.isWhole = false;
+    host.isComplete = false;
     Member member = node("id");
     ticks(member, 50);
     assertThat(register.find("g")).extracting(Group::leader).isEqualTo(OTHER);
@@ -414,7 +414,7 @@ class MemberTest {
   @Test
   void shouldNotFollowAStaleLeaderAfterARestart() {
     followOther();
-    old = new Answer(true, register.find("g"));
+    staleReply = new Answer(true, register.find("g"));
     propose(new Proposal.Lead("g", "id", 2, new Leader("third", 1, "elsewhere:1"), true));
     ticks(node("id"), 5);
     assertThat(host.followed).isEqualTo("elsewhere:1");
@@ -431,7 +431,7 @@ class MemberTest {
     other.durable = Long.MAX_VALUE;
     host.followers.add(other);
     ticks(member, 4);
-    assertThat(member.copies()).isEqualTo(1);
+    assertThat(member.replicas()).isEqualTo(1);
     host.isDiskLost = true;
     ticks(member, 4);
     assertThat(host.leads).isFalse();

@@ -29,15 +29,15 @@ enum Rules {
   A_TAKEOVER_IS_NOT_FORCED(run -> new Situations(run).takeOverWhileBehind()),
   THE_LINK_CHECKS_THE_LEADER(run -> new Situations(run).reuseLeadersAddress()),
   AN_OLD_DISK_DOES_NOT_LEAD(run -> new Situations(run).restoreSnapshot()),
-  A_RESTARTED_NODE_WAITS_FOR_THE_OTHERS(run -> new Situations(run).restoreLastMoment()),
-  A_BYPASSED_NODE_KEEPS_ITS_WRITES(run -> new Situations(run).restoreLastMomentAlone()),
+  A_RESTARTED_NODE_WAITS_FOR_THE_OTHERS(run -> new Situations(run).restoreRecentSnapshot()),
+  A_BYPASSED_NODE_KEEPS_ITS_WRITES(run -> new Situations(run).restoreRecentSnapshotAlone()),
   THE_LAST_TO_STOP_RECORDS_ITS_COMMIT(run -> new Situations(run).restoreAfterPlannedStop()),
   A_CLONE_TAKES_ANOTHER_NAME(run -> new Situations(run).cloneLeader()),
   WAITING_WRITES_NEED_THEIR_COPIES(run -> new Situations(run).loseFollowers()),
   A_LEASE_HAS_THE_FOLLOWERS_LENGTH(run -> new Situations(run).mixTimeouts()),
   A_LEASE_NEEDS_AN_FSYNC(run -> new Situations(run).stallDisk(1)),
   A_LEADER_WITH_A_STALLED_DISK_RESIGNS(run -> new Situations(run).stallDisk(0)),
-  A_PLANNED_STOP_HANDS_OVER(run -> new Situations(run).restartInTurn()),
+  A_PLANNED_STOP_HANDS_OVER(run -> new Situations(run).rollingRestart()),
   A_FOLLOWERS_READ_WAITS(run -> new LeaderChanges(run).readOnFollowers()),
   A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT(run -> new LeaderChanges(run).readOnFollowers()),
   ONLY_AN_AWAITED_FOLLOWER_READS(run -> new LeaderChanges(run).readOnDismissedFollower()),
@@ -46,10 +46,10 @@ enum Rules {
   A_BUSY_NODE_IS_EXCUSED(run -> new LeaderChanges(run).runLongCommands());
 
   @SuppressWarnings("ImmutableEnumChecker") // The lambdas above have no state.
-  private final Function<Simulation, Simulation> situation;
+  private final Function<Simulation, Simulation> scenario;
 
-  Rules(Function<Simulation, Simulation> situation) {
-    this.situation = situation;
+  Rules(Function<Simulation, Simulation> scenario) {
+    this.scenario = scenario;
   }
 
   /**
@@ -58,23 +58,23 @@ enum Rules {
    * @param without the rule to disable, or {@link #ALL} to keep every rule enabled
    */
   Simulation run(long seed, Rules without) {
-    return situation.apply(new Simulation(seed, without));
+    return scenario.apply(new Simulation(seed, without));
   }
 
   /** Creates the voters' state machine with this rule disabled. */
   Register register() {
     return new Register() {
       @Override
-      protected boolean mayStand(Group present, String id, long epoch, String node) {
+      protected boolean mayStand(Group current, String id, long epoch, String node) {
         return super.mayStand(
-            present, id, epoch, Rules.this == ONLY_MEMBERS_LEAD ? present.leader().node() : node);
+            current, id, epoch, Rules.this == ONLY_MEMBERS_LEAD ? current.leader().node() : node);
       }
 
       @Override
-      protected boolean mayLead(Group present, Proposal.Lead asked) {
+      protected boolean mayLead(Group current, Proposal.Lead proposal) {
         return checksCommit()
-            ? super.mayLead(present, asked)
-            : Rules.this == ONLY_MEMBERS_LEAD || present.has(asked.leader().node());
+            ? super.mayLead(current, proposal)
+            : Rules.this == ONLY_MEMBERS_LEAD || current.has(proposal.leader().node());
       }
     };
   }
@@ -83,8 +83,8 @@ enum Rules {
   Member member(long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     return new Member("main", timeoutMillis, identity, host, voters) {
       @Override
-      boolean hasCommitted(Group told) {
-        return !checksCommit() || super.hasCommitted(told);
+      boolean hasCommitted(Group reported) {
+        return !checksCommit() || super.hasCommitted(reported);
       }
 
       @Override
@@ -93,18 +93,18 @@ enum Rules {
       }
 
       @Override
-      boolean needsRollCall(Group told) {
-        return hasRollCall() && super.needsRollCall(told);
+      boolean needsRollCall(Group reported) {
+        return hasRollCall() && super.needsRollCall(reported);
       }
 
       @Override
-      boolean holdsBypassedWrites(Group told) {
-        return Rules.this == ALL && super.holdsBypassedWrites(told);
+      boolean holdsBypassedWrites(Group reported) {
+        return Rules.this == ALL && super.holdsBypassedWrites(reported);
       }
 
       @Override
-      boolean isMemberOf(Group told) {
-        return Rules.this == ONLY_MEMBERS_LEAD || super.isMemberOf(told);
+      boolean isMemberOf(Group reported) {
+        return Rules.this == ONLY_MEMBERS_LEAD || super.isMemberOf(reported);
       }
 
       @Override
@@ -128,11 +128,11 @@ enum Rules {
   }
 
   private InSync inSync(Host host, long timeout, Group led, Profiles profiles) {
-    long beginning = host.end();
+    long startOffset = host.end();
     return new InSync(host, timeout, led, profiles) {
       @Override
-      boolean hadAllAt(Message.Reads reads) {
-        return Rules.this == ONLY_AN_AWAITED_FOLLOWER_READS || super.hadAllAt(reads);
+      boolean wasInSyncFor(Message.Reads reads) {
+        return Rules.this == ONLY_AN_AWAITED_FOLLOWER_READS || super.wasInSyncFor(reads);
       }
 
       @Override
@@ -151,7 +151,7 @@ enum Rules {
         return switch (Rules.this) {
           case TOLD_WHAT_ALL_HAVE -> super.committed(now) == NOTHING ? NOTHING : host.durable();
           case NOTHING_TOLD_BEFORE_ALL_HAVE_THE_BEGINNING ->
-              Math.max(beginning, super.committed(now));
+              Math.max(startOffset, super.committed(now));
           default -> super.committed(now);
         };
       }
@@ -177,12 +177,12 @@ enum Rules {
       }
 
       @Override
-      boolean hasAll(Follower follower) {
+      boolean isCaughtUp(Follower follower) {
         return switch (Rules.this) {
           case WAITED_FOR_BEFORE_IT_IS_A_MEMBER -> true;
           case A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED ->
-              super.hasAll(follower) || follower.durable() < beginning;
-          default -> super.hasAll(follower);
+              super.isCaughtUp(follower) || follower.durable() < startOffset;
+          default -> super.isCaughtUp(follower);
         };
       }
     };

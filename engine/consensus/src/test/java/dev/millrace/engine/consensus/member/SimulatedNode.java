@@ -21,7 +21,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   private static final CommitOffset.Source DOWN =
       new CommitOffset.Source() {
         @Override
-        public boolean leads() {
+        public boolean isLeader() {
           return true;
         }
 
@@ -54,7 +54,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   // Persistent state.
   private NodeIdentity identity;
   private List<Entry> log = new ArrayList<>();
-  private int forced;
+  private int fsynced;
 
   // Volatile state, lost in a crash.
   private @Nullable Member member;
@@ -67,12 +67,12 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   private boolean isMaster;
   private @Nullable SimulatedNode followed;
   private @Nullable SimulatedLink link;
-  private long heard;
-  private boolean heardOnLink;
-  private long told;
+  private long lastReceivedNanos;
+  private boolean receivedOnLink;
+  private long lastAckNanos;
 
   private long slowDiskUntil;
-  private boolean knowsOfDisk;
+  private boolean isStallDetected;
   private int disks;
 
   SimulatedNode(int number, Simulation world, SplittableRandom random) {
@@ -93,16 +93,16 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   // Lifecycle and faults
 
   void start() {
-    identity = identity.startedAgain(random.nextLong(1, 1_000_000), timeoutMillis);
+    identity = identity.restarted(random.nextLong(1, 1_000_000), timeoutMillis);
     beginIncarnation(0.97 + random.nextDouble() * 0.06);
-    forced = log.size();
-    told = 0;
-    heard = 0;
+    fsynced = log.size();
+    lastAckNanos = 0;
+    lastReceivedNanos = 0;
     isTickDue = false;
-    Member begun = world.rules.member(timeoutMillis, identity, this, world.voters.from(this));
-    member = begun;
-    replies = new GatedReplies(begun);
-    every(TICK, begun::tick);
+    Member created = world.rules.member(timeoutMillis, identity, this, world.voters.from(this));
+    member = created;
+    replies = new GatedReplies(created);
+    every(TICK, created::tick);
     every(5 * MILLI, this::pump);
   }
 
@@ -110,7 +110,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   void kill() {
     member = null;
     endIncarnation();
-    log = new ArrayList<>(log.subList(0, forced));
+    log = new ArrayList<>(log.subList(0, fsynced));
     // Drop the replies that are waiting for a commit. Their clients will time out.
     replies = new GatedReplies(DOWN);
     attached.forEach(one -> one.closed = true);
@@ -124,11 +124,11 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     boolean isAnother = world.rules != Rules.ANOTHER_LOG_IS_ANOTHER_NODE;
     identity = isAnother ? new NodeIdentity(newName(), 0, "", 0) : identity;
     log = new ArrayList<>();
-    forced = 0;
+    fsynced = 0;
   }
 
   Disk snapshot() {
-    return new Disk(identity, List.copyOf(log.subList(0, forced)));
+    return new Disk(identity, List.copyOf(log.subList(0, fsynced)));
   }
 
   boolean hasAllOf(Disk disk) {
@@ -138,11 +138,11 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   void restore(Disk disk) {
     identity = disk.identity;
     log = new ArrayList<>(disk.log);
-    forced = log.size();
+    fsynced = log.size();
   }
 
   /** Starts an empty standalone master, unrelated to the group, at this node's address. */
-  void startAsStranger() {
+  void startAsUnrelatedMaster() {
     isMaster = true;
   }
 
@@ -169,7 +169,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     if (member != null) {
       member.takeOver(
           isForced ? Takeover.Mode.FORCE : Takeover.Mode.SAFE,
-          outcome -> note("takeover: " + outcome.text()));
+          outcome -> info("takeover: " + outcome.text()));
     }
   }
 
@@ -190,10 +190,10 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     time.afterNanos(nanos - 1, () -> busy.peers().wasBusy(nanos));
   }
 
-  /** Stalls fsyncs for {@code nanos}. The server notices only if {@code isKnown} is true. */
-  void slowDisk(long nanos, boolean isKnown) {
+  /** Stalls fsyncs for {@code nanos}. The server notices only if {@code isDetected} is true. */
+  void slowDisk(long nanos, boolean isDetected) {
     slowDiskUntil = time.nanos() + nanos;
-    knowsOfDisk = isKnown;
+    isStallDetected = isDetected;
   }
 
   /** Closes the replication links that cross a partition. */
@@ -215,7 +215,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     return identity.node();
   }
 
-  boolean isCutOffFromVoters() {
+  boolean isPartitionedFromVoters() {
     return isStreamStuck || !world.reaches(number, Simulation.VOTERS);
   }
 
@@ -230,15 +230,15 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
    * Runs a client command.
    *
    * @param value the value to write, or null for a read
-   * @param answer receives the value read and whether the outcome is known
+   * @param listener receives the value read and whether the outcome is known
    * @return the error if the command was rejected, otherwise null
    */
-  @Nullable String ask(String key, @Nullable String value, Answered answer) {
-    Member asked = member;
-    if (asked == null) {
+  @Nullable String execute(String key, @Nullable String value, ReplyListener listener) {
+    Member running = member;
+    if (running == null) {
       return "connection refused";
     }
-    String refusal = asked.availability().refusal(value != null, world.copiesWanted, false);
+    String refusal = running.availability().refusal(value != null, world.minReplicasToWrite, false);
     if (refusal != null) {
       return refusal;
     }
@@ -251,29 +251,29 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     replies.reply(
         end,
         known -> {
-          if (known && value != null && world.copiesWanted > 0) {
-            long copies = world.nodes().stream().filter(node -> node.forced >= end).count();
-            world.require(copies > world.copiesWanted, "an acknowledged write has its copies");
+          if (known && value != null && world.minReplicasToWrite > 0) {
+            long copies = world.nodes().stream().filter(node -> node.fsynced >= end).count();
+            world.require(copies > world.minReplicasToWrite, "an acknowledged write has its copies");
           }
           world.followerReadsServed += known && isOnFollower ? 1 : 0;
-          answer.told(known, read);
+          listener.onReply(known, read);
         });
     return null;
   }
 
   /** Receives the outcome of a command. */
-  interface Answered {
-    void told(boolean known, @Nullable String read);
+  interface ReplyListener {
+    void onReply(boolean known, @Nullable String read);
   }
 
   // Replication
 
   private void pump() {
     long size = log.size();
-    if (time.nanos() >= slowDiskUntil && forced < size) {
+    if (time.nanos() >= slowDiskUntil && fsynced < size) {
       Consumer<@Nullable Void> done =
           inThisIncarnation(_ -> {
-            forced = Math.max(forced, (int) Math.min(size, log.size()));
+            fsynced = Math.max(fsynced, (int) Math.min(size, log.size()));
             advance();
           });
       time.afterNanos(fsyncNanos + random.nextLong(3 * MILLI), () -> done.accept(null));
@@ -282,7 +282,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     for (SimulatedLink one : attached) {
       send(one);
     }
-    if (time.nanos() - told > 1_000 * MILLI) {
+    if (time.nanos() - lastAckNanos > 1_000 * MILLI) {
       acknowledge();
     }
     reconnect();
@@ -317,10 +317,10 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
         inThisIncarnation(_ -> {
           if (link == by && !by.closed && from == log.size()) {
             log.addAll(entries);
-            heard = time.nanos();
-            heardOnLink = true;
+            lastReceivedNanos = time.nanos();
+            receivedOnLink = true;
             if (entries.stream().anyMatch(entry -> entry.key() == null)) {
-              by.sender.asked();
+              by.sender.getackReceived();
             }
             advance();
           }
@@ -329,7 +329,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   private void advance() {
-    if (link != null && link.sender.advance(log.size(), forced)) {
+    if (link != null && link.sender.advance(log.size(), fsynced)) {
       acknowledge();
     }
   }
@@ -340,7 +340,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     if (by == null || to == null || by.closed || !world.reaches(number, to.number)) {
       return;
     }
-    told = time.nanos();
+    lastAckNanos = time.nanos();
     List<String> ack = by.sender.ack();
     deliver(
         by,
@@ -357,9 +357,9 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   private void reconnect() {
     SimulatedNode to = followed;
-    SimulatedLink present = link;
+    SimulatedLink current = link;
     if (to == null
-        || (present != null && !present.closed)
+        || (current != null && !current.closed)
         || !(isFirstAttempt || random.nextInt(8) == 0)) {
       return;
     }
@@ -369,7 +369,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
       return;
     }
     Message.Hello greeting = Objects.requireNonNull(hello);
-    Verdict verdict = to.answer(greeting);
+    Verdict verdict = to.handle(greeting);
     if (verdict != Verdict.OK && world.rules != Rules.THE_LINK_CHECKS_THE_LEADER) {
       refused(greeting, verdict);
       return;
@@ -377,16 +377,16 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     // Roll back to the divergence point and resume from there.
     int common = Entry.commonPrefix(log, to.log);
     log = new ArrayList<>(log.subList(0, common));
-    forced = Math.min(forced, common);
-    told = time.nanos();
-    SimulatedLink begun = new SimulatedLink(this, greeting, common);
-    link = begun;
-    heardOnLink = false;
-    to.attached.add(begun);
+    fsynced = Math.min(fsynced, common);
+    lastAckNanos = time.nanos();
+    SimulatedLink created = new SimulatedLink(this, greeting, common);
+    link = created;
+    receivedOnLink = false;
+    to.attached.add(created);
     advance();
   }
 
-  private Verdict answer(Message message) {
+  private Verdict handle(Message message) {
     Message received = Objects.requireNonNull(Message.of(message.text()));
     Verdict verdict = member == null ? Verdict.UNREACHABLE : member.peers().receive(received);
     boolean isHidden = world.rules == Rules.A_CLONE_TAKES_ANOTHER_NAME;
@@ -398,9 +398,9 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   private void closeLink() {
-    SimulatedLink present = link;
-    if (present != null) {
-      present.closed = true;
+    SimulatedLink current = link;
+    if (current != null) {
+      current.closed = true;
     }
     link = null;
     followed = null;
@@ -415,7 +415,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   @Override
   public long durable() {
-    return forced;
+    return fsynced;
   }
 
   @Override
@@ -429,8 +429,8 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   @Override
-  public boolean isDiskLost() {
-    return knowsOfDisk && time.nanos() < slowDiskUntil;
+  public boolean isDiskFailing() {
+    return isStallDetected && time.nanos() < slowDiskUntil;
   }
 
   @Override
@@ -439,7 +439,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   @Override
-  public void await() {
+  public void awaitLeader() {
     isMaster = false;
     attached.forEach(one -> one.closed = true);
     attached.clear();
@@ -448,31 +448,31 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   @Override
   public long lastHeard() {
-    return byOwnClock(heard);
+    return byOwnClock(lastReceivedNanos);
   }
 
   @Override
   public void follow(String address, Message.Hello greeting) {
-    await();
+    awaitLeader();
     followed = world.node(address);
     hello = greeting;
     isFirstAttempt = true;
   }
 
   @Override
-  public long silence() {
-    SimulatedLink present = link;
-    return present == null || present.closed || !heardOnLink ? -1 : nanos() - byOwnClock(heard);
+  public long leaderIdleNanos() {
+    SimulatedLink current = link;
+    return current == null || current.closed || !receivedOnLink ? -1 : nanos() - byOwnClock(lastReceivedNanos);
   }
 
   @Override
   public void lead() {
-    await();
+    awaitLeader();
     isMaster = true;
   }
 
   @Override
-  public long askFollowers() {
+  public long requestAcks() {
     log.add(new Entry(world.nextNumber(), null, null));
     return log.size();
   }
@@ -483,9 +483,9 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   @Override
-  public void giveUpReplies() {
+  public void failHeldReplies() {
     if (world.rules != Rules.WHO_LEADS_NO_MORE_DOES_NOT_KNOW) {
-      replies.giveUp();
+      replies.failHeld();
     }
   }
 
@@ -519,8 +519,8 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   @Override
-  public int copiesWanted() {
-    return world.rules == Rules.WAITING_WRITES_NEED_THEIR_COPIES ? 0 : world.copiesWanted;
+  public int minReplicas() {
+    return world.rules == Rules.WAITING_WRITES_NEED_THEIR_COPIES ? 0 : world.minReplicasToWrite;
   }
 
   @Override
@@ -532,7 +532,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     if (world.reaches(number, to.number)) {
       Consumer<@Nullable Void> delivery =
           to.inThisIncarnation(_ -> {
-            Verdict verdict = to.answer(message);
+            Verdict verdict = to.handle(message);
             time.afterNanos(MILLI, () -> once.accept(verdict));
           });
       time.afterNanos(MILLI + random.nextLong(4 * MILLI), () -> delivery.accept(null));
@@ -554,7 +554,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   private void confirm(Message.Reads reads, Consumer<Verdict> then) {
-    Verdict verdict = answer(reads);
+    Verdict verdict = handle(reads);
     boolean waits = world.rules != Rules.A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT;
     if (waits && member != null && member.peers().mustCommitFirst(reads, verdict)) {
       replies.reply(log.size(), known -> then.accept(known ? verdict : Verdict.UNREACHABLE));
@@ -564,8 +564,8 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   }
 
   @Override
-  public void giveUpReads(String error) {
-    replies.giveUp();
+  public void failReads(String error) {
+    replies.failHeld();
   }
 
   @Override
@@ -585,16 +585,16 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   @Override
   public void warn(String text) {
-    note(text);
+    info(text);
   }
 
   @Override
-  public void keep(NodeIdentity newIdentity) {
+  public void saveIdentity(NodeIdentity newIdentity) {
     identity = newIdentity;
   }
 
   @Override
-  public void note(String text) {
+  public void info(String text) {
     world.note(identity.node() + ": " + text);
   }
 }

@@ -71,11 +71,11 @@ abstract class SimulatedProcess {
    * pause.
    */
   final <T> Consumer<@Nullable T> inThisIncarnation(Consumer<@Nullable T> work) {
-    long alive = incarnations;
+    long incarnation = incarnations;
     return new Consumer<>() {
       @Override
       public void accept(@Nullable T value) {
-        if (incarnations != alive) {
+        if (incarnations != incarnation) {
           return;
         }
         if (isPaused()) {
@@ -90,11 +90,11 @@ abstract class SimulatedProcess {
 
   /** Wraps a callback so that it runs at most once, and never after a crash or restart. */
   final <T> Consumer<@Nullable T> once(Consumer<@Nullable T> then) {
-    boolean[] answered = {false};
-    return inThisIncarnation(answer -> {
-      if (!answered[0]) {
-        answered[0] = true;
-        then.accept(answer);
+    boolean[] called = {false};
+    return inThisIncarnation(result -> {
+      if (!called[0]) {
+        called[0] = true;
+        then.accept(result);
       }
     });
   }

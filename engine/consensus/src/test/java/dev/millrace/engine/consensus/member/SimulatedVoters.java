@@ -25,7 +25,7 @@ final class SimulatedVoters {
 
   private final Timeline time;
   private final SplittableRandom random;
-  private @Nullable Answer old;
+  private @Nullable Answer staleReply;
 
   SimulatedVoters(Register register, Timeline time, SplittableRandom random) {
     this.register = register;
@@ -37,37 +37,37 @@ final class SimulatedVoters {
   Voters from(SimulatedNode node) {
     return new Voters() {
       @Override
-      public void look(String group, Consumer<@Nullable Answer> then) {
-        ask(node, () -> possiblyStaleRead(group), then);
+      public void poll(String group, Consumer<@Nullable Answer> then) {
+        request(node, () -> possiblyStaleRead(group), then);
       }
 
       @Override
       public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
-        ask(node, () -> register.decide(proposal), then);
+        request(node, () -> register.decide(proposal), then);
       }
     };
   }
 
   private Answer possiblyStaleRead(String group) {
     Answer now = new Answer(true, register.find(group));
-    Answer before = old;
+    Answer before = staleReply;
     if (before == null || random.nextInt(4) == 0) {
-      old = now;
+      staleReply = now;
     }
     return before != null && random.nextInt(5) == 0 ? before : now;
   }
 
-  private void ask(SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
+  private void request(SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
     Consumer<@Nullable Answer> once = node.once(then);
     time.afterNanos(TIMEOUT_NANOS, () -> once.accept(null));
-    if (node.isCutOffFromVoters()) {
+    if (node.isPartitionedFromVoters()) {
       return;
     }
     time.afterNanos(
         delay(),
         () -> {
           Answer answer = decision.get();
-          if ((isReliable || random.nextInt(20) != 0) && !node.isCutOffFromVoters()) {
+          if ((isReliable || random.nextInt(20) != 0) && !node.isPartitionedFromVoters()) {
             time.afterNanos(delay(), () -> once.accept(answer));
           }
         });

@@ -27,7 +27,7 @@ final class Simulation {
   final Timeline time = new Timeline();
   final SimulatedVoters voters;
 
-  int copiesWanted;
+  int minReplicasToWrite;
 
   /**
    * The index of a node to which clients send only reads, or -1 for none. Scenarios use this to
@@ -43,16 +43,16 @@ final class Simulation {
   private final SplittableRandom random;
   private final List<SimulatedNode> nodes = new ArrayList<>();
   private final Map<String, List<Operation>> history = new HashMap<>();
-  private final List<String> notes = new ArrayList<>();
+  private final List<String> trace = new ArrayList<>();
 
   // The nodes and voters on the minority side of the partition; empty if there is no partition.
   private List<Integer> partitioned = List.of();
   private int written;
   private long numbers;
   private int thinkMillis = 120;
-  private boolean calm;
-  private boolean areClientsSilent;
-  private int answeredInCalm;
+  private boolean faultFree;
+  private boolean areClientsStopped;
+  private int faultFreeReplies;
   private int violations;
   private long lastAcknowledged;
   private long longestPause;
@@ -71,29 +71,29 @@ final class Simulation {
     followerReads = random.nextBoolean();
     begin();
     for (int i = 0; i < failures; i++) {
-      fail();
-      time.passNanos(random.nextLong(2_500 * MILLI));
+      injectFault();
+      time.advanceNanos(random.nextLong(2_500 * MILLI));
     }
     partitioned = List.of();
     nodes.forEach(node -> node.fsyncNanos = 0);
     restartAll();
-    time.passNanos(12_000 * MILLI);
+    time.advanceNanos(12_000 * MILLI);
     if (nodes.stream().noneMatch(SimulatedNode::leads)) {
       // There is no leader yet, because a restarted node is waiting to hear from an in-sync replica
       // that lost its disk. Let that wait time out.
-      pass(20_000);
+      advance(20_000);
     }
-    calm = true;
-    time.passNanos(2_000 * MILLI);
+    faultFree = true;
+    time.advanceNanos(2_000 * MILLI);
     return this;
   }
 
-  void think(int millis) {
+  void setThinkTime(int millis) {
     thinkMillis = millis;
   }
 
   void addClient(int target) {
-    ask(target);
+    runClient(target);
   }
 
   /** Sends a single read to the given node. */
@@ -101,23 +101,23 @@ final class Simulation {
     send(target, null, _ -> {});
   }
 
-  boolean isMember(SimulatedNode node) {
+  boolean isInSync(SimulatedNode node) {
     Group group = voters.register.find("main");
     return group != null && group.has(node.name());
   }
 
   /** Counts the trace lines that contain this text. */
   long count(String text) {
-    return notes.stream().filter(line -> line.contains(text)).count();
+    return trace.stream().filter(line -> line.contains(text)).count();
   }
 
   /** Stops all client requests. */
-  void silenceClients() {
-    areClientsSilent = true;
+  void stopClients() {
+    areClientsStopped = true;
   }
 
-  void pass(long millis) {
-    time.passNanos(millis * MILLI);
+  void advance(long millis) {
+    time.advanceNanos(millis * MILLI);
   }
 
   List<SimulatedNode> nodes() {
@@ -142,15 +142,15 @@ final class Simulation {
    */
   void awaitLeader() {
     for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {
-      pass(1_000);
+      advance(1_000);
     }
   }
 
   /** Checks that a client gets a reply within the next three seconds. */
   Simulation requireService() {
-    calm = true;
-    pass(3_000);
-    require(answeredInCalm > 0, "the group serves");
+    faultFree = true;
+    advance(3_000);
+    require(faultFreeReplies > 0, "the group serves");
     return this;
   }
 
@@ -167,9 +167,9 @@ final class Simulation {
   void begin() {
     nodes.forEach(SimulatedNode::start);
     for (int i = 0; i < CLIENTS; i++) {
-      ask(random.nextInt(NODES));
+      runClient(random.nextInt(NODES));
     }
-    time.passNanos(3_000 * MILLI);
+    time.advanceNanos(3_000 * MILLI);
   }
 
   void restartAll() {
@@ -185,16 +185,16 @@ final class Simulation {
     return random.nextInt(NODES);
   }
 
-  void part(List<Integer> some) {
-    note("parted " + some);
-    partitioned = some;
+  void partition(List<Integer> minority) {
+    note("parted " + minority);
+    partitioned = minority;
   }
 
-  private void fail() {
+  private void injectFault() {
     SimulatedNode node = nodes.get(random.nextInt(NODES));
     switch (random.nextInt(13)) {
       case 0, 1, 2 -> {
-        boolean losesDisk = random.nextInt(4) == 0 && isSpare(node);
+        boolean losesDisk = random.nextInt(4) == 0 && mayLoseDisk(node);
         note("killed " + node.name() + (losesDisk ? ", whose disk is lost" : ""));
         node.kill();
         if (losesDisk) {
@@ -217,7 +217,7 @@ final class Simulation {
         if (random.nextInt(4) == 0) {
           partitioned.add(VOTERS);
         }
-        part(partitioned);
+        partition(partitioned);
         if (random.nextBoolean()) {
           // Sometimes the partition resets connections instead of silently dropping packets.
           nodes.forEach(SimulatedNode::breakConnections);
@@ -250,7 +250,7 @@ final class Simulation {
    * node is in sync, because no group can recover after all its in-sync nodes have lost their
    * disks.
    */
-  private boolean isSpare(SimulatedNode node) {
+  private boolean mayLoseDisk(SimulatedNode node) {
     Group group = voters.register.find("main");
     return group != null
         && nodes.stream().anyMatch(other -> other != node && group.has(other.name()));
@@ -271,21 +271,21 @@ final class Simulation {
   }
 
   void note(String text) {
-    notes.add(TimeUnit.NANOSECONDS.toMillis(time.nanos()) + " " + text);
+    trace.add(TimeUnit.NANOSECONDS.toMillis(time.nanos()) + " " + text);
   }
 
   /**
    * Simulates one client. Sends a random command to the given node. When the command ends,
    * schedules the next one, which may go to another node.
    */
-  private void ask(int target) {
+  private void runClient(int target) {
     written++;
     String value = random.nextInt(5) < 2 && target != onlyReadAt ? "v" + written : null;
     send(
         target,
         value,
         outcome ->
-            again(
+            scheduleNext(
                 outcome == Outcome.KNOWN && onlyReadAt < 0 ? target : random.nextInt(NODES),
                 outcome == Outcome.REFUSED ? 20 : thinkMillis));
   }
@@ -299,40 +299,40 @@ final class Simulation {
   private void send(int target, @Nullable String value, Consumer<Outcome> then) {
     SimulatedNode node = nodes.get(target);
     String key = "k" + random.nextInt(KEYS);
-    OneAnswer answer = new OneAnswer(key, value, time.nanos(), then);
+    PendingRequest request = new PendingRequest(key, value, time.nanos(), then);
     time.afterNanos(
         MILLI / 2,
         () ->
             node.inThisIncarnation(
                     _ -> {
-                      if (node.ask(key, value, answer) != null) {
-                        answer.refused();
+                      if (node.execute(key, value, request) != null) {
+                        request.refused();
                       }
                     })
                 .accept(null));
   }
 
-  private void again(int target, int millis) {
-    if (areClientsSilent) {
+  private void scheduleNext(int target, int millis) {
+    if (areClientsStopped) {
       return;
     }
-    time.afterNanos(random.nextLong(millis * MILLI) + MILLI, () -> ask(target));
+    time.afterNanos(random.nextLong(millis * MILLI) + MILLI, () -> runClient(target));
   }
 
   /** Records the outcome of one request. If no reply arrives in time, the outcome is unknown. */
-  private final class OneAnswer implements SimulatedNode.Answered {
+  private final class PendingRequest implements SimulatedNode.ReplyListener {
     private final String key;
     private final @Nullable String value;
     private final long invoked;
     private final Consumer<Outcome> then;
-    private boolean over;
+    private boolean finished;
 
-    OneAnswer(String key, @Nullable String value, long invoked, Consumer<Outcome> then) {
+    PendingRequest(String key, @Nullable String value, long invoked, Consumer<Outcome> then) {
       this.key = key;
       this.value = value;
       this.invoked = invoked;
       this.then = then;
-      time.afterNanos(2_000 * MILLI, () -> told(false, null));
+      time.afterNanos(2_000 * MILLI, () -> onReply(false, null));
     }
 
     /**
@@ -340,18 +340,18 @@ final class Simulation {
      * history.
      */
     void refused() {
-      if (!over) {
-        over = true;
+      if (!finished) {
+        finished = true;
         then.accept(Outcome.REFUSED);
       }
     }
 
     @Override
-    public void told(boolean known, @Nullable String read) {
-      if (over) {
+    public void onReply(boolean known, @Nullable String read) {
+      if (finished) {
         return;
       }
-      over = true;
+      finished = true;
       long returned = known ? time.nanos() + MILLI / 2 : Long.MAX_VALUE;
       if (known || value != null) {
         history
@@ -362,7 +362,7 @@ final class Simulation {
         longestPause = Math.max(longestPause, time.nanos() - lastAcknowledged);
         lastAcknowledged = time.nanos();
       }
-      answeredInCalm += known && calm ? 1 : 0;
+      faultFreeReplies += known && faultFree ? 1 : 0;
       then.accept(known ? Outcome.KNOWN : Outcome.UNKNOWN);
     }
   }
@@ -377,10 +377,10 @@ final class Simulation {
    * in-sync nodes have lost their disks, because no group can recover from that. For example, the
    * leader may lose its disk just as it removes its last in-sync replica.
    */
-  boolean servesIfItCan() {
+  boolean recoversIfPossible() {
     Group group = voters.register.find("main");
     boolean can = group != null && nodes.stream().anyMatch(node -> group.has(node.name()));
-    return !can || answeredInCalm > 0;
+    return !can || faultFreeReplies > 0;
   }
 
   int operations() {
@@ -388,7 +388,7 @@ final class Simulation {
   }
 
   /** The event trace, one event per line. */
-  String story() {
-    return String.join("\n", notes);
+  String traceText() {
+    return String.join("\n", trace);
   }
 }

@@ -12,7 +12,7 @@ final class Situations {
 
   Situations(Simulation world) {
     this.world = world;
-    world.think(20);
+    world.setThinkTime(20);
   }
 
   /** Returns a node by its current role: 0 selects the leader, and 1 and 2 select the followers. */
@@ -25,9 +25,9 @@ final class Situations {
   }
 
   private Simulation recover() {
-    world.part(List.of());
+    world.partition(List.of());
     world.restartAll();
-    world.pass(3_000);
+    world.advance(3_000);
     return world;
   }
 
@@ -35,16 +35,16 @@ final class Situations {
    * Partitions the leader from the other nodes and the voters, but not from its clients. The leader
    * detects the partition as late as possible.
    */
-  Simulation cutLeadersOff() {
+  Simulation partitionLeaders() {
     world.begin();
     node(1).kill();
-    world.pass(2_000);
+    world.advance(2_000);
     for (int i = 0; i < 6; i++) {
-      world.part(List.of(world.leader()));
+      world.partition(List.of(world.leader()));
       world.nodes().forEach(SimulatedNode::breakConnections);
-      world.pass(1_200);
-      world.part(List.of());
-      world.pass(1_500);
+      world.advance(1_200);
+      world.partition(List.of());
+      world.advance(1_500);
     }
     return world;
   }
@@ -54,25 +54,25 @@ final class Situations {
    * kills that node too. The partition then heals, and the only surviving node becomes the leader.
    */
   Simulation loseLeadersInPairs() {
-    world.think(8);
+    world.setThinkTime(8);
     world.begin();
     for (int i = 0; i < 4; i++) {
       int first = world.leader();
       int last = (first + 1 + i % (NODES - 1)) % NODES;
-      world.part(List.of(last));
-      world.pass(150);
+      world.partition(List.of(last));
+      world.advance(150);
       world.nodes().get(first).kill();
-      world.pass(800);
+      world.advance(800);
       int second = world.leader();
       // Add a new client, because the existing ones are still waiting for replies from the killed
       // leader.
       world.addClient(second);
-      world.pass(100);
+      world.advance(100);
       if (second != first && second != last) {
         world.nodes().get(second).kill();
       }
-      world.part(List.of());
-      world.pass(2_500);
+      world.partition(List.of());
+      world.advance(2_500);
       recover();
     }
     return world;
@@ -87,13 +87,13 @@ final class Situations {
     for (int i = 0; i < 3; i++) {
       SimulatedNode late = node(1);
       late.kill();
-      world.pass(1_000);
+      world.advance(1_000);
       late.start();
       late.slowDisk(1_500 * SimulatedNode.MILLI, false);
-      world.pass(700);
+      world.advance(700);
       killAll();
       late.start();
-      world.pass(2_500);
+      world.advance(2_500);
       recover();
     }
     return world;
@@ -109,15 +109,15 @@ final class Situations {
     SimulatedNode late = node(1);
     node(2).kill();
     late.kill();
-    world.pass(2_000);
+    world.advance(2_000);
     leader.kill();
     late.start();
     late.slowDisk(3_000 * SimulatedNode.MILLI, false);
     leader.start();
-    world.pass(2_000);
+    world.advance(2_000);
     killAll();
     late.start();
-    world.pass(2_500);
+    world.advance(2_500);
     return recover();
   }
 
@@ -129,10 +129,10 @@ final class Situations {
     world.begin();
     SimulatedNode behind = node(1);
     behind.kill();
-    world.pass(2_000);
+    world.advance(2_000);
     behind.start();
     behind.takeOver();
-    world.pass(3_000);
+    world.advance(3_000);
     node(2).takeOver();
     return recover();
   }
@@ -146,9 +146,9 @@ final class Situations {
     SimulatedNode leader = node(0);
     killAll();
     leader.loseDisk();
-    leader.startAsStranger();
+    leader.startAsUnrelatedMaster();
     world.restartAll();
-    world.pass(2_000);
+    world.advance(2_000);
     leader.kill();
     return recover();
   }
@@ -161,11 +161,11 @@ final class Situations {
     world.begin();
     SimulatedNode restored = node(world.anyOf(NODES));
     SimulatedNode.Disk snapshot = restored.snapshot();
-    world.pass(6_000);
+    world.advance(6_000);
     killAll();
     restored.restore(snapshot);
     restored.start();
-    world.pass(2_500);
+    world.advance(2_500);
     recover().awaitLeader();
     return world.requireService();
   }
@@ -175,26 +175,26 @@ final class Situations {
    * the others. The voters cannot tell that this node lacks writes, because the commit offset that
    * they last recorded is older than the snapshot.
    */
-  Simulation restoreLastMoment() {
+  Simulation restoreRecentSnapshot() {
     startAloneOnRecentSnapshot();
-    world.pass(5_000);
+    world.advance(5_000);
     recover().awaitLeader();
     return world.requireService();
   }
 
   /**
-   * Like {@link #restoreLastMoment}, but the other nodes stay down longer. The restored node waits
+   * Like {@link #restoreRecentSnapshot}, but the other nodes stay down longer. The restored node waits
    * for them to report their offsets, times out, and may become the leader. When the others return,
    * they must keep their newer writes.
    */
-  Simulation restoreLastMomentAlone() {
+  Simulation restoreRecentSnapshotAlone() {
     SimulatedNode restored = startAloneOnRecentSnapshot();
     Group group = Objects.requireNonNull(world.voters.register.find("main"));
     List<SimulatedNode> intact =
         world.nodes().stream().filter(node -> node != restored && group.has(node.name())).toList();
     List<SimulatedNode.Disk> before = intact.stream().map(SimulatedNode::snapshot).toList();
-    world.silenceClients();
-    world.pass(25_000);
+    world.stopClients();
+    world.advance(25_000);
     recover();
     for (int i = 0; i < intact.size() && restored.leads(); i++) {
       world.require(intact.get(i).hasAllOf(before.get(i)), "an intact node keeps its writes");
@@ -212,11 +212,11 @@ final class Situations {
     SimulatedNode last = node(0);
     node(1).stop();
     node(2).stop();
-    world.pass(500);
+    world.advance(500);
     SimulatedNode.Disk snapshot = last.snapshot();
-    world.pass(20 + world.anyOf(200));
+    world.advance(20 + world.anyOf(200));
     last.stop();
-    world.pass(1_000);
+    world.advance(1_000);
     last.restore(snapshot);
     return recover();
   }
@@ -226,12 +226,12 @@ final class Situations {
     // Wait until at least two nodes are in sync. Below, we restore one node from a very recent
     // snapshot. The group can detect the missing writes only by comparing that node with another
     // in-sync node.
-    for (int i = 0; i < 100 && world.nodes().stream().filter(world::isMember).count() < 2; i++) {
-      world.pass(100);
+    for (int i = 0; i < 100 && world.nodes().stream().filter(world::isInSync).count() < 2; i++) {
+      world.advance(100);
     }
     SimulatedNode restored = node(world.anyOf(NODES));
     SimulatedNode.Disk snapshot = restored.snapshot();
-    world.pass(20 + world.anyOf(200));
+    world.advance(20 + world.anyOf(200));
     killAll();
     restored.restore(snapshot);
     restored.start();
@@ -246,7 +246,7 @@ final class Situations {
     clone.kill();
     clone.restore(leader.snapshot());
     clone.start();
-    world.pass(6_000);
+    world.advance(6_000);
     world.require(!clone.name().equals(leader.name()), "the clone has a name of its own");
     return world.requireService();
   }
@@ -256,11 +256,11 @@ final class Situations {
    * them to acknowledge writes.
    */
   Simulation loseFollowers() {
-    world.copiesWanted = 1;
+    world.minReplicasToWrite = 1;
     world.begin();
     node(1).kill();
     node(2).kill();
-    world.pass(2_000);
+    world.advance(2_000);
     return recover();
   }
 
@@ -268,15 +268,15 @@ final class Situations {
    * Partitions a leader whose {@code consensus-timeout} is much longer than that of its followers.
    */
   Simulation mixTimeouts() {
-    SimulatedNode patient = world.nodes().getFirst();
-    patient.timeoutMillis = 40 * Simulation.TIMEOUT_MILLIS;
+    SimulatedNode longTimeoutNode = world.nodes().getFirst();
+    longTimeoutNode.timeoutMillis = 40 * Simulation.TIMEOUT_MILLIS;
     world.onlyReadAt = 0;
     world.begin();
-    world.pass(2_000);
-    patient.takeOver();
-    world.pass(300);
-    world.part(List.of(0));
-    world.pass(4_000);
+    world.advance(2_000);
+    longTimeoutNode.takeOver();
+    world.advance(300);
+    world.partition(List.of(0));
+    world.advance(4_000);
     return recover();
   }
 
@@ -284,18 +284,18 @@ final class Situations {
   Simulation stallDisk(int afterLeader) {
     world.begin();
     node(afterLeader).slowDisk(60_000 * SimulatedNode.MILLI, false);
-    world.pass(6_000);
+    world.advance(6_000);
     return world.requireService();
   }
 
   /** A rolling restart on a healthy network must pause writes only briefly. */
-  Simulation restartInTurn() {
+  Simulation rollingRestart() {
     world.voters.isReliable = true;
     world.begin();
     for (SimulatedNode node : world.nodes()) {
       world.measurePauses();
       node.stop();
-      world.pass(1_000);
+      world.advance(1_000);
       world.require(world.longestPauseMillis() < 200, "writes pause for less than 200 ms");
       recover();
     }

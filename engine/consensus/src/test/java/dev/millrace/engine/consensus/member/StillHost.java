@@ -11,7 +11,7 @@ class StillHost implements PlainHost {
   long end;
   long durable;
   boolean hasKeys;
-  boolean isWhole = true;
+  boolean isComplete = true;
   boolean isDiskLost;
   long lastHeard;
   long silence = -1;
@@ -19,9 +19,9 @@ class StillHost implements PlainHost {
   boolean leads;
   Verdict verdict = Verdict.UNRELATED;
   final List<Follower> followers = new ArrayList<>();
-  final List<String> notes = new ArrayList<>();
+  final List<String> logLines = new ArrayList<>();
 
-  void pass(long millis) {
+  void advance(long millis) {
     nanos += TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
@@ -47,11 +47,11 @@ class StillHost implements PlainHost {
 
   @Override
   public boolean mayBePromoted() {
-    return isWhole;
+    return isComplete;
   }
 
   @Override
-  public boolean isDiskLost() {
+  public boolean isDiskFailing() {
     return isDiskLost;
   }
 
@@ -61,7 +61,7 @@ class StillHost implements PlainHost {
   }
 
   @Override
-  public void await() {
+  public void awaitLeader() {
     followed = "";
     leads = false;
     silence = -1;
@@ -78,7 +78,7 @@ class StillHost implements PlainHost {
   }
 
   @Override
-  public long silence() {
+  public long leaderIdleNanos() {
     return silence;
   }
 
@@ -88,7 +88,7 @@ class StillHost implements PlainHost {
   }
 
   @Override
-  public long askFollowers() {
+  public long requestAcks() {
     end++;
     return end;
   }
@@ -99,7 +99,7 @@ class StillHost implements PlainHost {
   }
 
   @Override
-  public void giveUpReplies() {}
+  public void failHeldReplies() {}
 
   @Override
   public void tickSoon() {}
@@ -120,7 +120,7 @@ class StillHost implements PlainHost {
   }
 
   @Override
-  public int copiesWanted() {
+  public int minReplicas() {
     return 0;
   }
 
@@ -136,15 +136,15 @@ class StillHost implements PlainHost {
 
   @Override
   public void warn(String text) {
-    notes.add(text);
+    logLines.add(text);
   }
 
   @Override
-  public void keep(NodeIdentity identity) {}
+  public void saveIdentity(NodeIdentity identity) {}
 
   @Override
-  public void note(String text) {
-    notes.add(text);
+  public void info(String text) {
+    logLines.add(text);
   }
 
   @Override
@@ -173,7 +173,7 @@ class StillHost implements PlainHost {
   }
 
   @Override
-  public void giveUpReads(String error) {
-    notes.add(error);
+  public void failReads(String error) {
+    logLines.add(error);
   }
 }

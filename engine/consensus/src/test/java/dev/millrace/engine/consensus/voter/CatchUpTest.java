@@ -40,9 +40,9 @@ class CatchUpTest {
   void aWipedVoterShouldVoteOnlyForTheLongestLog(@TempDir Path directory) throws IOException {
     CatchUp catchUp = new CatchUp(directory);
     VoterReport own = report(A, CANDIDATE, -1);
-    catchUp.consider(List.of(own, report(B, CANDIDATE, 3), VoterReport.of(C, UNREACHABLE)));
+    catchUp.updateElectable(List.of(own, report(B, CANDIDATE, 3), VoterReport.of(C, UNREACHABLE)));
     assertThat(List.of(A, B, C)).noneMatch(each -> catchUp.mayVoteFor(each.text()));
-    catchUp.consider(List.of(own, report(B, CANDIDATE, 3), report(C, CANDIDATE, 4)));
+    catchUp.updateElectable(List.of(own, report(B, CANDIDATE, 3), report(C, CANDIDATE, 4)));
     assertThat(List.of(A, B, C))
         .filteredOn(each -> catchUp.mayVoteFor(each.text()))
         .containsExactly(C);
@@ -59,10 +59,10 @@ class CatchUpTest {
       throws IOException {
     CatchUp catchUp = new CatchUp(directory);
 
-    assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 8), report(B, LEADER, 9))).isFalse();
-    assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isTrue();
+    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 8), report(B, LEADER, 9))).isFalse();
+    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isTrue();
     catchUp.begin();
-    assertThat(catchUp.hasWhatItLost(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isFalse();
+    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isFalse();
   }
 
   @Test

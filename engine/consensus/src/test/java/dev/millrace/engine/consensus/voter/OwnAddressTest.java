@@ -40,12 +40,12 @@ class OwnAddressTest {
     ReplicaOf self = new ReplicaOf("127.0.0.2", 7);
     List<ReplicaOf> voters =
         List.of(new ReplicaOf("stopped", 7), new ReplicaOf("127.0.0.1", 7), self);
-    assertThat(boundTo("127.0.0.2").among(voters, List.of(0, 7))).isEqualTo(self);
+    assertThat(boundTo("127.0.0.2").findIn(voters, List.of(0, 7))).isEqualTo(self);
   }
 
   @Test
   void shouldListUnresolvedHostNamesInTheError() {
-    assertThatThrownBy(() -> boundTo("*").among(List.of(new ReplicaOf("stopped", 7)), List.of(7)))
+    assertThatThrownBy(() -> boundTo("*").findIn(List.of(new ReplicaOf("stopped", 7)), List.of(7)))
         .hasMessageContaining("do not resolve: [stopped]");
   }
 }

@@ -37,7 +37,7 @@ class RaftPortGuardTest {
   }
 
   private static Status.Code append(RaftPortGuard from, RaftPortGuard to) {
-    return to.check(APPEND, from.signed(new Metadata()), HERE).getCode();
+    return to.check(APPEND, from.withCredentials(new Metadata()), HERE).getCode();
   }
 
   @Test

@@ -30,23 +30,23 @@ final class FieldExpiry {
   static final int STATE_BYTES = ItemTable.STATE_BYTES + 32;
 
   private static final int NEXT = ItemTable.STATE_BYTES;
-  private static final int PASSED = NEXT + 8;
+  private static final int SCAN_MIN = NEXT + 8;
   private static final int CURSOR = NEXT + 16;
   private static final int COUNT = NEXT + 24;
   private static final int ITEMS_PER_BUCKET = 4;
 
   private final Keyspace keyspace;
   private final ItemTable table;
-  private final EntryVisitor countShown = this::countShown;
+  private final EntryVisitor countLive = this::countLive;
   private final EntryVisitor examine = this::examine;
   private FieldExpiredListener listener =
       (database, keyAddress, keyLength, fieldAddress, fieldLength) -> {};
 
-  private long shown;
+  private long live;
 
   // The hash that active expiry is scanning.
   private long visitedEntry;
-  private long[] past = new long[16];
+  private long[] expiredItems = new long[16];
   private int expired;
 
   FieldExpiry(Keyspace keyspace, ItemTable table) {
@@ -64,9 +64,9 @@ final class FieldExpiry {
   }
 
   /** Whether the field has expired and must be treated as absent. */
-  boolean isPast(long item) {
+  boolean isExpired(long item) {
     long at = FieldItem.expireAt(item);
-    return at != FieldItem.NO_EXPIRY && keyspace.isPastMoment(at);
+    return at != FieldItem.NO_EXPIRY && keyspace.hasPassed(at);
   }
 
   /** Whether expired fields are deleted on access, as on a master. */
@@ -76,7 +76,7 @@ final class FieldExpiry {
 
   /** Whether a hash may have fields past their expiry. */
   boolean isDue(long entry) {
-    return Entry.hasExpiringFields(entry) && keyspace.isPastMoment(next(entry));
+    return Entry.hasExpiringFields(entry) && keyspace.hasPassed(next(entry));
   }
 
   /** Initializes the expiry state before a hash gets its first field TTL. */
@@ -91,7 +91,7 @@ final class FieldExpiry {
    * hash table.
    */
   static void restart(long entry) {
-    put(entry, PASSED, Long.MAX_VALUE);
+    put(entry, SCAN_MIN, Long.MAX_VALUE);
     put(entry, CURSOR, 0);
   }
 
@@ -110,30 +110,30 @@ final class FieldExpiry {
   }
 
   /**
-   * Records a field's new expiry time. {@code more} is 1 if the field had no expiry before,
+   * Records a field's new expiry time. {@code added} is 1 if the field had no expiry before,
    * otherwise 0.
    */
-  static void set(long entry, long at, int more) {
+  static void set(long entry, long at, int added) {
     put(entry, NEXT, Math.min(at, next(entry)));
-    long passed = Memory.getLong(Entry.inlineAddress(entry) + PASSED);
-    put(entry, PASSED, Math.min(at, passed));
-    put(entry, COUNT, count(entry) + more);
+    long scanMin = Memory.getLong(Entry.inlineAddress(entry) + SCAN_MIN);
+    put(entry, SCAN_MIN, Math.min(at, scanMin));
+    put(entry, COUNT, count(entry) + added);
   }
 
   /** Records that a field with a TTL was deleted or made persistent. */
-  static void gone(long entry) {
+  static void ttlRemoved(long entry) {
     put(entry, COUNT, count(entry) - 1);
   }
 
   /** Counts the unexpired fields. Call {@link ItemTable#open} first. */
-  long shownLength() {
-    shown = 0;
-    table.dict.forEach(countShown);
-    return shown;
+  long liveLength() {
+    live = 0;
+    table.dict.forEach(countLive);
+    return live;
   }
 
-  private void countShown(long item) {
-    shown += isPast(item) ? 0 : 1;
+  private void countLive(long item) {
+    live += isExpired(item) ? 0 : 1;
   }
 
   /**
@@ -142,7 +142,7 @@ final class FieldExpiry {
    *
    * @return whether the field was deleted
    */
-  boolean deleteMet(Database database, long entry, long item, long fieldAddress) {
+  boolean deleteOnAccess(Database database, long entry, long item, long fieldAddress) {
     if (!deletes()) {
       return false;
     }
@@ -153,7 +153,7 @@ final class FieldExpiry {
 
   private void remove(long entry, long item) {
     table.removeItem(item, FieldItem.KEYS.hash(item));
-    gone(entry);
+    ttlRemoved(entry);
   }
 
   private void report(Database database, long entry, long fieldAddress, int fieldLength) {
@@ -178,8 +178,8 @@ final class FieldExpiry {
     } while (cursor != 0 && --buckets > 0);
     put(entry, CURSOR, cursor);
     if (cursor == 0) {
-      put(entry, NEXT, Memory.getLong(Entry.inlineAddress(entry) + PASSED));
-      put(entry, PASSED, Long.MAX_VALUE);
+      put(entry, NEXT, Memory.getLong(Entry.inlineAddress(entry) + SCAN_MIN));
+      put(entry, SCAN_MIN, Long.MAX_VALUE);
     }
     if (expired > 0) {
       deleteExpired(database, entry);
@@ -192,7 +192,7 @@ final class FieldExpiry {
   private void deleteExpired(Database database, long entry) {
     listener.sweepBegins();
     for (int i = 0; i < expired; i++) {
-      report(database, entry, FieldItem.fieldAddress(past[i]), FieldItem.fieldLength(past[i]));
+      report(database, entry, FieldItem.fieldAddress(expiredItems[i]), FieldItem.fieldLength(expiredItems[i]));
     }
     listener.sweepEnds(
         database,
@@ -200,7 +200,7 @@ final class FieldExpiry {
         Entry.keyLength(entry),
         expired == ItemTable.size(entry));
     for (int i = 0; i < expired; i++) {
-      remove(entry, past[i]);
+      remove(entry, expiredItems[i]);
     }
   }
 
@@ -209,12 +209,12 @@ final class FieldExpiry {
     if (at == FieldItem.NO_EXPIRY) {
       return;
     }
-    if (keyspace.isPastMoment(at)) {
-      past = expired < past.length ? past : Arrays.copyOf(past, 2 * expired);
-      past[expired++] = item;
+    if (keyspace.hasPassed(at)) {
+      expiredItems = expired < expiredItems.length ? expiredItems : Arrays.copyOf(expiredItems, 2 * expired);
+      expiredItems[expired++] = item;
     } else {
-      long passed = Memory.getLong(Entry.inlineAddress(visitedEntry) + PASSED);
-      put(visitedEntry, PASSED, Math.min(at, passed));
+      long scanMin = Memory.getLong(Entry.inlineAddress(visitedEntry) + SCAN_MIN);
+      put(visitedEntry, SCAN_MIN, Math.min(at, scanMin));
     }
   }
 }

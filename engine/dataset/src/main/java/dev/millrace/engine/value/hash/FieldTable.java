@@ -55,7 +55,7 @@ final class FieldTable {
     }
     table.store(entry);
     if (before != expireAt) {
-      FieldExpiry.gone(entry);
+      FieldExpiry.ttlRemoved(entry);
     }
     return dropUnusedExpiryState(database, entry, hash);
   }
@@ -67,10 +67,10 @@ final class FieldTable {
   private long findOrExpire(
       Database database, long entry, long fieldAddress, int fieldLength, long fieldHash) {
     long item = table.dict.find(fieldAddress, fieldLength, fieldHash);
-    if (item == 0 || !expiry.isPast(item)) {
+    if (item == 0 || !expiry.isExpired(item)) {
       return item;
     }
-    if (expiry.deleteMet(database, entry, item, fieldAddress)) {
+    if (expiry.deleteOnAccess(database, entry, item, fieldAddress)) {
       table.store(entry);
       return 0;
     }
@@ -98,7 +98,7 @@ final class FieldTable {
       table.removeItem(item, fieldHash);
       table.store(entry);
       if (expires) {
-        FieldExpiry.gone(entry);
+        FieldExpiry.ttlRemoved(entry);
       }
     }
     return dropUnusedExpiryState(database, entry, hash);
@@ -128,10 +128,10 @@ final class FieldTable {
       return current;
     }
     if (before != atMillis) {
-      table.replace(item, twin(item, atMillis), fieldHash);
+      table.replace(item, copyItem(item, atMillis), fieldHash);
       table.store(current);
       if (atMillis == FieldItem.NO_EXPIRY) {
-        FieldExpiry.gone(current);
+        FieldExpiry.ttlRemoved(current);
       } else {
         FieldExpiry.set(current, atMillis, 1);
       }
@@ -140,7 +140,7 @@ final class FieldTable {
   }
 
   /** Copies a field-value item, giving the copy this expiry time. */
-  private long twin(long item, long expireAt) {
+  private long copyItem(long item, long expireAt) {
     return FieldItem.create(
         memory,
         FieldItem.fieldAddress(item),
@@ -183,8 +183,8 @@ final class FieldTable {
     copy.create(ItemTable.size(from));
     table.open(from);
     table.dict.forEach(item -> {
-      long twin = twin(item, FieldItem.expireAt(item));
-      copy.insert(twin, FieldItem.KEYS.hash(twin));
+      long itemCopy = copyItem(item, FieldItem.expireAt(item));
+      copy.insert(itemCopy, FieldItem.KEYS.hash(itemCopy));
     });
     copy.store(to);
     if (Entry.hasExpiringFields(to)) {

@@ -66,7 +66,7 @@ final class HashLoading implements AutoCloseable {
     }
     entry = type.set(database, entry, hash, field.address(), field.length(), address, (int) bytes);
     if (!type.changed()) {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
   }
 
@@ -76,14 +76,14 @@ final class HashLoading implements AutoCloseable {
       return;
     }
     if (at < 0) {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
     entry = type.expire(database, entry, hash, field.address(), field.length(), at);
   }
 
   private static void requireLength(long bytes) throws ValueFormatException {
     if (bytes > Integer.MAX_VALUE) {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
   }
 

@@ -39,10 +39,10 @@ final class HashRdb {
   private static final int LISTPACK_WITH_EXPIRIES_EARLY = 23;
 
   /**
-   * Valkey's RDB type 22, offset by {@code RdbFormat.TYPE_OF_VALKEY} to distinguish it from Redis's
+   * Valkey's RDB type 22, offset by {@code RdbFormat.VALKEY_TYPE_OFFSET} to distinguish it from Redis's
    * type 22.
    */
-  private static final int WITH_EXPIRIES_OF_VALKEY = 0x100 + 22;
+  private static final int VALKEY_WITH_EXPIRIES = 0x100 + 22;
 
   private final HashType type;
   private final SlabAllocator memory;
@@ -59,7 +59,7 @@ final class HashRdb {
   static boolean reads(int rdbType) {
     return switch (rdbType) {
       case PLAIN, ZIPMAP, ZIPLIST, LISTPACK, WITH_EXPIRIES, LISTPACK_WITH_EXPIRIES -> true;
-      case WITH_EXPIRIES_EARLY, LISTPACK_WITH_EXPIRIES_EARLY, WITH_EXPIRIES_OF_VALKEY -> true;
+      case WITH_EXPIRIES_EARLY, LISTPACK_WITH_EXPIRIES_EARLY, VALKEY_WITH_EXPIRIES -> true;
       default -> HashTemplateRdb.reads(rdbType);
     };
   }
@@ -134,7 +134,7 @@ final class HashRdb {
       throws IOException {
     if (rdbType == LISTPACK) {
       from.string();
-      requireSound(from);
+      requireValid(from);
       long lp = from.address();
       return Listpack.count(lp) == 0
           ? 0
@@ -150,7 +150,7 @@ final class HashRdb {
         // The EARLY type, from the Redis 7.4 release candidates, stores absolute times.
         case WITH_EXPIRIES -> withExpiries(from, from.eightBytes() - 1, loading);
         case WITH_EXPIRIES_EARLY -> withExpiries(from, 0, loading);
-        case WITH_EXPIRIES_OF_VALKEY -> withExpiriesOfValkey(from, loading);
+        case VALKEY_WITH_EXPIRIES -> valkeyWithExpiries(from, loading);
         case LISTPACK_WITH_EXPIRIES -> {
           from.eightBytes();
           listpackWithExpiries(from, loading);
@@ -162,16 +162,16 @@ final class HashRdb {
     }
   }
 
-  private void requireSound(ValueSource from) throws ValueFormatException {
-    if (!ListpackValidation.isSound(from.address(), from.bytes())
+  private void requireValid(ValueSource from) throws ValueFormatException {
+    if (!ListpackValidation.isValid(from.address(), from.bytes())
         || Listpack.count(from.address()) % 2 != 0
-        || (from.isUntrusted() && hasFieldTwice(from.address()))) {
-      throw damaged();
+        || (from.isUntrusted() && hasDuplicateField(from.address()))) {
+      throw corrupt();
     }
   }
 
   /** Looks for a duplicate field, using a temporary hash table of positions in the listpack. */
-  private boolean hasFieldTwice(long lp) {
+  private boolean hasDuplicateField(long lp) {
     long slots = 2 * Long.highestOneBit(Listpack.count(lp) + 1L);
     long positions = memory.allocate(slots * Integer.BYTES + Decimal.MAX_LENGTH);
     long digits = positions + slots * Integer.BYTES;
@@ -222,7 +222,7 @@ final class HashRdb {
     }
   }
 
-  private static void withExpiriesOfValkey(ValueSource from, HashLoading loading)
+  private static void valkeyWithExpiries(ValueSource from, HashLoading loading)
       throws IOException {
     for (long left = from.length(); left > 0; left--) {
       from.string();
@@ -237,8 +237,8 @@ final class HashRdb {
   private void listpackWithExpiries(ValueSource from, HashLoading loading) throws IOException {
     from.string();
     long lp = from.address();
-    if (!ListpackValidation.isSound(lp, from.bytes()) || Listpack.count(lp) % 3 != 0) {
-      throw damaged();
+    if (!ListpackValidation.isValid(lp, from.bytes()) || Listpack.count(lp) % 3 != 0) {
+      throw corrupt();
     }
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
       Listpack.read(lp, pos, element);
@@ -249,7 +249,7 @@ final class HashRdb {
       pos = Listpack.next(lp, pos);
       Listpack.read(lp, pos, element);
       if (!element.isInteger()) {
-        throw damaged();
+        throw corrupt();
       }
       loading.expire(element.integer() == 0 ? FieldItem.NO_EXPIRY : element.integer());
     }
@@ -278,11 +278,11 @@ final class HashRdb {
       isField = !isField;
     }
     if (!isField) {
-      throw damaged();
+      throw corrupt();
     }
   }
 
-  static ValueFormatException damaged() {
+  static ValueFormatException corrupt() {
     return new ValueFormatException("a corrupt hash");
   }
 }

@@ -28,28 +28,28 @@ import org.jspecify.annotations.Nullable;
 final class HashTemplateRdb {
   private static final int PACKED = 29;
   private static final int PACKED_BY_ID = 30;
-  private static final int APART = 31;
-  private static final int APART_BY_ID = 32;
+  private static final int SEPARATE = 31;
+  private static final int SEPARATE_BY_ID = 32;
 
   private static final int NAMES_PACKED = 0;
-  private static final int NAMES_APART = 1;
+  private static final int NAMES_SEPARATE = 1;
 
   private final Element element = new Element();
 
   static boolean reads(int rdbType) {
-    return rdbType >= PACKED && rdbType <= APART_BY_ID;
+    return rdbType >= PACKED && rdbType <= SEPARATE_BY_ID;
   }
 
   void load(int rdbType, ValueSource from, HashLoading loading) throws IOException {
     switch (rdbType) {
       case PACKED -> packed(names(from), from, loading);
       case PACKED_BY_ID -> packed(null, from, loading);
-      case APART -> apart(names(from), from, loading);
-      default -> apart(from.template(from.length()), from, loading);
+      case SEPARATE -> separate(names(from), from, loading);
+      default -> separate(from.template(from.length()), from, loading);
     }
   }
 
-  private static void apart(byte[][] names, ValueSource from, HashLoading loading)
+  private static void separate(byte[][] names, ValueSource from, HashLoading loading)
       throws IOException {
     for (byte[] name : names) {
       loading.field(name);
@@ -58,22 +58,22 @@ final class HashTemplateRdb {
     }
   }
 
-  private void packed(byte @Nullable [][] told, ValueSource from, HashLoading loading)
+  private void packed(byte @Nullable [][] inlineNames, ValueSource from, HashLoading loading)
       throws IOException {
     from.string();
     long lp = from.address();
-    requireSound(from);
+    requireValid(from);
     int pos = Listpack.first(lp);
     if (pos == 0) {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
     Listpack.read(lp, pos, element);
     if (!element.isInteger()) {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
-    byte[][] names = told == null ? from.template(element.integer()) : told;
+    byte[][] names = inlineNames == null ? from.template(element.integer()) : inlineNames;
     if (Listpack.count(lp) != names.length + 1) {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
     for (byte[] name : names) {
       pos = Listpack.next(lp, pos);
@@ -88,26 +88,26 @@ final class HashTemplateRdb {
     long form = from.length();
     if (form == NAMES_PACKED) {
       from.string();
-      requireSound(from);
+      requireValid(from);
       long lp = from.address();
       for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
         Listpack.read(lp, pos, element);
         names.add(element.bytes());
       }
-    } else if (form == NAMES_APART) {
+    } else if (form == NAMES_SEPARATE) {
       for (long left = from.length(); left > 0; left--) {
         from.string();
         names.add(Memory.bytes(from.address(), (int) from.bytes()));
       }
     } else {
-      throw HashRdb.damaged();
+      throw HashRdb.corrupt();
     }
     return names.toArray(byte[][]::new);
   }
 
-  private static void requireSound(ValueSource from) throws ValueFormatException {
-    if (!ListpackValidation.isSound(from.address(), from.bytes())) {
-      throw HashRdb.damaged();
+  private static void requireValid(ValueSource from) throws ValueFormatException {
+    if (!ListpackValidation.isValid(from.address(), from.bytes())) {
+      throw HashRdb.corrupt();
     }
   }
 }

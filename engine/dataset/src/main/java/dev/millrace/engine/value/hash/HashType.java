@@ -89,12 +89,12 @@ public final class HashType extends PackedOrTable {
   }
 
   /** The number of unexpired fields, which {@link #forEach} visits. */
-  public long shownLength(long entry) {
+  public long liveLength(long entry) {
     if (!expiry.isDue(entry)) {
       return length(entry);
     }
     table.open(entry);
-    return expiry.shownLength();
+    return expiry.liveLength();
   }
 
   /**
@@ -107,7 +107,7 @@ public final class HashType extends PackedOrTable {
     if (isTable(entry)) {
       table.open(entry);
       long item = table.find(fieldAddress, fieldLength);
-      if (item == 0 || expiry.isPast(item)) {
+      if (item == 0 || expiry.isExpired(item)) {
         return false;
       }
       value.string(FieldItem.valueAddress(item), FieldItem.valueLength(item));
@@ -160,7 +160,7 @@ public final class HashType extends PackedOrTable {
   }
 
   private void visitItem(long item) {
-    if (!expiry.isPast(item)) {
+    if (!expiry.isExpired(item)) {
       readItem(item, currentField, currentValue);
       visitor.visit(currentField, currentValue);
     }
@@ -203,16 +203,16 @@ public final class HashType extends PackedOrTable {
     table.open(entry);
     for (int tries = 0; tries < RANDOM_TRIES; tries++) {
       long item = table.randomItem(random);
-      if (!expiry.isPast(item)) {
+      if (!expiry.isExpired(item)) {
         readItem(item, field, value);
         return true;
       }
     }
-    long[] left = {expiry.shownLength()};
+    long[] left = {expiry.liveLength()};
     long wanted = left[0] == 0 ? 0 : random.nextLong(left[0]);
     boolean found = left[0] > 0;
     table.dict.forEach(item -> {
-      if (!expiry.isPast(item) && --left[0] == wanted) {
+      if (!expiry.isExpired(item) && --left[0] == wanted) {
         readItem(item, field, value);
       }
     });
@@ -222,7 +222,7 @@ public final class HashType extends PackedOrTable {
   /** Visits {@code count} distinct random fields, or all fields if there are fewer. */
   public void sample(long entry, long count, FieldVisitor to) {
     boolean due = expiry.isDue(entry);
-    long[] left = {shownLength(entry), count};
+    long[] left = {liveLength(entry), count};
     if (count >= left[0]) {
       forEach(entry, to);
     } else if (isTable(entry) && !due) {
@@ -233,7 +233,7 @@ public final class HashType extends PackedOrTable {
       forEach(
           entry,
           (field, value) -> {
-            if (Sample.takesNext(left, random)) {
+            if (Sample.selectsNext(left, random)) {
               to.visit(field, value);
             }
           });
@@ -260,19 +260,19 @@ public final class HashType extends PackedOrTable {
    * Converts the hash to a table up front if the pending writes would exceed the listpack limits.
    *
    * @param longest length of the longest new field or value
-   * @param together total length of the new fields and values
+   * @param totalBytes total length of the new fields and values
    * @return the entry
    */
-  public long prepare(Database database, long entry, long hash, long longest, long together) {
-    if (!isTable(entry) && !fits(entry, longest, together)) {
+  public long prepare(Database database, long entry, long hash, long longest, long totalBytes) {
+    if (!isTable(entry) && !fits(entry, longest, totalBytes)) {
       return convert(database, entry, hash);
     }
     return entry;
   }
 
-  private boolean fits(long entry, long longest, long together) {
+  private boolean fits(long entry, long longest, long totalBytes) {
     return longest <= settings.hashMaxListpackValue()
-        && Listpack.bytes(Packed.address(entry)) + together <= Packed.LISTPACK_BYTES_MAX;
+        && Listpack.bytes(Packed.address(entry)) + totalBytes <= Packed.LISTPACK_BYTES_MAX;
   }
 
   /**
@@ -401,7 +401,7 @@ public final class HashType extends PackedOrTable {
    *
    * @return the entry, or 0 if the key was deleted
    */
-  public long deleteIfPast(
+  public long deleteIfExpired(
       Database database, long entry, long hash, long fieldAddress, int fieldLength) {
     if (!expiry.isDue(entry) || !expiry.deletes() || contains(entry, fieldAddress, fieldLength)) {
       return entry;
@@ -436,7 +436,7 @@ public final class HashType extends PackedOrTable {
     }
     table.open(entry);
     long item = table.find(fieldAddress, fieldLength);
-    return item == 0 || expiry.isPast(item) ? NO_FIELD : FieldItem.expireAt(item);
+    return item == 0 || expiry.isExpired(item) ? NO_FIELD : FieldItem.expireAt(item);
   }
 
   /**
@@ -468,7 +468,7 @@ public final class HashType extends PackedOrTable {
       long item = FieldItem.create(memory, currentField, currentValue, FieldItem.NO_EXPIRY);
       table.insert(item, FieldItem.KEYS.hash(item));
     }
-    long converted = packed.giveWay(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
+    long converted = packed.releaseForTable(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
     table.store(converted);
     return converted;
   }
@@ -509,8 +509,8 @@ public final class HashType extends PackedOrTable {
     if (!isTable(entry)) {
       return "listpack";
     }
-    boolean later = Entry.hasExpiringFields(entry) && !settings.usesRedis70Names();
-    return later && isWithinListpackLimits(entry) ? "listpackex" : "hashtable";
+    boolean mayBeListpackEx = Entry.hasExpiringFields(entry) && !settings.usesRedis70Names();
+    return mayBeListpackEx && isWithinListpackLimits(entry) ? "listpackex" : "hashtable";
   }
 
   /**

@@ -157,7 +157,7 @@ final class ListLoader {
 
   /** Appends a listpack as one node if it is within the limits, otherwise element by element. */
   private void listpack(long listpack, long bytes) throws ValueFormatException {
-    if (!ListpackValidation.isSound(listpack, bytes)) {
+    if (!ListpackValidation.isValid(listpack, bytes)) {
       throw new ValueFormatException("a list's listpack is corrupt");
     }
     int count = Listpack.count(listpack);

@@ -44,7 +44,7 @@ public final class ListType implements StoredType, ValueLoader {
   static final int INLINE_BYTES_MAX = 1024;
 
   /** Removing more nodes than this uses lazy freeing. */
-  private static final int NODES_FREED_AT_ONCE = 64;
+  private static final int LAZY_FREE_NODES = 64;
 
   private static final int MEASURED_NODES_MAX = 256;
 
@@ -116,9 +116,9 @@ public final class ListType implements StoredType, ValueLoader {
       boolean first,
       long address,
       int length) {
-    useLimits();
+    applyLimits();
     int needed = Listpack.encodedBytes(address, length);
-    long to = forPush(database, keyAddress, keyLength, hash, entry, needed);
+    long to = preparePush(database, keyAddress, keyLength, hash, entry, needed);
     if (isPacked(to)) {
       long lp = Entry.inlineAddress(to);
       Listpack.insert(lp, endPosition(lp, first), address, length);
@@ -152,9 +152,9 @@ public final class ListType implements StoredType, ValueLoader {
       long entry,
       boolean first,
       long number) {
-    useLimits();
+    applyLimits();
     int needed = Listpack.encodedBytes(number);
-    long to = forPush(database, keyAddress, keyLength, hash, entry, needed);
+    long to = preparePush(database, keyAddress, keyLength, hash, entry, needed);
     if (isPacked(to)) {
       long lp = Entry.inlineAddress(to);
       Listpack.insert(lp, endPosition(lp, first), number);
@@ -166,14 +166,14 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /** Prepares a push by growing the inline listpack or loading the quicklist; returns the entry. */
-  private long forPush(
+  private long preparePush(
       Database database, long keyAddress, int keyLength, long hash, long entry, int needed) {
     if (entry == 0) {
       return create(database, keyAddress, keyLength, hash, needed);
     }
     return isPacked(entry)
         ? growPacked(database, entry, hash, needed, 1)
-        : use(database, entry, hash);
+        : openForWrite(database, entry, hash);
   }
 
   private long create(
@@ -223,13 +223,13 @@ public final class ListType implements StoredType, ValueLoader {
    * Database#aboutToChange} must come first, because it may make a running snapshot start saving
    * this list. {@link Quicklist#load} notices only a save that has already started.
    */
-  private long use(Database database, long entry, long hash) {
+  private long openForWrite(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     list.load(Entry.inlineAddress(entry));
     return entry;
   }
 
-  private void useLimits() {
+  private void applyLimits() {
     list.limits(settings.listMaxListpackSize());
   }
 
@@ -249,7 +249,7 @@ public final class ListType implements StoredType, ValueLoader {
     if (!cursor.isOnElement()) {
       return 0;
     }
-    useLimits();
+    applyLimits();
     long to = entry;
     if (isPacked(entry)) {
       long lp = Entry.inlineAddress(entry);
@@ -257,14 +257,14 @@ public final class ListType implements StoredType, ValueLoader {
       to = growPacked(database, entry, hash, Math.max(0, growth), 0);
       if (isPacked(to)) {
         Listpack.replace(Entry.inlineAddress(to), cursor.position(), address, length);
-        return fit(database, to, hash);
+        return shrinkToFit(database, to, hash);
       }
       cursor.movedInto(list);
     } else {
-      use(database, entry, hash);
+      openForWrite(database, entry, hash);
     }
     list.replace(cursor, address, length);
-    return settle(database, to, hash);
+    return writeBack(database, to, hash);
   }
 
   /**
@@ -288,7 +288,7 @@ public final class ListType implements StoredType, ValueLoader {
     if (!cursor.isOnElement()) {
       return 0;
     }
-    useLimits();
+    applyLimits();
     long to = entry;
     if (isPacked(entry)) {
       to = growPacked(database, entry, hash, Listpack.encodedBytes(address, length), 1);
@@ -301,7 +301,7 @@ public final class ListType implements StoredType, ValueLoader {
       }
       cursor.movedInto(list);
     } else {
-      use(database, entry, hash);
+      openForWrite(database, entry, hash);
     }
     list.insert(cursor, before, address, length);
     list.store(Entry.inlineAddress(to));
@@ -323,18 +323,18 @@ public final class ListType implements StoredType, ValueLoader {
       Database database, long entry, long hash, long count, long address, int length) {
     boolean forward = count >= 0;
     // Long.MIN_VALUE cannot be negated; treat it as unlimited, since no list is that long.
-    long most = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
+    long limit = count == 0 || count == Long.MIN_VALUE ? Long.MAX_VALUE : Math.abs(count);
     removed = 0;
-    useLimits();
+    applyLimits();
     seek(entry, forward ? 0 : -1, cursor);
     long lp = isPacked(entry) ? Entry.inlineAddress(entry) : 0;
-    while (cursor.isOnElement() && removed < most) {
+    while (cursor.isOnElement() && removed < limit) {
       if (!isAt(cursor, address, length)) {
         cursor.move(forward);
         continue;
       }
       if (removed == 0 && lp == 0) {
-        use(database, entry, hash);
+        openForWrite(database, entry, hash);
       } else if (removed == 0) {
         database.aboutToChange(hash);
       }
@@ -348,7 +348,7 @@ public final class ListType implements StoredType, ValueLoader {
     if (removed == 0) {
       return entry;
     }
-    return lp == 0 ? settle(database, entry, hash) : fit(database, entry, hash);
+    return lp == 0 ? writeBack(database, entry, hash) : shrinkToFit(database, entry, hash);
   }
 
   /** How many elements {@link #removeEqual} removed. */
@@ -371,16 +371,16 @@ public final class ListType implements StoredType, ValueLoader {
       database.delete(entry, hash);
       return 0;
     }
-    useLimits();
+    applyLimits();
     if (isPacked(entry)) {
       database.aboutToChange(hash);
       long lp = Entry.inlineAddress(entry);
       Listpack.remove(lp, Listpack.seek(lp, start), (int) count);
-      return fit(database, entry, hash);
+      return shrinkToFit(database, entry, hash);
     }
-    use(database, entry, hash);
+    openForWrite(database, entry, hash);
     list.removeRange(start, count);
-    return settle(database, entry, hash);
+    return writeBack(database, entry, hash);
   }
 
   /** Pops an element and pushes it onto the same list; returns the entry. */
@@ -407,7 +407,7 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /** Shrinks the entry to fit its listpack, or deletes the key if the list is empty. */
-  private static long fit(Database database, long entry, long hash) {
+  private static long shrinkToFit(Database database, long entry, long hash) {
     long lp = Entry.inlineAddress(entry);
     if (Listpack.first(lp) == 0) {
       database.delete(entry, hash);
@@ -420,7 +420,7 @@ public final class ListType implements StoredType, ValueLoader {
    * Writes the modified quicklist back to its entry. An empty list is deleted, and a small one
    * becomes an inline listpack.
    */
-  private long settle(Database database, long entry, long hash) {
+  private long writeBack(Database database, long entry, long hash) {
     if (list.hasDetached()) {
       release(database);
     }
@@ -442,7 +442,7 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   private void release(Database database) {
-    if (list.detachedNodes() <= NODES_FREED_AT_ONCE) {
+    if (list.detachedNodes() <= LAZY_FREE_NODES) {
       list.freeDetached();
       return;
     }

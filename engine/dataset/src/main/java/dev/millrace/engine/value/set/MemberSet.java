@@ -33,7 +33,7 @@ public final class MemberSet implements AutoCloseable {
   }
 
   /** Presizes the table for the expected number of members, to avoid repeated resizing. */
-  public void expect(long members) {
+  public void presize(long members) {
     table.dict.reserve(members);
   }
 
@@ -80,9 +80,9 @@ public final class MemberSet implements AutoCloseable {
     visitor.visit(visited);
   }
 
-  /** Whether the set has only ever held integers, and never more than {@code atMost} at a time. */
-  boolean wasNumbersOnly(long atMost) {
-    return numbersOnly && largest <= atMost;
+  /** Whether the set has only ever held integers, and never more than {@code maxSize} at a time. */
+  boolean wasNumbersOnly(long maxSize) {
+    return numbersOnly && largest <= maxSize;
   }
 
   /** Length of the longest member ever added. */
@@ -94,7 +94,7 @@ public final class MemberSet implements AutoCloseable {
    * Call after a keyspace entry has taken ownership of this set's table. Replaces the table with an
    * empty one, so that {@link #close} does not free the entry's data.
    */
-  void handedOver() {
+  void detachTable() {
     table.create(0);
   }
 

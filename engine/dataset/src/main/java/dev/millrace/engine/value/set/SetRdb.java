@@ -82,7 +82,7 @@ final class SetRdb {
         case PLAIN -> plain(from, loading);
         case INTSET -> {
           from.string();
-          if (!Intset.isSound(from.address(), from.bytes())) {
+          if (!Intset.isValid(from.address(), from.bytes())) {
             throw corrupt();
           }
           return Intset.count(from.address()) == 0
@@ -112,7 +112,7 @@ final class SetRdb {
   private void listpack(ValueSource from, Loading loading) throws IOException {
     from.string();
     long lp = from.address();
-    if (!ListpackValidation.isSound(lp, from.bytes())) {
+    if (!ListpackValidation.isValid(lp, from.bytes())) {
       throw corrupt();
     }
     int count = Listpack.count(lp);
@@ -143,19 +143,19 @@ final class SetRdb {
       this.expireAt = expireAt;
     }
 
-    void add(Element member, long promised) throws ValueFormatException {
+    void add(Element member, long declaredCount) throws ValueFormatException {
       if (member.isInteger()) {
-        add(type.numberText(member.integer()), member.length(), promised);
+        add(type.numberText(member.integer()), member.length(), declaredCount);
       } else {
-        add(member.address(), member.length(), promised);
+        add(member.address(), member.length(), declaredCount);
       }
     }
 
-    void add(long address, int length, long promised) throws ValueFormatException {
+    void add(long address, int length, long declaredCount) throws ValueFormatException {
       if (entry == 0) {
         // Start with an intset only if the first member is an integer, and the member count in the
         // RDB is within the intset limit.
-        boolean numbers = promised <= type.numbersMax() && Decimal.isLong(address, length);
+        boolean numbers = declaredCount <= type.intsetMax() && Decimal.isLong(address, length);
         entry = type.create(database, keyAddress, keyLength, hash, numbers, expireAt);
       }
       entry = type.add(database, entry, hash, address, length);

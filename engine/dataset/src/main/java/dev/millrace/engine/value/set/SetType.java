@@ -216,7 +216,7 @@ public final class SetType extends PackedOrTable {
       forEach(
           entry,
           member -> {
-            if (Sample.takesNext(left, random)) {
+            if (Sample.selectsNext(left, random)) {
               to.visit(member);
             }
           });
@@ -242,9 +242,9 @@ public final class SetType extends PackedOrTable {
       long keyAddress,
       int keyLength,
       long hash,
-      boolean ofNumbers,
+      boolean asIntset,
       long expireAt) {
-    if (!ofNumbers) {
+    if (!asIntset) {
       return Packed.createListpack(
           database, keyAddress, keyLength, hash, Entry.SET, LISTPACK, expireAt);
     }
@@ -308,8 +308,8 @@ public final class SetType extends PackedOrTable {
 
   private long addNumber(Database database, long entry, long hash, long number) {
     long set = Packed.address(entry);
-    int place = Intset.find(set, number);
-    changed = place < 0;
+    int index = Intset.find(set, number);
+    changed = index < 0;
     if (!changed) {
       return entry;
     }
@@ -317,12 +317,12 @@ public final class SetType extends PackedOrTable {
     int needed = Intset.bytesWith(set, number);
     long grown = packed.reserve(database, entry, hash, bytes, needed);
     set = Packed.address(grown);
-    Intset.add(set, place, number);
-    return Intset.count(set) > numbersMax() ? convertIntset(database, grown, hash, 0) : grown;
+    Intset.add(set, index, number);
+    return Intset.count(set) > intsetMax() ? convertIntset(database, grown, hash, 0) : grown;
   }
 
   /** Maximum number of members in an intset. */
-  long numbersMax() {
+  long intsetMax() {
     return Math.min(settings.setMaxIntsetEntries(), INTSET_MEMBERS_MAX);
   }
 
@@ -418,7 +418,7 @@ public final class SetType extends PackedOrTable {
    */
   public long store(MemberSet from, Database database, long keyAddress, int keyLength, long hash) {
     long entry;
-    if (from.wasNumbersOnly(numbersMax())) {
+    if (from.wasNumbersOnly(intsetMax())) {
       entry = create(database, keyAddress, keyLength, hash, true, Database.NO_EXPIRY);
     } else if (fitsListpack(from.size(), from.longest(), from.size() * from.longest())) {
       entry = create(database, keyAddress, keyLength, hash, false, Database.NO_EXPIRY);
@@ -434,7 +434,7 @@ public final class SetType extends PackedOrTable {
               ItemTable.STATE_BYTES,
               Database.NO_EXPIRY);
       from.table.store(entry);
-      from.handedOver();
+      from.detachTable();
       return entry;
     }
     long[] current = {entry};
@@ -494,7 +494,7 @@ public final class SetType extends PackedOrTable {
             addTo(table, member.address(), member.length());
           }
         });
-    long converted = packed.giveWay(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
+    long converted = packed.releaseForTable(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
     table.store(converted);
     return converted;
   }
@@ -513,7 +513,7 @@ public final class SetType extends PackedOrTable {
             set,
             Intset.bytes(set),
             expireAt);
-    return Intset.count(set) > numbersMax() ? convertIntset(database, entry, hash, 0) : entry;
+    return Intset.count(set) > intsetMax() ? convertIntset(database, entry, hash, 0) : entry;
   }
 
   /**

@@ -18,7 +18,7 @@ final class ScoredPack {
    * The largest score that Redis stores as an integer: 2^62, which is Long.MAX_VALUE / 2 rounded to
    * a double.
    */
-  private static final double WHOLE_MAX = 0x1p62;
+  private static final double INTEGER_SCORE_MAX = 0x1p62;
 
   private final SlabAllocator memory;
   private final RealParser parser = new RealParser();
@@ -93,11 +93,11 @@ final class ScoredPack {
    * Counts the members before a lexicographic bound. The first {@code from} members are already
    * known to precede the bound.
    */
-  long countBefore(long lp, MemberPlace place, long from) {
+  long countBefore(long lp, MemberPlace bound, long from) {
     long rank = from;
     for (int pos = at(lp, from); pos != 0; pos = next(lp, pos)) {
       Listpack.read(lp, pos, element);
-      if (place.compareTo(element) <= 0) {
+      if (bound.compareTo(element) <= 0) {
         return rank;
       }
       rank++;
@@ -107,7 +107,7 @@ final class ScoredPack {
 
   /** Returns the encoded size in bytes of a member/score pair. */
   int pairBytes(double score, long address, int length) {
-    return pairBytes(score, isWhole(score), address, length);
+    return pairBytes(score, isIntegral(score), address, length);
   }
 
   /**
@@ -135,7 +135,7 @@ final class ScoredPack {
    * reserved the space.
    */
   void insertAt(long lp, int pos, double score, long address, int length) {
-    insertAt(lp, pos, score, isWhole(score), address, length);
+    insertAt(lp, pos, score, isIntegral(score), address, length);
   }
 
   /**
@@ -170,8 +170,8 @@ final class ScoredPack {
     return Listpack.end(lp);
   }
 
-  static boolean isWhole(double score) {
-    return Math.abs(score) <= WHOLE_MAX && score == (long) score;
+  static boolean isIntegral(double score) {
+    return Math.abs(score) <= INTEGER_SCORE_MAX && score == (long) score;
   }
 
   /** Removes a range of consecutive members. */
@@ -180,18 +180,18 @@ final class ScoredPack {
   }
 
   /** Whether the listpack consists of member/score pairs with no duplicate members. */
-  boolean isSoundPairs(long lp) {
+  boolean hasValidPairs(long lp) {
     if ((Listpack.count(lp) & 1) != 0) {
       return false;
     }
     for (int pos = Listpack.first(lp); pos != 0; pos = next(lp, pos)) {
       Listpack.read(lp, pos, element);
       int following = next(lp, pos);
-      int again =
+      int duplicate =
           element.isInteger()
               ? Listpack.findInteger(lp, following, element.integer(), 1)
               : Listpack.find(lp, following, element.address(), element.length(), 1);
-      if (again != 0) {
+      if (duplicate != 0) {
         return false;
       }
     }

@@ -45,7 +45,7 @@ final class ScoredTable {
   final Tree tree;
   private final SlabAllocator memory;
   private final EntryVisitor removeFromDict = this::removeFromDict;
-  private final EntryVisitor putInOrder = this::putInOrder;
+  private final EntryVisitor insertIntoTree = this::insertIntoTree;
   private final Relocation relocation = this::relocate;
   private long last;
 
@@ -129,10 +129,10 @@ final class ScoredTable {
 
   /** Inserts all items added by {@link #insertUnordered} into the tree. */
   void order() {
-    dict.forEach(putInOrder);
+    dict.forEach(insertIntoTree);
   }
 
-  private void putInOrder(long item) {
+  private void insertIntoTree(long item) {
     tree.insert(ScoredItem.prefix(ScoredItem.score(item)), item);
   }
 
@@ -201,13 +201,13 @@ final class ScoredTable {
    */
   boolean compact(long entry, CompactionCursor cursor, BlockMover mover) {
     open(entry);
-    if (cursor.part() < ItemTable.COMPACTED_PARTS) {
+    if (cursor.part() < ItemTable.COMPACTION_PHASES) {
       items.compact(cursor, mover, Relocation.NONE);
     } else {
       cursor.advance(tree.compact(cursor.position(), mover, relocation));
     }
     store(entry);
-    return cursor.part() <= ItemTable.COMPACTED_PARTS;
+    return cursor.part() <= ItemTable.COMPACTION_PHASES;
   }
 
   private long relocate(long item, BlockMover mover) {

@@ -139,7 +139,7 @@ public final class SortedSetBuilder {
   /**
    * Stores the members under a key, like the public {@link #store} method.
    *
-   * @param wereSmall whether the members were loaded from a compact encoding (a ziplist). If so,
+   * @param fromZiplist whether the members were loaded from a compact encoding (a ziplist). If so,
    *     the listpack limit on member length is ignored, and a score of -0 keeps its sign
    */
   long store(
@@ -148,8 +148,8 @@ public final class SortedSetBuilder {
       int keyLength,
       long hash,
       long expireAtMillis,
-      boolean wereSmall) {
-    if (!type.fits(size(), wereSmall ? 0 : longest, memberBytes)) {
+      boolean fromZiplist) {
+    if (!type.fits(size(), fromZiplist ? 0 : longest, memberBytes)) {
       memory.free(number);
       return type.put(database, keyAddress, keyLength, hash, table, expireAtMillis);
     }
@@ -157,7 +157,7 @@ public final class SortedSetBuilder {
     long bytes = Listpack.EMPTY_BYTES;
     for (boolean on = at(0, cursor); on; on = cursor.next()) {
       Element member = cursor.member();
-      boolean asNumber = isNumber(cursor.score(), wereSmall);
+      boolean asNumber = isNumber(cursor.score(), fromZiplist);
       bytes += pack.pairBytes(cursor.score(), asNumber, member.address(), member.length());
     }
     long lp = memory.allocate(bytes);
@@ -165,7 +165,7 @@ public final class SortedSetBuilder {
     for (boolean on = at(0, cursor); on; on = cursor.next()) {
       Element member = cursor.member();
       double score = cursor.score();
-      boolean asNumber = isNumber(score, wereSmall);
+      boolean asNumber = isNumber(score, fromZiplist);
       pack.insertAt(lp, Listpack.end(lp), score, asNumber, member.address(), member.length());
     }
     discard();
@@ -176,7 +176,7 @@ public final class SortedSetBuilder {
 
   private static boolean isNumber(double score, boolean keepsMinusZero) {
     boolean minusZero = score == 0 && Double.doubleToRawLongBits(score) != 0;
-    return ScoredPack.isWhole(score) && !(keepsMinusZero && minusZero);
+    return ScoredPack.isIntegral(score) && !(keepsMinusZero && minusZero);
   }
 
   /** Frees all members and buffers. */

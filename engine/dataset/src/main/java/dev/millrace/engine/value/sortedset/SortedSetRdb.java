@@ -38,7 +38,7 @@ final class SortedSetRdb {
   private static final int MINUS_INFINITE = 255;
 
   /** Up to this many members, the check for duplicates compares every member with every other. */
-  private static final int COMPARED_MAX = 128;
+  private static final int PAIRWISE_CHECK_MAX = 128;
 
   private final SortedSetType type;
   private final SlabAllocator memory;
@@ -112,7 +112,7 @@ final class SortedSetRdb {
     SortedSetBuilder builder = type.builder();
     long members = rdbType == ZIPLIST ? 0 : from.length();
     builder.begin(members);
-    boolean whole = false;
+    boolean complete = false;
     try {
       if (rdbType == ZIPLIST) {
         readZiplist(from, builder);
@@ -120,9 +120,9 @@ final class SortedSetRdb {
         readMembers(from, members, rdbType == BINARY_SCORES, builder);
       }
       builder.order();
-      whole = true;
+      complete = true;
     } finally {
-      if (!whole || builder.size() == 0) {
+      if (!complete || builder.size() == 0) {
         builder.discard();
       }
     }
@@ -139,7 +139,7 @@ final class SortedSetRdb {
       long address = from.address();
       int length = lengthOf(from.bytes());
       if (builder.find(address, length) != 0) {
-        throw repeated();
+        throw duplicateMember();
       }
       // Add the member now, with a temporary score of 0. Reading the real score may overwrite the
       // buffer that holds the member's bytes.
@@ -187,7 +187,7 @@ final class SortedSetRdb {
     while (ziplist.next()) {
       ziplist.read(element);
       if (builder.find(element) != 0) {
-        throw repeated();
+        throw duplicateMember();
       }
       builder.add(0, element);
       long member = builder.last();
@@ -212,7 +212,7 @@ final class SortedSetRdb {
       throws IOException {
     from.string();
     long lp = from.address();
-    if (!ListpackValidation.isSound(lp, from.bytes())) {
+    if (!ListpackValidation.isValid(lp, from.bytes())) {
       throw new ValueFormatException("the listpack is corrupt");
     }
     int members = ScoredPack.size(lp);
@@ -223,15 +223,15 @@ final class SortedSetRdb {
       return 0;
     }
     boolean small = members <= type.settings().zsetMaxListpackEntries();
-    if (small && (members <= COMPARED_MAX || !from.isUntrusted())) {
-      if (from.isUntrusted() && !type.pack().isSoundPairs(lp)) {
-        throw repeated();
+    if (small && (members <= PAIRWISE_CHECK_MAX || !from.isUntrusted())) {
+      if (from.isUntrusted() && !type.pack().hasValidPairs(lp)) {
+        throw duplicateMember();
       }
       return type.put(database, keyAddress, keyLength, hash, lp, expireAt);
     }
     ScoredTable table = new ScoredTable(memory, walks);
     if (!type.fill(table, lp)) {
-      throw repeated();
+      throw duplicateMember();
     }
     if (small) {
       table.discard();
@@ -247,7 +247,7 @@ final class SortedSetRdb {
     return (int) bytes;
   }
 
-  private static ValueFormatException repeated() {
+  private static ValueFormatException duplicateMember() {
     return new ValueFormatException("duplicate member");
   }
 }

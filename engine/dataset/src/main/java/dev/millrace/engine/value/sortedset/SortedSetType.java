@@ -142,12 +142,12 @@ public final class SortedSetType extends PackedOrTable {
    *
    * @param from number of members already known to precede the bound
    */
-  public long countBefore(long entry, MemberPlace place, long from) {
+  public long countBefore(long entry, MemberPlace bound, long from) {
     if (!isTable(entry)) {
-      return pack.countBefore(Packed.address(entry), place, from);
+      return pack.countBefore(Packed.address(entry), bound, from);
     }
     table.open(entry);
-    return Math.max(from, table.tree.countBefore(place));
+    return Math.max(from, table.tree.countBefore(bound));
   }
 
   /** Creates an unpositioned cursor. */
@@ -235,8 +235,8 @@ public final class SortedSetType extends PackedOrTable {
       long lp = Packed.address(current);
       int bytes = Listpack.bytes(lp);
       if (fits(ScoredPack.size(lp) + 1L, length, (long) bytes + length)) {
-        int longer = bytes + pack.pairBytes(newScore, address, length);
-        current = packed.reserve(database, current, hash, bytes, longer);
+        int newBytes = bytes + pack.pairBytes(newScore, address, length);
+        current = packed.reserve(database, current, hash, bytes, newBytes);
         pack.insert(Packed.address(current), newScore, address, length);
         return current;
       }
@@ -280,8 +280,8 @@ public final class SortedSetType extends PackedOrTable {
     long lp = Packed.address(entry);
     Listpack.remove(lp, ScoredPack.find(lp, address, length), 2);
     int bytes = Listpack.bytes(lp);
-    int longer = bytes + pack.pairBytes(newScore, address, length);
-    long current = packed.reserve(database, entry, hash, bytes, longer);
+    int newBytes = bytes + pack.pairBytes(newScore, address, length);
+    long current = packed.reserve(database, entry, hash, bytes, newBytes);
     pack.insert(Packed.address(current), newScore, address, length);
     return current;
   }
@@ -329,7 +329,7 @@ public final class SortedSetType extends PackedOrTable {
   private long convert(Database database, long entry, long hash) {
     database.aboutToChange(hash);
     fill(table, Packed.address(entry));
-    long converted = packed.giveWay(database, entry, hash, TABLE, ScoredTable.STATE_BYTES);
+    long converted = packed.releaseForTable(database, entry, hash, TABLE, ScoredTable.STATE_BYTES);
     table.store(converted);
     return converted;
   }
@@ -399,8 +399,8 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /** Whether the listpack encoding stores this score as an integer. */
-  public static boolean isKeptAsNumber(double score) {
-    return ScoredPack.isWhole(score);
+  public static boolean isStoredAsInteger(double score) {
+    return ScoredPack.isIntegral(score);
   }
 
   @Override

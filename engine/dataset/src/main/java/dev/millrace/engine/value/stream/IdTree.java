@@ -21,7 +21,7 @@ import dev.millrace.engine.struct.TreeCursor;
 final class IdTree {
   private final Tree tree;
   private final TreeCursor cursor = new TreeCursor();
-  private final Sought sought = new Sought();
+  private final SearchKey searchKey = new SearchKey();
   private long stream;
   private long state;
 
@@ -29,7 +29,7 @@ final class IdTree {
    * The sequence number of the ID that is being searched for. The tree compares the milliseconds
    * itself, and uses this object only to break ties.
    */
-  private static final class Sought implements Tree.Target {
+  private static final class SearchKey implements Tree.Target {
     long sequence;
 
     @Override
@@ -59,19 +59,19 @@ final class IdTree {
   /**
    * Points this view at a stored tree.
    *
-   * @param ofStream the stream that the tree's memory is accounted to
-   * @param atState address of the tree state
+   * @param owner the stream that the tree's memory is accounted to
+   * @param stateAddress address of the tree state
    */
-  IdTree open(long ofStream, long atState) {
-    stream = ofStream;
-    state = atState;
-    tree.load(atState);
+  IdTree open(long owner, long stateAddress) {
+    stream = owner;
+    state = stateAddress;
+    tree.load(stateAddress);
     return this;
   }
 
   /** Number of blocks in a stored tree. */
-  static long size(long atState) {
-    return Memory.getLong(atState + 8);
+  static long size(long stateAddress) {
+    return Memory.getLong(stateAddress + 8);
   }
 
   long size() {
@@ -80,8 +80,8 @@ final class IdTree {
 
   /** The block with exactly this ID, or 0. */
   long find(long millis, long sequence) {
-    sought.sequence = sequence;
-    return tree.find(prefix(millis), sought);
+    searchKey.sequence = sequence;
+    return tree.find(prefix(millis), searchKey);
   }
 
   /** The first block, or 0. */
@@ -96,14 +96,14 @@ final class IdTree {
 
   /** The first block at or after an ID, or 0. */
   long ceiling(long millis, long sequence) {
-    sought.sequence = sequence;
-    return tree.seek(prefix(millis), sought, cursor) ? cursor.item() : 0;
+    searchKey.sequence = sequence;
+    return tree.seek(prefix(millis), searchKey, cursor) ? cursor.item() : 0;
   }
 
   /** The last block at or before an ID, or 0. */
   long floor(long millis, long sequence) {
-    sought.sequence = sequence;
-    tree.seekAfter(prefix(millis), sought, cursor);
+    searchKey.sequence = sequence;
+    tree.seekAfter(prefix(millis), searchKey, cursor);
     return cursor.previous() ? cursor.item() : 0;
   }
 
@@ -121,7 +121,7 @@ final class IdTree {
   boolean insert(long block) {
     long before = tree.memoryBytes();
     boolean added = tree.insert(prefix(millisOf(block)), block);
-    stored(before);
+    writeBack(before);
     return added;
   }
 
@@ -130,7 +130,7 @@ final class IdTree {
     long before = tree.memoryBytes();
     boolean removed = tree.remove(prefix(millisOf(block)), block);
     assert removed : "a block that is not in its tree";
-    stored(before);
+    writeBack(before);
   }
 
   /**
@@ -163,8 +163,8 @@ final class IdTree {
     return next;
   }
 
-  private void stored(long before) {
+  private void writeBack(long before) {
     tree.store(state);
-    StreamHead.use(stream, tree.memoryBytes() - before);
+    StreamHead.addUsedBytes(stream, tree.memoryBytes() - before);
   }
 }

@@ -21,7 +21,7 @@ import dev.millrace.engine.value.ValueSink;
 final class IdTreeWalk implements Walk {
   /** Writes one block in RDB format. */
   @FunctionalInterface
-  interface Form {
+  interface BlockWriter {
     void save(long block, ValueSink to);
   }
 
@@ -33,9 +33,9 @@ final class IdTreeWalk implements Walk {
   private final SlabAllocator memory;
   private final SliceSink sink;
   private final int gap;
-  private final Form form;
+  private final BlockWriter writer;
   private final StreamId last = new StreamId();
-  private final StreamId passed = new StreamId();
+  private final StreamId lastVisited = new StreamId();
   private boolean begun;
 
   /**
@@ -60,13 +60,13 @@ final class IdTreeWalk implements Walk {
    * Starts saving a non-empty tree. Reserves a place in the output ({@link SliceSink#leaveGap}) to
    * which the tree's blocks are written later.
    */
-  IdTreeWalk(StreamWalks walks, long state, SliceSink sink, Form form) {
+  IdTreeWalk(StreamWalks walks, long state, SliceSink sink, BlockWriter writer) {
     this.walks = walks;
     this.memory = walks.memory;
     this.state = state;
     this.sink = sink;
     this.gap = sink.leaveGap();
-    this.form = form;
+    this.writer = writer;
     this.unchanged = IdTree.size(state);
     long block = walks.blocks.open(0, state).last();
     last.set(IdTree.millisOf(block), IdTree.sequenceOf(block));
@@ -78,7 +78,7 @@ final class IdTreeWalk implements Walk {
 
   /** Called after a block is inserted into the tree. */
   void added(long block) {
-    if (isOwed(block)) {
+    if (needsSaving(block)) {
       note(block, 0);
     }
   }
@@ -88,7 +88,7 @@ final class IdTreeWalk implements Walk {
    * block.
    */
   void copy(long block, int bytes) {
-    if (isOwed(block)) {
+    if (needsSaving(block)) {
       long image = memory.allocate(bytes);
       Memory.copy(block, image, bytes);
       note(block, image);
@@ -101,9 +101,9 @@ final class IdTreeWalk implements Walk {
    * it immediately, because keeping a copy would use too much memory.
    */
   void saveNow(long block) {
-    if (isOwed(block)) {
-      place(block);
-      form.save(block, sink);
+    if (needsSaving(block)) {
+      setSortKey(block);
+      writer.save(block, sink);
       note(block, 0);
       unchanged--;
     }
@@ -114,7 +114,7 @@ final class IdTreeWalk implements Walk {
    * was taken.
    */
   boolean adopt(long block) {
-    if (!isOwed(block)) {
+    if (!needsSaving(block)) {
       return false;
     }
     note(block, block);
@@ -122,17 +122,17 @@ final class IdTreeWalk implements Walk {
     return true;
   }
 
-  private boolean isOwed(long block) {
+  private boolean needsSaving(long block) {
     long millis = IdTree.millisOf(block);
     long sequence = IdTree.sequenceOf(block);
     return unchanged > 0
         && last.compareTo(millis, sequence) >= 0
-        && !isPassed(block)
+        && !isVisited(block)
         && (notes == 0 || notes().find(millis, sequence) == 0);
   }
 
-  private boolean isPassed(long block) {
-    return begun && passed.compareTo(IdTree.millisOf(block), IdTree.sequenceOf(block)) >= 0;
+  private boolean isVisited(long block) {
+    return begun && lastVisited.compareTo(IdTree.millisOf(block), IdTree.sequenceOf(block)) >= 0;
   }
 
   private void note(long block, long image) {
@@ -156,11 +156,11 @@ final class IdTreeWalk implements Walk {
   @Override
   public boolean advance(int effort) {
     long block =
-        unchanged == 0 ? 0 : walks.blocks.open(0, state).ceiling(passed.millis, passed.sequence);
+        unchanged == 0 ? 0 : walks.blocks.open(0, state).ceiling(lastVisited.millis, lastVisited.sequence);
     long note = firstNote();
     boolean placed = false;
     for (long left = (long) effort * BYTES_PER_EFFORT; left > 0; ) {
-      if (block != 0 && isPassed(block)) {
+      if (block != 0 && isVisited(block)) {
         block = unchanged == 0 ? 0 : walks.blocks.next();
       }
       if (block == 0 && note == 0) {
@@ -168,19 +168,19 @@ final class IdTreeWalk implements Walk {
         return false;
       }
       boolean noted = note != 0 && (block == 0 || !isBefore(block, note));
-      long owed = noted ? Memory.getLong(note + IMAGE) : block;
-      if (owed != 0) {
+      long toSave = noted ? Memory.getLong(note + IMAGE) : block;
+      if (toSave != 0) {
         if (!placed) {
-          place(owed);
+          setSortKey(toSave);
         }
-        form.save(owed, sink);
+        writer.save(toSave, sink);
       }
       // Normally, each block is appended directly after the previous one. But if this ID was
       // skipped, saveNow() may already have written a block that belongs in between. The next block
       // then needs its own sort key.
-      placed = owed != 0;
-      left -= owed == 0 ? NOTE_BYTES : memory.accountedBytesOf(owed);
-      pass(noted ? note : block);
+      placed = toSave != 0;
+      left -= toSave == 0 ? NOTE_BYTES : memory.accountedBytesOf(toSave);
+      markVisited(noted ? note : block);
       if (noted) {
         notes().remove(note);
         free(note);
@@ -192,8 +192,8 @@ final class IdTreeWalk implements Walk {
     return true;
   }
 
-  private void pass(long block) {
-    passed.set(IdTree.millisOf(block), IdTree.sequenceOf(block));
+  private void markVisited(long block) {
+    lastVisited.set(IdTree.millisOf(block), IdTree.sequenceOf(block));
     begun = true;
   }
 
@@ -206,7 +206,7 @@ final class IdTreeWalk implements Walk {
         < 0;
   }
 
-  private void place(long block) {
+  private void setSortKey(long block) {
     sink.atKey(gap, IdTree.millisOf(block), IdTree.sequenceOf(block));
   }
 

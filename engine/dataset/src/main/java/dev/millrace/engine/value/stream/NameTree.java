@@ -19,11 +19,11 @@ import dev.millrace.engine.struct.TreeCursor;
 final class NameTree {
   private final Tree tree;
   private final TreeCursor cursor = new TreeCursor();
-  private final Sought sought = new Sought();
+  private final SearchKey searchKey = new SearchKey();
   private long stream;
   private long state;
 
-  private static final class Sought implements Tree.Target {
+  private static final class SearchKey implements Tree.Target {
     long address;
     int length;
 
@@ -67,24 +67,24 @@ final class NameTree {
     return prefix ^ Long.MIN_VALUE;
   }
 
-  /** Points this view at a stored tree, whose memory is accounted to {@code ofStream}. */
-  NameTree open(long ofStream, long atState) {
-    stream = ofStream;
-    state = atState;
-    tree.load(atState);
+  /** Points this view at a stored tree, whose memory is accounted to {@code owner}. */
+  NameTree open(long owner, long stateAddress) {
+    stream = owner;
+    state = stateAddress;
+    tree.load(stateAddress);
     return this;
   }
 
   /** Number of blocks in a stored tree. */
-  static long size(long atState) {
-    return Memory.getLong(atState + 8);
+  static long size(long stateAddress) {
+    return Memory.getLong(stateAddress + 8);
   }
 
   /** The block of that name, or 0. */
   long find(long address, int length) {
-    sought.address = address;
-    sought.length = length;
-    return tree.find(prefix(address, length), sought);
+    searchKey.address = address;
+    searchKey.length = length;
+    return tree.find(prefix(address, length), searchKey);
   }
 
   /** The first block by name, or 0. */
@@ -108,9 +108,9 @@ final class NameTree {
    * an iteration.
    */
   long after(long block) {
-    sought.address = nameOf(block);
-    sought.length = lengthOf(block);
-    return tree.seekAfter(prefix(sought.address, sought.length), sought, cursor)
+    searchKey.address = nameOf(block);
+    searchKey.length = lengthOf(block);
+    return tree.seekAfter(prefix(searchKey.address, searchKey.length), searchKey, cursor)
         ? cursor.item()
         : 0;
   }
@@ -120,7 +120,7 @@ final class NameTree {
     long before = tree.memoryBytes();
     boolean added = tree.insert(prefix(nameOf(block), lengthOf(block)), block);
     assert added : "a name that is there already";
-    stored(before);
+    writeBack(before);
   }
 
   /** Removes a block. The caller must free it. */
@@ -128,7 +128,7 @@ final class NameTree {
     long before = tree.memoryBytes();
     boolean removed = tree.remove(prefix(nameOf(block), lengthOf(block)), block);
     assert removed : "a block that is not in its tree";
-    stored(before);
+    writeBack(before);
   }
 
   /** Frees part of the tree and its blocks; returns whether more remains. */
@@ -148,8 +148,8 @@ final class NameTree {
     return next;
   }
 
-  private void stored(long before) {
+  private void writeBack(long before) {
     tree.store(state);
-    StreamHead.use(stream, tree.memoryBytes() - before);
+    StreamHead.addUsedBytes(stream, tree.memoryBytes() - before);
   }
 }

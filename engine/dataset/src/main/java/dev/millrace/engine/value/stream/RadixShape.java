@@ -19,18 +19,18 @@ final class RadixShape {
    */
   int difference(IdTree others, long millis, long sequence) {
     long before = others.floor(millis, sequence);
-    long behind = others.ceiling(millis, sequence);
-    if (before == 0 && behind == 0) {
+    long after = others.ceiling(millis, sequence);
+    if (before == 0 && after == 0) {
       return 1; // the first ID turns one node (the empty root) into two
     }
     // The longest prefix, in bytes, that the new ID shares with an existing ID. The radix tree
     // branches at this depth.
-    int depth = Math.max(shared(before, millis, sequence), shared(behind, millis, sequence));
+    int depth = Math.max(shared(before, millis, sequence), shared(after, millis, sequence));
     range(depth, millis, sequence);
     long first = others.ceiling(low.millis, low.sequence);
     long outerBefore = others.previous();
     long last = others.floor(high.millis, high.sequence);
-    long outerBehind = others.next();
+    long outerAfter = others.next();
     int added = 1 + run(depth + 1, ID_BYTES);
     int lower =
         first == last ? ID_BYTES : shared(first, IdTree.millisOf(last), IdTree.sequenceOf(last));
@@ -38,7 +38,7 @@ final class RadixShape {
       return added; // the branch node already exists
     }
     int upper =
-        Math.max(shared(outerBefore, millis, sequence), shared(outerBehind, millis, sequence));
+        Math.max(shared(outerBefore, millis, sequence), shared(outerAfter, millis, sequence));
     int runBefore = run(upper + 1, lower);
     return added + run(upper + 1, depth) + 1 + run(depth + 1, lower) - runBefore;
   }
@@ -52,10 +52,10 @@ final class RadixShape {
    * bytes} bytes with the given ID.
    */
   private void range(int bytes, long millis, long sequence) {
-    long keptOfMillis = bytes >= 8 ? -1 : bytes == 0 ? 0 : -1L << (64 - 8 * bytes);
-    long keptOfSequence = bytes <= 8 ? 0 : -1L << (128 - 8 * bytes);
-    low.set(millis & keptOfMillis, sequence & keptOfSequence);
-    high.set(millis | ~keptOfMillis, sequence | ~keptOfSequence);
+    long millisMask = bytes >= 8 ? -1 : bytes == 0 ? 0 : -1L << (64 - 8 * bytes);
+    long sequenceMask = bytes <= 8 ? 0 : -1L << (128 - 8 * bytes);
+    low.set(millis & millisMask, sequence & sequenceMask);
+    high.set(millis | ~millisMask, sequence | ~sequenceMask);
   }
 
   /**

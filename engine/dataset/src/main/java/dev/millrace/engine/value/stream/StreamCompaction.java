@@ -22,7 +22,7 @@ final class StreamCompaction {
   private static final int PENDING = 3;
   private static final int IDLE_INDEX = 4;
   private static final int CONSUMERS = 5;
-  private static final int TREES_OF_CONSUMERS = 6;
+  private static final int CONSUMER_TREES = 6;
 
   /**
    * Defragmentation does not move a consumer that has more pending entries than this. Every pending
@@ -30,11 +30,11 @@ final class StreamCompaction {
    * consumer's block in place costs little: it is under 2 % of the memory that the consumer and its
    * pending entries use.
    */
-  private static final int FOLLOWING_MAX = 128;
+  private static final int MOVABLE_PENDING_MAX = 128;
 
   private final NameTree names;
   private final IdTree ids;
-  private final IdTree ofConsumer;
+  private final IdTree consumerPending;
   private final Relocation pendingRelocation = this::relocatePending;
   private final Relocation consumerRelocation = this::relocateConsumer;
   private final StreamIdleIndex idle;
@@ -45,7 +45,7 @@ final class StreamCompaction {
   StreamCompaction(SlabAllocator memory) {
     this.names = new NameTree(memory);
     this.ids = new IdTree(memory);
-    this.ofConsumer = new IdTree(memory);
+    this.consumerPending = new IdTree(memory);
     this.idle = new StreamIdleIndex(memory);
   }
 
@@ -98,7 +98,7 @@ final class StreamCompaction {
     }
     long next = pendingOf(consumer).compact(cursor.position(), mover, Relocation.NONE);
     if (next == 0) {
-      cursor.begin(TREES_OF_CONSUMERS, cursor.group(), cursor.consumer() + 1);
+      cursor.begin(CONSUMER_TREES, cursor.group(), cursor.consumer() + 1);
     } else {
       cursor.advance(next);
     }
@@ -106,7 +106,7 @@ final class StreamCompaction {
 
   /** Opens the tree without memory accounting, because moving a block does not change its size. */
   private IdTree pendingOf(long consumer) {
-    return ofConsumer.open(0, consumer + StreamConsumer.PENDING);
+    return consumerPending.open(0, consumer + StreamConsumer.PENDING);
   }
 
   private long relocatePending(long pending, BlockMover mover) {
@@ -132,7 +132,7 @@ final class StreamCompaction {
   }
 
   private long relocateConsumer(long consumer, BlockMover mover) {
-    if (StreamConsumer.pending(consumer) > FOLLOWING_MAX || !mover.shouldMove(consumer)) {
+    if (StreamConsumer.pending(consumer) > MOVABLE_PENDING_MAX || !mover.shouldMove(consumer)) {
       return consumer;
     }
     long moved = mover.move(consumer);

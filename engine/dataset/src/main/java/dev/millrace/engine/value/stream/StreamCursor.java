@@ -111,11 +111,11 @@ public final class StreamCursor {
   }
 
   private int skip(int pos, int elements) {
-    int now = pos;
-    for (int i = elements; i > 0 && now != 0; i--) {
-      now = Listpack.next(lp, now);
+    int current = pos;
+    for (int i = elements; i > 0 && current != 0; i--) {
+      current = Listpack.next(lp, current);
     }
-    return now;
+    return current;
   }
 
   private long integer(int pos) {

@@ -61,7 +61,7 @@ public final class StreamGroups {
     StreamGroup.create(group, nameAddress, nameLength);
     StreamGroup.last(group, lastMillis, lastSequence);
     StreamGroup.entriesRead(group, entriesRead);
-    use(stream, group);
+    account(stream, group);
     groupsOf(stream).insert(group);
     return group;
   }
@@ -71,7 +71,7 @@ public final class StreamGroups {
    *
    * @return the group, which moves to a larger block when the index is added
    */
-  public long indexed(long stream, long group) {
+  public long ensureIndexed(long stream, long group) {
     if (StreamGroup.isIndexed(group)) {
       return group;
     }
@@ -80,7 +80,7 @@ public final class StreamGroups {
     Memory.copy(group, grown, StreamGroup.IDLE_INDEX);
     Memory.fill(grown + StreamGroup.IDLE_INDEX, Tree.STATE_BYTES, (byte) 0);
     NameTree.name(grown, StreamGroup.NAME_IF_INDEXED, StreamGroup.nameAddress(group), nameLength);
-    use(stream, grown);
+    account(stream, grown);
     walks.moved(group + StreamGroup.PENDING, grown + StreamGroup.PENDING);
     groupsOf(stream).remove(group);
     groupsOf(stream).insert(grown);
@@ -113,12 +113,12 @@ public final class StreamGroups {
     return names.open(stream, group + StreamGroup.CONSUMERS);
   }
 
-  private void use(long stream, long block) {
-    StreamHead.use(stream, memory.accountedBytesOf(block));
+  private void account(long stream, long block) {
+    StreamHead.addUsedBytes(stream, memory.accountedBytesOf(block));
   }
 
   private void free(long stream, long block) {
-    StreamHead.use(stream, -memory.accountedBytesOf(block));
+    StreamHead.addUsedBytes(stream, -memory.accountedBytesOf(block));
     memory.free(block);
   }
 
@@ -144,7 +144,7 @@ public final class StreamGroups {
       long stream, long group, long nameAddress, int nameLength, long seenMillis) {
     long consumer = memory.allocate(StreamConsumer.NAME + (long) nameLength);
     StreamConsumer.create(consumer, nameAddress, nameLength, seenMillis);
-    use(stream, consumer);
+    account(stream, consumer);
     consumersOf(stream, group).insert(consumer);
     return consumer;
   }
@@ -153,17 +153,17 @@ public final class StreamGroups {
    * Returns the unnamed consumer that holds the entries released by XNACK, creating that consumer
    * if needed.
    */
-  public long holderOfReleased(long stream, long group) {
+  public long placeholderConsumer(long stream, long group) {
     long consumer = findConsumer(stream, group, group, 0);
     return consumer != 0 ? consumer : createConsumer(stream, group, group, 0, 0);
   }
 
   /** Deletes a consumer and its pending entries. */
   public void deleteConsumer(long stream, long group, long consumer) {
-    IdTree mine = others.open(stream, consumer + StreamConsumer.PENDING);
-    for (long pending = mine.last(); pending != 0; pending = mine.last()) {
+    IdTree consumerPending = others.open(stream, consumer + StreamConsumer.PENDING);
+    for (long pending = consumerPending.last(); pending != 0; pending = consumerPending.last()) {
       aboutToRemove(group, pending);
-      mine.remove(pending);
+      consumerPending.remove(pending);
       idle.remove(stream, group, pending);
       ids.open(stream, group + StreamGroup.PENDING).remove(pending);
       free(stream, pending);
@@ -206,7 +206,7 @@ public final class StreamGroups {
   public long createPending(long stream, long group, long millis, long sequence) {
     long pending = memory.allocate(StreamPending.BYTES);
     StreamPending.create(pending, millis, sequence);
-    use(stream, pending);
+    account(stream, pending);
     boolean added = ids.open(stream, group + StreamGroup.PENDING).insert(pending);
     assert added : "pending twice";
     walks.added(group + StreamGroup.PENDING, pending);
@@ -323,25 +323,25 @@ public final class StreamGroups {
     for (long consumer = firstConsumer(stream, group);
         consumer != 0;
         consumer = consumerAfter(stream, group, consumer)) {
-      long same =
+      long duplicate =
           createConsumer(
               to,
               copy,
               StreamConsumer.nameAddress(consumer),
               StreamConsumer.nameLength(consumer),
               StreamConsumer.seenMillis(consumer));
-      StreamConsumer.active(same, StreamConsumer.activeMillis(consumer));
+      StreamConsumer.active(duplicate, StreamConsumer.activeMillis(consumer));
     }
     IdTree source = new IdTree(memory).open(stream, group + StreamGroup.PENDING);
     for (long pending = source.first(); pending != 0; pending = source.next()) {
-      long same = createPending(to, copy, IdTree.millisOf(pending), IdTree.sequenceOf(pending));
+      long duplicate = createPending(to, copy, IdTree.millisOf(pending), IdTree.sequenceOf(pending));
       StreamPending.delivered(
-          same, StreamPending.storedMillis(pending), StreamPending.deliveries(pending));
+          duplicate, StreamPending.storedMillis(pending), StreamPending.deliveries(pending));
       long consumer = StreamPending.consumer(pending);
       if (consumer != 0) {
         assign(
             to,
-            same,
+            duplicate,
             findConsumer(
                 to,
                 copy,

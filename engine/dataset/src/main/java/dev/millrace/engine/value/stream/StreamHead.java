@@ -133,7 +133,7 @@ public final class StreamHead {
    * Adjusts a stream's memory accounting. Pass stream 0 for blocks already detached from their
    * stream.
    */
-  static void use(long stream, long bytes) {
+  static void addUsedBytes(long stream, long bytes) {
     if (stream == 0) {
       return;
     }

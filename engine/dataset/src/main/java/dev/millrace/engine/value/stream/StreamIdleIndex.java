@@ -12,7 +12,7 @@ import dev.millrace.engine.struct.TreeCursor;
  * Entries released by XNACK come first, in release order. The other entries follow by delivery time
  * and ID.
  *
- * <p>The index is built on first use ({@link StreamGroups#indexed}); until then, updates are
+ * <p>The index is built on first use ({@link StreamGroups#ensureIndexed}); until then, updates are
  * no-ops. The index is neither saved nor copied with the stream.
  *
  * <p>Owned by: executor thread.
@@ -127,7 +127,7 @@ public final class StreamIdleIndex {
   }
 
   private void store(long stream, long group) {
-    StreamHead.use(stream, tree.memoryBytes() - usedBytes(group));
+    StreamHead.addUsedBytes(stream, tree.memoryBytes() - usedBytes(group));
     tree.store(group + StreamGroup.IDLE_INDEX);
   }
 }

@@ -33,7 +33,7 @@ final class StreamNodeCheck {
    * Whether this ID can be the stream's last ID. It must be at least as high as the ID of every
    * live entry checked so far.
    */
-  boolean isLast(long millis, long sequence) {
+  boolean isValidLastId(long millis, long sequence) {
     return !anyNode || previous.compareTo(millis, sequence) <= 0;
   }
 
@@ -41,7 +41,7 @@ final class StreamNodeCheck {
    * Whether the listpack is a valid stream node. {@code millis} and {@code sequence} form the
    * node's ID, which is valid only if it is higher than the IDs of all live entries checked so far.
    */
-  boolean isNode(long listpack, long millis, long sequence) {
+  boolean isValidNode(long listpack, long millis, long sequence) {
     if (anyNode && previous.compareTo(millis, sequence) >= 0) {
       return false;
     }

@@ -102,7 +102,7 @@ final class StreamNodes {
     } else {
       aboutToChange(stream, node);
       sameFields = hasFields(node, fields);
-      node = count(stream, node, entryBytes(node, millis, sequence, fields, sameFields));
+      node = reserveEntry(stream, node, entryBytes(node, millis, sequence, fields, sameFields));
     }
     write(node, millis, sequence, fields, sameFields);
   }
@@ -117,17 +117,17 @@ final class StreamNodes {
 
   private boolean isFull(long node, long textBytes) {
     long lp = listpack(node);
-    long most = settings.streamNodeMaxBytes();
-    if (most == 0 || most > TEXT_BYTES_MAX) {
-      most = TEXT_BYTES_MAX;
+    long maxBytes = settings.streamNodeMaxBytes();
+    if (maxBytes == 0 || maxBytes > TEXT_BYTES_MAX) {
+      maxBytes = TEXT_BYTES_MAX;
     }
-    if (Listpack.bytes(lp) + textBytes >= most) {
+    if (Listpack.bytes(lp) + textBytes >= maxBytes) {
       return true;
     }
-    long mostEntries = settings.streamNodeMaxEntries();
+    long maxEntries = settings.streamNodeMaxEntries();
     int first = Listpack.first(lp);
-    return mostEntries > 0
-        && integer(lp, first) + integer(lp, Listpack.next(lp, first)) >= mostEntries;
+    return maxEntries > 0
+        && integer(lp, first) + integer(lp, Listpack.next(lp, first)) >= maxEntries;
   }
 
   private boolean hasFields(long node, StreamFields fields) {
@@ -205,18 +205,18 @@ final class StreamNodes {
 
   /** Inserts a new node. The stream must have been opened with {@link #of}. */
   boolean link(long stream, long node) {
-    int more = shape.difference(nodes, IdTree.millisOf(node), IdTree.sequenceOf(node));
+    int addedNodes = shape.difference(nodes, IdTree.millisOf(node), IdTree.sequenceOf(node));
     if (!nodes.insert(node)) {
       return false;
     }
     walks.added(stream + StreamHead.NODES, node);
-    StreamHead.use(stream, memory.accountedBytesOf(node));
-    StreamHead.radixNodes(stream, StreamHead.radixNodes(stream) + more);
+    StreamHead.addUsedBytes(stream, memory.accountedBytesOf(node));
+    StreamHead.radixNodes(stream, StreamHead.radixNodes(stream) + addedNodes);
     return true;
   }
 
   /** Increments the last node's entry count and reserves space for the entry; returns the node. */
-  private long count(long stream, long node, int entryBytes) {
+  private long reserveEntry(long stream, long node, int entryBytes) {
     long lp = listpack(node);
     int first = Listpack.first(lp);
     long entries = integer(lp, first) + 1;
@@ -250,7 +250,7 @@ final class StreamNodes {
   private long resize(long stream, long node, long listpackBytes) {
     long before = memory.accountedBytesOf(node);
     long resized = memory.reallocate(node, ID_BYTES + listpackBytes);
-    StreamHead.use(stream, memory.accountedBytesOf(resized) - before);
+    StreamHead.addUsedBytes(stream, memory.accountedBytesOf(resized) - before);
     if (resized != node) {
       nodes.moved(resized);
     }
@@ -359,19 +359,19 @@ final class StreamNodes {
     long lp = listpack(node);
     int first = Listpack.first(lp);
     long entries = integer(lp, first) - deleted;
-    long gone = integer(lp, Listpack.next(lp, first)) + deleted;
-    int growth = Listpack.replaceGrowth(lp, Listpack.next(lp, first), gone);
+    long totalDeleted = integer(lp, Listpack.next(lp, first)) + deleted;
+    int growth = Listpack.replaceGrowth(lp, Listpack.next(lp, first), totalDeleted);
     long at = growth > 0 ? resize(stream, node, Listpack.bytes(lp) + (long) growth) : node;
     Listpack.replace(listpack(at), first, entries);
-    Listpack.replace(listpack(at), Listpack.next(listpack(at), first), gone);
+    Listpack.replace(listpack(at), Listpack.next(listpack(at), first), totalDeleted);
   }
 
   /** Removes and frees a node. The stream must have been opened with {@link #of}. */
   void remove(long stream, long node) {
     nodes.remove(node);
-    int fewer = shape.difference(nodes, IdTree.millisOf(node), IdTree.sequenceOf(node));
-    StreamHead.radixNodes(stream, StreamHead.radixNodes(stream) - fewer);
-    StreamHead.use(stream, -memory.accountedBytesOf(node));
+    int removedNodes = shape.difference(nodes, IdTree.millisOf(node), IdTree.sequenceOf(node));
+    StreamHead.radixNodes(stream, StreamHead.radixNodes(stream) - removedNodes);
+    StreamHead.addUsedBytes(stream, -memory.accountedBytesOf(node));
     walks.freeNode(stream + StreamHead.NODES, node);
   }
 

@@ -66,20 +66,20 @@ public final class StreamProducers {
    * Whether the stream has deduplication state. The state is created when the first record is added
    * or a custom limit is set.
    */
-  public static boolean exist(long stream) {
+  public static boolean hasState(long stream) {
     return state(stream) != 0;
   }
 
-  static long figure(long stream, int offset) {
-    return exist(stream) ? Memory.getLong(state(stream) + offset) : 0;
+  static long stateField(long stream, int offset) {
+    return hasState(stream) ? Memory.getLong(state(stream) + offset) : 0;
   }
 
-  void figure(long stream, int offset, long value) {
+  void stateField(long stream, int offset, long value) {
     Memory.putLong(requireState(stream) + offset, value);
   }
 
   private long requireState(long stream) {
-    if (!exist(stream)) {
+    if (!hasState(stream)) {
       Memory.putLong(stream + StreamHead.PRODUCERS, allocate(stream, STATE_BYTES, 0));
     }
     return state(stream);
@@ -87,34 +87,34 @@ public final class StreamProducers {
 
   /** How long the stream keeps a deduplication record, in seconds. */
   public long durationSeconds(long stream) {
-    long own = figure(stream, DURATION);
+    long own = stateField(stream, DURATION);
     return own == 0 ? settings.streamIdmpDuration() : own;
   }
 
   /** How many deduplication records are kept for each producer. */
   public long recordsPerProducer(long stream) {
-    long own = figure(stream, SIZE);
+    long own = stateField(stream, SIZE);
     return own == 0 ? settings.streamIdmpMaxsize() : own;
   }
 
   /** How many deduplication records were ever added. */
   public static long added(long stream) {
-    return figure(stream, ADDED);
+    return stateField(stream, ADDED);
   }
 
   /** How many entries were rejected as duplicates. */
   public static long duplicates(long stream) {
-    return figure(stream, DUPLICATES);
+    return stateField(stream, DUPLICATES);
   }
 
   /** Sets the {@link #added} and {@link #duplicates} counters. */
   public void counters(long stream, long added, long duplicates) {
-    figure(stream, ADDED, added);
-    figure(stream, DUPLICATES, duplicates);
+    stateField(stream, ADDED, added);
+    stateField(stream, DUPLICATES, duplicates);
   }
 
   public void countDuplicate(long stream) {
-    figure(stream, DUPLICATES, duplicates(stream) + 1);
+    stateField(stream, DUPLICATES, duplicates(stream) + 1);
   }
 
   /** Sets a stream's deduplication limits. As in Redis, changing a limit discards all records. */
@@ -122,8 +122,8 @@ public final class StreamProducers {
     boolean differs =
         durationSeconds != durationSeconds(stream)
             || recordsPerProducer != recordsPerProducer(stream);
-    figure(stream, DURATION, durationSeconds);
-    figure(stream, SIZE, recordsPerProducer);
+    stateField(stream, DURATION, durationSeconds);
+    stateField(stream, SIZE, recordsPerProducer);
     while (differs && count(stream) > 0) {
       dropOldest(stream, first(stream));
     }
@@ -131,7 +131,7 @@ public final class StreamProducers {
 
   /** The number of producers. */
   public static long count(long stream) {
-    return exist(stream) ? NameTree.size(state(stream) + PRODUCERS) : 0;
+    return hasState(stream) ? NameTree.size(state(stream) + PRODUCERS) : 0;
   }
 
   /** The total number of deduplication records across all producers. */
@@ -149,7 +149,7 @@ public final class StreamProducers {
 
   /** The first producer by name, or 0. */
   public long first(long stream) {
-    return exist(stream) ? producers(stream).first() : 0;
+    return hasState(stream) ? producers(stream).first() : 0;
   }
 
   public long after(long stream, long producer) {
@@ -190,7 +190,7 @@ public final class StreamProducers {
 
   /** Returns the deduplication record for this producer and idempotent ID, or 0. */
   public long find(long stream, long name, int nameLength, long key, int keyLength) {
-    long producer = exist(stream) ? producers(stream).find(name, nameLength) : 0;
+    long producer = hasState(stream) ? producers(stream).find(name, nameLength) : 0;
     return producer == 0 ? 0 : names.open(stream, producer + RECORDS).find(key, keyLength);
   }
 
@@ -205,7 +205,7 @@ public final class StreamProducers {
     while (find(stream, name, nameLength, key, keyLength) != 0) {
       dropOldest(stream, producers(stream).find(name, nameLength));
     }
-    figure(stream, ADDED, added(stream) + 1);
+    stateField(stream, ADDED, added(stream) + 1);
     long record = allocate(stream, RECORD_NAME, keyLength);
     NameTree.name(record, RECORD_NAME, key, keyLength);
     Memory.putLong(record + ID, id.millis);
@@ -230,13 +230,13 @@ public final class StreamProducers {
    * Drops the expired records of one producer, and of a few other producers in round-robin order.
    */
   public void expire(long stream, long name, int nameLength, long nowMillis) {
-    long named = exist(stream) ? producers(stream).find(name, nameLength) : 0;
+    long named = hasState(stream) ? producers(stream).find(name, nameLength) : 0;
     if (named != 0) {
       expire(stream, named, nowMillis);
     }
     for (int i = 0; i < SWEPT_PER_ADD && count(stream) > 0; i++) {
-      long rank = figure(stream, SWEEP) % count(stream);
-      figure(stream, SWEEP, rank + 1);
+      long rank = stateField(stream, SWEEP) % count(stream);
+      stateField(stream, SWEEP, rank + 1);
       expire(stream, producers(stream).at(rank), nowMillis);
     }
   }
@@ -271,11 +271,11 @@ public final class StreamProducers {
 
   /** Copies the idempotency state to a stream that has none. */
   void copy(long stream, long to) {
-    if (!exist(stream)) {
+    if (!hasState(stream)) {
       return;
     }
-    figure(to, DURATION, figure(stream, DURATION));
-    figure(to, SIZE, figure(stream, SIZE));
+    stateField(to, DURATION, stateField(stream, DURATION));
+    stateField(to, SIZE, stateField(stream, SIZE));
     StreamId id = new StreamId();
     for (long producer = first(stream); producer != 0; producer = after(stream, producer)) {
       for (long record = oldest(producer); record != 0; record = newer(record)) {
@@ -289,8 +289,8 @@ public final class StreamProducers {
             id);
       }
     }
-    figure(to, ADDED, added(stream));
-    figure(to, DUPLICATES, duplicates(stream));
+    stateField(to, ADDED, added(stream));
+    stateField(to, DUPLICATES, duplicates(stream));
   }
 
   /** Frees a part of the state of a deleted stream; returns whether more remains. */
@@ -298,11 +298,11 @@ public final class StreamProducers {
     for (int left = effort; left > 0 && count(stream) > 0; left--) {
       dropOldest(stream, first(stream));
     }
-    if (exist(stream) && count(stream) == 0) {
+    if (hasState(stream) && count(stream) == 0) {
       free(stream, state(stream));
       Memory.putLong(stream + StreamHead.PRODUCERS, 0);
     }
-    return exist(stream);
+    return hasState(stream);
   }
 
   private NameTree producers(long stream) {
@@ -312,12 +312,12 @@ public final class StreamProducers {
   private long allocate(long stream, int headBytes, int nameLength) {
     long block = memory.allocate(headBytes + (long) nameLength);
     Memory.fill(block, headBytes, (byte) 0);
-    StreamHead.use(stream, memory.accountedBytesOf(block));
+    StreamHead.addUsedBytes(stream, memory.accountedBytesOf(block));
     return block;
   }
 
   private void free(long stream, long block) {
-    StreamHead.use(stream, -memory.accountedBytesOf(block));
+    StreamHead.addUsedBytes(stream, -memory.accountedBytesOf(block));
     memory.free(block);
   }
 }

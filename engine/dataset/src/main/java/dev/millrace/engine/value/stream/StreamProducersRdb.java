@@ -39,7 +39,7 @@ final class StreamProducersRdb {
   }
 
   void save(long stream, ValueSink to) {
-    if (!StreamProducers.exist(stream)) {
+    if (!StreamProducers.hasState(stream)) {
       return;
     }
     savePair(LIMITS, producers.durationSeconds(stream), producers.recordsPerProducer(stream), to);
@@ -82,7 +82,7 @@ final class StreamProducersRdb {
   }
 
   /** Loads one item written by {@link #save}: the limits, a record or the counters. */
-  void annotate(long stream, long address, long bytes) throws ValueFormatException {
+  void loadAnnotation(long stream, long address, long bytes) throws ValueFormatException {
     if (bytes < PAIR_BYTES) {
       throw corrupt();
     }

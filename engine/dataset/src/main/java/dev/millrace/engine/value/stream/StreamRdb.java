@@ -17,11 +17,11 @@ import java.io.IOException;
  * <p>Owned by: the thread that owns the keyspace.
  */
 final class StreamRdb {
-  static final int FIRST_FORM = 15;
-  static final int SECOND_FORM = 19;
-  static final int THIRD_FORM = 21;
-  static final int FOURTH_FORM = 26;
-  static final int FIFTH_FORM = 27;
+  static final int TYPE_V1 = 15;
+  static final int TYPE_V2 = 19;
+  static final int TYPE_V3 = 21;
+  static final int TYPE_V4 = 26;
+  static final int TYPE_V5 = 27;
 
   private final SlabAllocator memory;
   private final StreamNodes nodes;
@@ -51,11 +51,11 @@ final class StreamRdb {
     StreamHead.length(stream, length);
     long lastMillis = from.number();
     long lastSequence = from.number();
-    if (from.isUntrusted() && !check.isLast(lastMillis, lastSequence)) {
+    if (from.isUntrusted() && !check.isValidLastId(lastMillis, lastSequence)) {
       throw new ValueFormatException("a stream has entries beyond its last ID");
     }
     StreamHead.last(stream, lastMillis, lastSequence);
-    if (rdbType == FIRST_FORM) {
+    if (rdbType == TYPE_V1) {
       StreamHead.added(stream, length);
       cursor.forward(stream, 0, 0, StreamId.MAX, StreamId.MAX);
       if (length > 0 && cursor.next()) {
@@ -69,11 +69,11 @@ final class StreamRdb {
     for (long left = from.length(); left > 0; left--) {
       loadGroup(rdbType, from, stream);
     }
-    if (rdbType >= FOURTH_FORM) {
+    if (rdbType >= TYPE_V4) {
       producers.load(from, stream);
     }
     while (from.annotation()) {
-      producers.annotate(stream, from.address(), from.bytes());
+      producers.loadAnnotation(stream, from.address(), from.bytes());
     }
   }
 
@@ -89,12 +89,12 @@ final class StreamRdb {
       long sequence = Long.reverseBytes(Memory.getLong(from.address() + 8));
       from.string();
       long bytes = from.bytes();
-      boolean sound =
+      boolean valid =
           bytes > Listpack.EMPTY_BYTES
               && bytes <= Integer.MAX_VALUE
               && Memory.getInt(from.address()) == bytes
-              && (!from.isUntrusted() || ListpackValidation.isSound(from.address(), bytes));
-      if (!sound || (from.isUntrusted() && !check.isNode(from.address(), millis, sequence))) {
+              && (!from.isUntrusted() || ListpackValidation.isValid(from.address(), bytes));
+      if (!valid || (from.isUntrusted() && !check.isValidNode(from.address(), millis, sequence))) {
         throw new ValueFormatException("a stream node is corrupt");
       }
       long node = memory.allocate(StreamNodes.ID_BYTES + bytes);
@@ -122,7 +122,7 @@ final class StreamRdb {
     StreamGroup.last(group, from.number(), from.number());
     StreamGroup.entriesRead(
         group,
-        rdbType == FIRST_FORM
+        rdbType == TYPE_V1
             ? StreamHead.addedUpTo(
                 stream, StreamGroup.lastMillis(group), StreamGroup.lastSequence(group))
             : from.number());
@@ -141,7 +141,7 @@ final class StreamRdb {
     for (long left = from.length(); left > 0; left--) {
       assigned += loadConsumer(rdbType, from, stream, group);
     }
-    if (rdbType == FIFTH_FORM) {
+    if (rdbType == TYPE_V5) {
       assigned += loadReleased(from, stream, group);
     }
     if (assigned != StreamGroup.pending(group)) {
@@ -157,7 +157,7 @@ final class StreamRdb {
     long count = from.length();
     for (long rank = 0; rank < count; rank++) {
       long pending = unassigned(from, stream, group);
-      long consumer = groups.holderOfReleased(stream, group);
+      long consumer = groups.placeholderConsumer(stream, group);
       groups.deliver(stream, group, pending, consumer, rank, StreamPending.deliveries(pending));
     }
     return count;
@@ -183,7 +183,7 @@ final class StreamRdb {
     long consumer = groups.createConsumer(stream, group, from.address(), (int) from.bytes(), 0);
     StreamConsumer.seen(consumer, from.eightBytes());
     StreamConsumer.active(
-        consumer, rdbType >= THIRD_FORM ? from.eightBytes() : StreamConsumer.seenMillis(consumer));
+        consumer, rdbType >= TYPE_V3 ? from.eightBytes() : StreamConsumer.seenMillis(consumer));
     long count = from.length();
     for (long left = count; left > 0; left--) {
       groups.assign(stream, unassigned(from, stream, group), consumer);

@@ -9,7 +9,7 @@ import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.WalkSequence;
 
 /**
- * Writes streams in the RDB format of Redis 7.0 ({@link StreamRdb#SECOND_FORM}). The nodes and
+ * Writes streams in the RDB format of Redis 7.0 ({@link StreamRdb#TYPE_V2}). The nodes and
  * pending lists can be saved incrementally. Groups, consumers and idempotency records are always
  * written in one step.
  *
@@ -20,12 +20,12 @@ final class StreamSaving {
    * If a consumer group or consumer has at most this many pending entries, they are saved in one
    * step. Saving so few entries incrementally would cost more.
    */
-  private static final int PENDING_AT_ONCE = 8;
+  private static final int PENDING_ONE_STEP_MAX = 8;
 
   /** Strategy for writing the blocks of one of the stream's trees. */
   @FunctionalInterface
-  private interface Trees {
-    void save(long state, IdTreeWalk.Form form, int blocksAtOnce);
+  private interface TreeSaver {
+    void save(long state, IdTreeWalk.BlockWriter writer, int oneStepMax);
   }
 
   private final SlabAllocator memory;
@@ -33,7 +33,7 @@ final class StreamSaving {
   private final StreamProducersRdb producers;
   private final StreamWalks walks;
   private final IdTree blocks;
-  private final IdTreeWalk.Form nodeForm = this::saveNode;
+  private final IdTreeWalk.BlockWriter nodeWriter = this::saveNode;
 
   StreamSaving(
       SlabAllocator memory, StreamGroups groups, StreamProducersRdb producers, StreamWalks walks) {
@@ -45,7 +45,7 @@ final class StreamSaving {
   }
 
   void save(long stream, ValueSink to) {
-    save(stream, to, (state, form, _) -> saveTree(state, form, to));
+    save(stream, to, (state, writer, _) -> saveTree(state, writer, to));
   }
 
   Walk startSaving(long stream, SliceSink to) {
@@ -53,20 +53,20 @@ final class StreamSaving {
     save(
         stream,
         to,
-        (state, form, blocksAtOnce) -> {
-          if (IdTree.size(state) <= blocksAtOnce) {
-            saveTree(state, form, to);
+        (state, writer, oneStepMax) -> {
+          if (IdTree.size(state) <= oneStepMax) {
+            saveTree(state, writer, to);
           } else {
-            sliced.add(walks.startTree(state, to, form));
+            sliced.add(walks.startTree(state, to, writer));
           }
         });
     return walks.startStream(stream, sliced);
   }
 
-  private void save(long stream, ValueSink to, Trees trees) {
-    to.type(StreamRdb.SECOND_FORM);
+  private void save(long stream, ValueSink to, TreeSaver trees) {
+    to.type(StreamRdb.TYPE_V2);
     to.length(StreamHead.nodes(stream));
-    trees.save(stream + StreamHead.NODES, nodeForm, 0);
+    trees.save(stream + StreamHead.NODES, nodeWriter, 0);
     to.length(StreamHead.length(stream));
     to.length(StreamHead.lastMillis(stream));
     to.length(StreamHead.lastSequence(stream));
@@ -82,13 +82,13 @@ final class StreamSaving {
     producers.save(stream, to);
   }
 
-  private void saveGroup(long stream, long group, ValueSink to, Trees trees) {
+  private void saveGroup(long stream, long group, ValueSink to, TreeSaver trees) {
     to.string(StreamGroup.nameAddress(group), StreamGroup.nameLength(group));
     to.length(StreamGroup.lastMillis(group));
     to.length(StreamGroup.lastSequence(group));
     to.length(StreamGroup.entriesRead(group));
     to.length(StreamGroup.pending(group));
-    trees.save(group + StreamGroup.PENDING, StreamSaving::savePending, PENDING_AT_ONCE);
+    trees.save(group + StreamGroup.PENDING, StreamSaving::savePending, PENDING_ONE_STEP_MAX);
     to.length(StreamGroup.consumers(group));
     for (long consumer = groups.firstConsumer(stream, group);
         consumer != 0;
@@ -96,14 +96,14 @@ final class StreamSaving {
       to.string(StreamConsumer.nameAddress(consumer), StreamConsumer.nameLength(consumer));
       to.eightBytes(StreamConsumer.seenMillis(consumer));
       to.length(StreamConsumer.pending(consumer));
-      trees.save(consumer + StreamConsumer.PENDING, StreamSaving::saveId, PENDING_AT_ONCE);
+      trees.save(consumer + StreamConsumer.PENDING, StreamSaving::saveId, PENDING_ONE_STEP_MAX);
     }
   }
 
-  private void saveTree(long state, IdTreeWalk.Form form, ValueSink to) {
+  private void saveTree(long state, IdTreeWalk.BlockWriter writer, ValueSink to) {
     blocks.open(0, state);
     for (long block = blocks.first(); block != 0; block = blocks.next()) {
-      form.save(block, to);
+      writer.save(block, to);
     }
   }
 

@@ -23,16 +23,16 @@ final class StreamTrim {
   }
 
   /** Trims the stream to {@code entries} entries; an approximate trim may leave more. */
-  long toLength(long ofStream, long entries, boolean approximately, long limit) {
-    stream = ofStream;
+  long toLength(long target, long entries, boolean approximately, long limit) {
+    stream = target;
     byLength = true;
     length = entries;
     return run(approximately, limit);
   }
 
   /** Removes the entries before an ID; an approximate trim may leave some of them. */
-  long toId(long ofStream, long fromMillis, long fromSequence, boolean approximately, long limit) {
-    stream = ofStream;
+  long toId(long target, long fromMillis, long fromSequence, boolean approximately, long limit) {
+    stream = target;
     byLength = false;
     millis = fromMillis;
     sequence = fromSequence;
@@ -82,9 +82,9 @@ final class StreamTrim {
 
   private void readId(long node, long lp, int flags) {
     int timePos = Listpack.next(lp, flags);
-    long byTime = nodes.integer(lp, timePos);
-    long byNumber = nodes.integer(lp, Listpack.next(lp, timePos));
-    entry.set(IdTree.millisOf(node) + byTime, IdTree.sequenceOf(node) + byNumber);
+    long millisDelta = nodes.integer(lp, timePos);
+    long sequenceDelta = nodes.integer(lp, Listpack.next(lp, timePos));
+    entry.set(IdTree.millisOf(node) + millisDelta, IdTree.sequenceOf(node) + sequenceDelta);
   }
 
   /** Marks the leading entries of a node as deleted; returns their number. */

@@ -81,7 +81,7 @@ public final class StreamType implements StoredType, ValueLoader {
   private long createHead() {
     long stream = memory.allocate(StreamHead.BYTES);
     StreamHead.create(stream);
-    StreamHead.use(stream, memory.accountedBytesOf(stream));
+    StreamHead.addUsedBytes(stream, memory.accountedBytesOf(stream));
     return stream;
   }
 
@@ -242,7 +242,7 @@ public final class StreamType implements StoredType, ValueLoader {
   public void destroyGroup(long stream, long group) {
     long bytes = groups.usedBytes(stream, group);
     groups.remove(stream, group);
-    StreamHead.use(stream, -bytes);
+    StreamHead.addUsedBytes(stream, -bytes);
     walks.whenSaved(stream, () -> lazyFree.release(effort -> freeSomeOfGroup(group, effort)));
   }
 
@@ -318,10 +318,10 @@ public final class StreamType implements StoredType, ValueLoader {
     IdTree source = new IdTree(memory).open(stream, stream + StreamHead.NODES);
     for (long node = source.first(); node != 0; node = source.next()) {
       long bytes = StreamNodes.ID_BYTES + (long) Listpack.bytes(StreamNodes.listpack(node));
-      long same = memory.allocate(bytes);
-      Memory.copy(node, same, bytes);
+      long nodeCopy = memory.allocate(bytes);
+      Memory.copy(node, nodeCopy, bytes);
       nodes.of(copy);
-      nodes.link(copy, same);
+      nodes.link(copy, nodeCopy);
     }
     StreamHead.length(copy, StreamHead.length(stream));
     StreamHead.last(copy, StreamHead.lastMillis(stream), StreamHead.lastSequence(stream));
@@ -358,11 +358,11 @@ public final class StreamType implements StoredType, ValueLoader {
 
   @Override
   public boolean reads(int rdbType) {
-    return rdbType == StreamRdb.FIRST_FORM
-        || rdbType == StreamRdb.SECOND_FORM
-        || rdbType == StreamRdb.THIRD_FORM
-        || rdbType == StreamRdb.FOURTH_FORM
-        || rdbType == StreamRdb.FIFTH_FORM;
+    return rdbType == StreamRdb.TYPE_V1
+        || rdbType == StreamRdb.TYPE_V2
+        || rdbType == StreamRdb.TYPE_V3
+        || rdbType == StreamRdb.TYPE_V4
+        || rdbType == StreamRdb.TYPE_V5;
   }
 
   @Override

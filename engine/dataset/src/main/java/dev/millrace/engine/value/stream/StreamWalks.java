@@ -37,8 +37,8 @@ final class StreamWalks {
   }
 
   /** Starts a snapshot of one non-empty tree. */
-  Walk startTree(long state, SliceSink to, IdTreeWalk.Form form) {
-    IdTreeWalk walk = new IdTreeWalk(this, state, to, form);
+  Walk startTree(long state, SliceSink to, IdTreeWalk.BlockWriter writer) {
+    IdTreeWalk walk = new IdTreeWalk(this, state, to, writer);
     trees.put(state, walk);
     return walk;
   }
@@ -48,13 +48,13 @@ final class StreamWalks {
   }
 
   /** Marks the stream as being saved until the returned {@link Walk} finishes or is cancelled. */
-  Walk startStream(long stream, Walk ofTrees) {
+  Walk startStream(long stream, Walk treeWalks) {
     List<Runnable> waiting = new ArrayList<>();
     streams.put(stream, waiting);
     return new Walk() {
       @Override
       public boolean advance(int effort) {
-        boolean more = ofTrees.advance(effort);
+        boolean more = treeWalks.advance(effort);
         if (!more) {
           cancel();
         }
@@ -63,7 +63,7 @@ final class StreamWalks {
 
       @Override
       public void cancel() {
-        ofTrees.cancel();
+        treeWalks.cancel();
         if (streams.remove(stream) != null) {
           waiting.forEach(Runnable::run);
         }

@@ -35,7 +35,7 @@ class HashTypeTest {
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void shouldAgreeWithAMapUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
-      run.play();
+      run.run();
     }
   }
 
@@ -63,7 +63,7 @@ class HashTypeTest {
       fixture.limits.hashMaxListpackValue = seed % 3 == 0 ? 4000 : 40;
     }
 
-    void play() throws IOException {
+    void run() throws IOException {
       int fields = seed % 2 == 0 ? 20 : 700;
       for (step = 0; step < 4000; step++) {
         String key = KEYS[random.nextInt(KEYS.length)];
@@ -79,11 +79,11 @@ class HashTypeTest {
         } else if (dice < 87) {
           copy(key, KEYS[random.nextInt(KEYS.length)]);
         } else if (dice < 90) {
-          throughRdb(key);
+          rdbRoundTrip(key);
         } else {
           check(key);
         }
-        walkOn();
+        stepSnapshot();
       }
       for (String key : KEYS) {
         check(key);
@@ -150,7 +150,7 @@ class HashTypeTest {
       check(to);
     }
 
-    void throughRdb(String key) throws IOException {
+    void rdbRoundTrip(String key) throws IOException {
       long entry = fixture.entry(key);
       if (entry == 0) {
         return;
@@ -227,7 +227,7 @@ class HashTypeTest {
       assertThat(drawn).as(where()).hasSize(Math.min(count, fields.size())).doesNotHaveDuplicates();
     }
 
-    void walkOn() {
+    void stepSnapshot() {
       SnapshotWalk current = walk;
       if (current == null) {
         if (random.nextInt(200) == 0) {
@@ -335,13 +335,13 @@ class HashTypeTest {
     byte[] twice = listpack("a", "1", "a", "2");
     byte[] odd = listpack("a", "1", "b");
     byte[] cut = Arrays.copyOf(twice, twice.length - 1);
-    refuse(RecordedValue.of(16, (Object) twice));
-    refuse(RecordedValue.of(16, (Object) odd));
-    refuse(RecordedValue.of(16, (Object) cut));
-    refuse(RecordedValue.of(4, 2L, bytes("a"), bytes("1"), bytes("a"), bytes("2")));
-    refuse(RecordedValue.of(4, 2L, bytes("a"), bytes("1"), bytes("b")));
-    refuse(RecordedValue.of(4, 1L << 40, bytes("a"), bytes("1")));
-    refuse(RecordedValue.of(9, (Object) new byte[] {1, 1, 'a', 1, 0, '1'}));
+    assertRejected(RecordedValue.of(16, (Object) twice));
+    assertRejected(RecordedValue.of(16, (Object) odd));
+    assertRejected(RecordedValue.of(16, (Object) cut));
+    assertRejected(RecordedValue.of(4, 2L, bytes("a"), bytes("1"), bytes("a"), bytes("2")));
+    assertRejected(RecordedValue.of(4, 2L, bytes("a"), bytes("1"), bytes("b")));
+    assertRejected(RecordedValue.of(4, 1L << 40, bytes("a"), bytes("1")));
+    assertRejected(RecordedValue.of(9, (Object) new byte[] {1, 1, 'a', 1, 0, '1'}));
     assertThat(load(RecordedValue.of(16, (Object) listpack()))).isEmpty();
     assertThat(load(RecordedValue.of(4, 0L))).isEmpty();
   }
@@ -361,7 +361,7 @@ class HashTypeTest {
       if (model.size() == texts.length / 2) {
         assertThat(load(value)).isEqualTo(model);
       } else {
-        refuse(value);
+        assertRejected(value);
       }
     }
   }
@@ -392,7 +392,7 @@ class HashTypeTest {
     }
   }
 
-  private static void refuse(RecordedValue value) {
+  private static void assertRejected(RecordedValue value) {
     try (ValueFixture fixture = new ValueFixture(1);
         value) {
       assertThatThrownBy(() -> load(fixture, value)).isInstanceOf(ValueFormatException.class);

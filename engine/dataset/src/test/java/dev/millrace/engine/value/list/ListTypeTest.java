@@ -38,7 +38,7 @@ class ListTypeTest {
   @ValueSource(longs = {1, 2})
   void shouldAgreeWithAListUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
-      run.play();
+      run.run();
     }
   }
 
@@ -69,7 +69,7 @@ class ListTypeTest {
       where = "seed " + seed;
     }
 
-    void play() throws IOException {
+    void run() throws IOException {
       for (int step = 0; step < STEPS; step++) {
         String key = KEYS[random.nextInt(KEYS.length)];
         List<String> list = model.getOrDefault(key, List.of());
@@ -82,7 +82,7 @@ class ListTypeTest {
         } else if (dice < 90) {
           shorten(key);
         } else if (dice < 94) {
-          throughRdb(key);
+          rdbRoundTrip(key);
         } else if (dice < 96) {
           copy(key);
         } else {
@@ -185,7 +185,7 @@ class ListTypeTest {
       return before - list.size();
     }
 
-    private void throughRdb(String key) throws IOException {
+    private void rdbRoundTrip(String key) throws IOException {
       try (RecordedValue value = new RecordedValue()) {
         type.save(fixture.entry(key), value);
         fixture.delete(key);

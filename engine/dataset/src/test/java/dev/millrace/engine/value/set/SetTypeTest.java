@@ -34,7 +34,7 @@ class SetTypeTest {
   @ValueSource(longs = {1, 2, 3, 4, 5, 6})
   void shouldAgreeWithASetUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
-      run.play();
+      run.run();
     }
   }
 
@@ -61,7 +61,7 @@ class SetTypeTest {
       fixture.limits.setMaxIntsetEntries = seed % 3 == 0 ? 1 << 20 : 12;
     }
 
-    void play() throws IOException {
+    void run() throws IOException {
       for (step = 0; step < 6000; step++) {
         String key = KEYS[random.nextInt(KEYS.length)];
         String member = member(key);
@@ -76,15 +76,15 @@ class SetTypeTest {
         } else if (dice < 85) {
           copy(key, KEYS[random.nextInt(KEYS.length)]);
         } else if (dice < 88) {
-          throughRdb(key);
+          rdbRoundTrip(key);
         } else if (dice < 91) {
           collect(key, KEYS[random.nextInt(KEYS.length)]);
         } else if (dice < 95) {
-          removeDrawn(key);
+          removeRandom(key);
         } else {
           check(key);
         }
-        walkOn();
+        stepSnapshot();
       }
       for (String key : KEYS) {
         check(key);
@@ -136,7 +136,7 @@ class SetTypeTest {
       }
     }
 
-    void removeDrawn(String key) {
+    void removeRandom(String key) {
       long entry = fixture.entry(key);
       if (entry != 0) {
         Element member = new Element();
@@ -217,7 +217,7 @@ class SetTypeTest {
       check(key);
     }
 
-    void throughRdb(String key) throws IOException {
+    void rdbRoundTrip(String key) throws IOException {
       long entry = fixture.entry(key);
       if (entry == 0) {
         return;
@@ -280,7 +280,7 @@ class SetTypeTest {
       assertThat(members).as(where()).containsAll(several);
     }
 
-    void walkOn() {
+    void stepSnapshot() {
       SnapshotWalk current = walk;
       if (current == null) {
         if (random.nextInt(200) == 0) {
@@ -403,18 +403,18 @@ class SetTypeTest {
         long entry = load(fixture, "k", value);
         assertThat(all(fixture.types.sets(), entry)).containsExactly("77", "seven");
       }
-      refuse(fixture, RecordedValue.of(20, (Object) twice));
+      assertRejected(fixture, RecordedValue.of(20, (Object) twice));
     }
   }
 
   @Test
   void shouldRejectMalformedSets() throws IOException {
     try (ValueFixture fixture = new ValueFixture(1)) {
-      refuse(fixture, RecordedValue.of(2, 2L, bytes("a"), bytes("a")));
-      refuse(fixture, RecordedValue.of(2, 2L, bytes("1"), bytes("1")));
-      refuse(fixture, RecordedValue.of(2, 1L << 40, bytes("1"), bytes("a")));
-      refuse(fixture, RecordedValue.of(11, (Object) new byte[] {2, 0, 0, 0, 1, 0, 0, 0, 5}));
-      refuse(
+      assertRejected(fixture, RecordedValue.of(2, 2L, bytes("a"), bytes("a")));
+      assertRejected(fixture, RecordedValue.of(2, 2L, bytes("1"), bytes("1")));
+      assertRejected(fixture, RecordedValue.of(2, 1L << 40, bytes("1"), bytes("a")));
+      assertRejected(fixture, RecordedValue.of(11, (Object) new byte[] {2, 0, 0, 0, 1, 0, 0, 0, 5}));
+      assertRejected(
           fixture, RecordedValue.of(11, (Object) new byte[] {2, 0, 0, 0, 2, 0, 0, 0, 5, 0, 4, 0}));
       byte[] empty = new byte[Intset.EMPTY_BYTES];
       empty[0] = 2;
@@ -424,7 +424,7 @@ class SetTypeTest {
     }
   }
 
-  private static void refuse(ValueFixture fixture, RecordedValue value) {
+  private static void assertRejected(ValueFixture fixture, RecordedValue value) {
     try (value) {
       fixture.delete("k");
       assertThatThrownBy(() -> load(fixture, "k", value)).isInstanceOf(ValueFormatException.class);

@@ -38,7 +38,7 @@ class SortedSetTypeTest {
   @ValueSource(longs = {1, 2})
   void shouldAgreeWithAMapUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
-      run.play();
+      run.run();
     }
   }
 
@@ -74,7 +74,7 @@ class SortedSetTypeTest {
       fixture.limits.zsetMaxListpackEntries = seed % 3 == 0 ? 5000 : seed % 3 == 1 ? 16 : 0;
     }
 
-    void play() throws IOException {
+    void run() throws IOException {
       for (step = 0; step < 4000; step++) {
         String key = KEYS[random.nextInt(KEYS.length)];
         int dice = random.nextInt(100);
@@ -90,13 +90,13 @@ class SortedSetTypeTest {
         } else if (dice < 83) {
           copy(key, KEYS[random.nextInt(KEYS.length)]);
         } else if (dice < 86) {
-          throughRdb(key);
+          rdbRoundTrip(key);
         } else if (dice < 92) {
           check(key);
         } else {
           lookUp(key);
         }
-        walkOn();
+        stepSnapshot();
       }
       for (String key : KEYS) {
         check(key);
@@ -149,9 +149,9 @@ class SortedSetTypeTest {
     void remove(String key, String member) {
       long entry = fixture.entry(key);
       long at = fixture.stage(1, member);
-      boolean here = entry != 0 && type.find(entry, at, member.length());
-      assertThat(here).as(where()).isEqualTo(model.getOrDefault(key, Map.of()).containsKey(member));
-      if (here) {
+      boolean present = entry != 0 && type.find(entry, at, member.length());
+      assertThat(present).as(where()).isEqualTo(model.getOrDefault(key, Map.of()).containsKey(member));
+      if (present) {
         entry = type.remove(fixture.db(), entry, fixture.hash(key), at, member.length());
         model.get(key).remove(member);
         removed(key, entry);
@@ -191,7 +191,7 @@ class SortedSetTypeTest {
       check(to);
     }
 
-    void throughRdb(String key) throws IOException {
+    void rdbRoundTrip(String key) throws IOException {
       long entry = fixture.entry(key);
       if (entry == 0) {
         return;
@@ -264,7 +264,7 @@ class SortedSetTypeTest {
           .isEqualTo(all.stream().filter(each -> each.score <= bound).count());
     }
 
-    void walkOn() {
+    void stepSnapshot() {
       SnapshotWalk current = walk;
       if (current == null) {
         if (random.nextInt(100) == 0) {
@@ -358,20 +358,20 @@ class SortedSetTypeTest {
 
   @Test
   void shouldRejectMalformedSortedSets() {
-    refuse(RecordedValue.of(5, 2L, bytes("a")));
-    refuse(RecordedValue.of(5, 1L << 60));
-    refuse(RecordedValue.of(17, bytes("nonsense")));
-    refuse(RecordedValue.of(17, bytes("\11\0\0\0\1\0\1\1\377")));
+    assertRejected(RecordedValue.of(5, 2L, bytes("a")));
+    assertRejected(RecordedValue.of(5, 1L << 60));
+    assertRejected(RecordedValue.of(17, bytes("nonsense")));
+    assertRejected(RecordedValue.of(17, bytes("\11\0\0\0\1\0\1\1\377")));
     // A listpack in which member "a" appears twice, with scores 1 and 2.
-    refuse(RecordedValue.of(17, bytes("\21\0\0\0\4\0\201a\2\1\1\201a\2\2\1\377")));
-    refuse(RecordedValue.of(12, bytes("nonsense")));
+    assertRejected(RecordedValue.of(17, bytes("\21\0\0\0\4\0\201a\2\1\1\201a\2\2\1\377")));
+    assertRejected(RecordedValue.of(12, bytes("nonsense")));
   }
 
   private static byte[] bytes(String text) {
     return text.getBytes(StandardCharsets.ISO_8859_1);
   }
 
-  private static void refuse(RecordedValue value) {
+  private static void assertRejected(RecordedValue value) {
     try (ValueFixture fixture = new ValueFixture(1)) {
       long before = fixture.bytesInEntries();
       assertThatThrownBy(() -> load(fixture, "k", value)).isInstanceOf(ValueFormatException.class);

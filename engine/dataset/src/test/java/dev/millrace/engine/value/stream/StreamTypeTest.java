@@ -131,7 +131,7 @@ class StreamTypeTest {
           }
           List<String> parts = parts(random);
           type.append(stream, millis, sequence, fields.of(parts));
-          model.put(id(millis, sequence), shown(parts));
+          model.put(id(millis, sequence), formatFields(parts));
         }
         case 12, 13, 14 -> {
           Long wanted = model.ceilingKey(random.nextLong(id(millis + 1, 0)));
@@ -143,9 +143,9 @@ class StreamTypeTest {
           assertThat(type.delete(stream, millis + 7, 0)).isFalse();
         }
         case 15 -> {
-          long most = model.size() - random.nextInt(1 + model.size() / 8);
-          long removed = type.trimToLength(stream, most, false, 0);
-          assertThat(removed).isEqualTo(model.size() - most);
+          long maxLength = model.size() - random.nextInt(1 + model.size() / 8);
+          long removed = type.trimToLength(stream, maxLength, false, 0);
+          assertThat(removed).isEqualTo(model.size() - maxLength);
           for (long i = removed; i > 0; i--) {
             model.pollFirstEntry();
           }
@@ -185,7 +185,7 @@ class StreamTypeTest {
     return parts;
   }
 
-  private static String shown(List<String> parts) {
+  private static String formatFields(List<String> parts) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < parts.size(); i += 2) {
       text.append(' ').append(parts.get(i)).append('=').append(parts.get(i + 1));

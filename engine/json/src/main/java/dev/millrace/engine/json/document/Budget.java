@@ -26,7 +26,7 @@ public final class Budget {
   /**
    * Removes the work limit, because a command from a master or an AOF must be applied at any cost.
    */
-  public void lift() {
+  public void removeLimit() {
     left = UNLIMITED;
   }
 

@@ -33,7 +33,7 @@ final class ChildIndex implements AutoCloseable {
   private Rows slots = new Rows(3);
   private Rows spare = new Rows(3);
   private int entries;
-  private long stepsInAll;
+  private long totalSteps;
 
   ChildIndex(Document document) {
     this.document = document;
@@ -64,8 +64,8 @@ final class ChildIndex implements AutoCloseable {
 
   /** Records the cost of scanning a container, and indexes the container once that pays off. */
   void searched(int container, long steps) {
-    stepsInAll += steps;
-    if (steps <= SHORT_SEARCH_STEPS || stepsInAll < STEPS_MIN || entries >= ENTRIES_MAX) {
+    totalSteps += steps;
+    if (steps <= SHORT_SEARCH_STEPS || totalSteps < STEPS_MIN || entries >= ENTRIES_MAX) {
       return;
     }
     int before = get(container, STEPS);
@@ -161,7 +161,7 @@ final class ChildIndex implements AutoCloseable {
 
   void clear() {
     entries = 0;
-    stepsInAll = 0;
+    totalSteps = 0;
     slots.clear();
   }
 

@@ -270,7 +270,7 @@ public final class JsonType implements ModuleType {
       return put(
           database, keyAddress, keyLength, hash, text.address(), text.length(), expireAtMillis);
     } catch (CommandError invalid) {
-      throw ValueFormatException.absentType(
+      throw ValueFormatException.skippableType(
           "an invalid JSON document (" + invalid.reply() + ")", NAME);
     } finally {
       text.clear();
@@ -284,7 +284,7 @@ public final class JsonType implements ModuleType {
         Cbor.decode(from.address(), from.bytes(), numbers, decoded);
         parser.parse(decoded.address(), decoded.length());
       } catch (ValueFormatException invalid) {
-        throw ValueFormatException.absentType(String.valueOf(invalid.getMessage()), NAME);
+        throw ValueFormatException.skippableType(String.valueOf(invalid.getMessage()), NAME);
       }
     } else {
       parser.parse(from.address(), from.bytes());

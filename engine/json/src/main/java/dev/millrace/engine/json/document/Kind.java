@@ -11,7 +11,7 @@ public enum Kind {
   BOOLEAN,
   NULL;
 
-  private final String word = name().toLowerCase(Locale.ROOT);
+  private final String typeName = name().toLowerCase(Locale.ROOT);
 
   /** The kind of the value that begins with this byte. */
   public static Kind of(byte first) {
@@ -26,8 +26,8 @@ public enum Kind {
   }
 
   /** The type name used in replies. */
-  public String word() {
-    return word;
+  public String typeName() {
+    return typeName;
   }
 
   public boolean isContainer() {

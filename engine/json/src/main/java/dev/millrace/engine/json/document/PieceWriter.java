@@ -135,12 +135,12 @@ final class PieceWriter implements AutoCloseable {
       at = end;
     }
     long row = rows.extend(Piece.ROW_BYTES);
-    long note = created.extend(Piece.ROW_BYTES);
+    long createdRow = created.extend(Piece.ROW_BYTES);
     // Store a null address first, so that cleanup frees nothing if the allocation fails.
-    Memory.putLong(note, 0);
+    Memory.putLong(createdRow, 0);
     Piece.describe(row, (int) (at - from), depth, low, commas, names);
     Piece.fill(row, memory.allocate(Piece.blockBytes(row)), from);
-    Memory.copy(row, note, Piece.ROW_BYTES);
+    Memory.copy(row, createdRow, Piece.ROW_BYTES);
     for (int i = 0; i < names; i++) {
       Piece.addName(row, nameHashes[i]);
     }

@@ -65,20 +65,20 @@ public final class Dialect {
    *
    * @throws CommandError if the dialect is unknown
    */
-  public JsonDialect deciding(String difference) {
+  public JsonDialect resolve(String difference) {
     if (current == JsonDialect.UNKNOWN) {
-      throw undecided(difference);
+      throw unknownDialect(difference);
     }
     isPortable = false;
     return current;
   }
 
   /**
-   * Whether the command must behave as in valkey-json. Like {@link #deciding}, this marks the
+   * Whether the command must behave as in valkey-json. Like {@link #resolve}, this marks the
    * command as non-portable, and throws if the dialect is unknown.
    */
   public boolean isValkey(String difference) {
-    return deciding(difference) == JsonDialect.VALKEY;
+    return resolve(difference) == JsonDialect.VALKEY;
   }
 
   /** Fails a valkey-json command whose result this server cannot reproduce. */
@@ -94,18 +94,18 @@ public final class Dialect {
    */
   void requireDecodedEscapes() {
     if (source == JsonDialect.UNKNOWN) {
-      throw undecided("an escape in a path");
+      throw unknownDialect("an escape in a path");
     }
     if (source == JsonDialect.REDIS_STACK || source == JsonDialect.REDIS_8_0) {
       throw new CommandError(
           "ERR cannot reproduce the result of an escape in a path for "
               + JsonDialect.DIRECTIVE
               + " "
-              + source.word());
+              + source.configName());
     }
   }
 
-  static CommandError undecided(String difference) {
+  static CommandError unknownDialect(String difference) {
     return new CommandError(
         "ERR JSON modules differ on " + difference + "; set " + JsonDialect.DIRECTIVE);
   }

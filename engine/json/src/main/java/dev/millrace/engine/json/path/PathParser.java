@@ -31,9 +31,9 @@ public final class PathParser implements AutoCloseable {
   private static final int STEPS_KEPT = 256;
   private static final int NESTING_MAX = 16;
   private static final int INTEGER_DIGITS_MAX = 18;
-  private static final String NAME_SIGNS = "-_`~+#%$^/:";
+  private static final String NAME_SYMBOLS = "-_`~+#%$^/:";
   private static final String VALKEY_NAME_ENDS = ".[]()<>=!'\" |&\\";
-  private static final List<String> WORDS = List.of("true", "false", "null");
+  private static final List<String> KEYWORDS = List.of("true", "false", "null");
 
   /** The canonical text of names and literals. */
   final Text text = new Text();
@@ -232,12 +232,12 @@ public final class PathParser implements AutoCloseable {
     if (dialect.current() == JsonDialect.VALKEY
         && octet > ' '
         && !Character.isLetterOrDigit(octet)
-        && NAME_SIGNS.indexOf(octet) < 0
+        && NAME_SYMBOLS.indexOf(octet) < 0
         && VALKEY_NAME_ENDS.indexOf(octet) < 0) {
       dialect.notPortable();
       return 1;
     }
-    return octet > 0 && (Character.isLetterOrDigit(octet) || NAME_SIGNS.indexOf(octet) >= 0)
+    return octet > 0 && (Character.isLetterOrDigit(octet) || NAME_SYMBOLS.indexOf(octet) >= 0)
         ? 1
         : 0;
   }
@@ -351,7 +351,7 @@ public final class PathParser implements AutoCloseable {
     Step literal = step(Step.Type.LITERAL);
     if (peek() == '"' || peek() == '\'') {
       string();
-    } else if (!word()) {
+    } else if (!keyword()) {
       long end = Numbers.end(at, limit);
       if (end < 0 || !numbers.canonical(at, end, text)) {
         throw error("expected `@`, `$`, a string, a number, true, false or null");
@@ -362,10 +362,10 @@ public final class PathParser implements AutoCloseable {
     return literal;
   }
 
-  private boolean word() {
-    for (int i = 0; i < WORDS.size(); i++) {
-      if (take(WORDS.get(i))) {
-        text.append(WORDS.get(i));
+  private boolean keyword() {
+    for (int i = 0; i < KEYWORDS.size(); i++) {
+      if (take(KEYWORDS.get(i))) {
+        text.append(KEYWORDS.get(i));
         return true;
       }
     }

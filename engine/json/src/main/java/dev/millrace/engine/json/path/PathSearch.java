@@ -198,8 +198,8 @@ public final class PathSearch implements AutoCloseable {
     }
   }
 
-  boolean holdsBy(Rules by, Step condition, int node) {
-    rules = by;
+  boolean holdsUnder(Rules ruleSet, Step condition, int node) {
+    rules = ruleSet;
     return holds(condition, node);
   }
 
@@ -233,7 +233,7 @@ public final class PathSearch implements AutoCloseable {
     int before = matches.count();
     if (term.type == Step.Type.ROOT) {
       if (term.search != searches) {
-        remember(term);
+        cacheRootValues(term);
       }
       return term.to - term.from;
     }
@@ -249,7 +249,7 @@ public final class PathSearch implements AutoCloseable {
     return matches.count() - before;
   }
 
-  private void remember(Step term) {
+  private void cacheRootValues(Step term) {
     int before = matches.count();
     follow(term.first, matches.root());
     term.search = searches;

@@ -124,9 +124,9 @@ final class Regexes {
         last = Math.max(1, sizes[depth--]);
         sizes[depth] += last;
       } else if (token.group(1) != null) {
-        String most =
+        String upperBound =
             token.group(2) == null || token.group(2).isEmpty() ? token.group(1) : token.group(2);
-        long times = Math.max(1, Integer.parseInt(most));
+        long times = Math.max(1, Integer.parseInt(upperBound));
         sizes[depth] += last * (times - 1);
         last *= times;
       } else {

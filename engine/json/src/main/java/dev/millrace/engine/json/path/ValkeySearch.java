@@ -42,10 +42,10 @@ public final class ValkeySearch implements AutoCloseable {
   }
 
   /** Finds the matches of the parsed path in the open document. */
-  public void run(Purpose of) {
-    purpose = of;
-    addsMembers = of == Purpose.SET;
-    if (!follow(path.query().first, redis.begin()) && of == Purpose.SET) {
+  public void run(Purpose searchPurpose) {
+    purpose = searchPurpose;
+    addsMembers = searchPurpose == Purpose.SET;
+    if (!follow(path.query().first, redis.begin()) && searchPurpose == Purpose.SET) {
       matches.clear();
     }
   }
@@ -54,8 +54,8 @@ public final class ValkeySearch implements AutoCloseable {
    * Evaluates the path by both valkey-json's and RedisJSON's rules, and fails if the matches
    * differ. Used when the source module is unknown.
    */
-  public void runBoth(Purpose of) {
-    run(of);
+  public void runBoth(Purpose searchPurpose) {
+    run(searchPurpose);
     selected.clear();
     for (int i = 0; i < matches.count(); i++) {
       selected.set(selected.add(), 0, matches.value(i));
@@ -67,7 +67,7 @@ public final class ValkeySearch implements AutoCloseable {
     }
     selected.clear();
     if (!agree) {
-      throw Dialect.undecided("what this path selects");
+      throw Dialect.unknownDialect("what this path selects");
     }
   }
 
@@ -115,24 +115,24 @@ public final class ValkeySearch implements AutoCloseable {
   }
 
   private boolean filterSelf(Step filter, @Nullable Step rest, int node) {
-    return !redis.holdsBy(PathSearch.Rules.VALKEY_SELF, Objects.requireNonNull(filter.first), node)
+    return !redis.holdsUnder(PathSearch.Rules.VALKEY_SELF, Objects.requireNonNull(filter.first), node)
         || follow(rest, node)
         || document.kind(matches.valueOf(node)) != Kind.OBJECT;
   }
 
   private boolean names(Step first, @Nullable Step rest, int node) {
     boolean isUnion = first.next != null;
-    boolean fits = true;
+    boolean succeeded = true;
     for (Step each = first; each != null && each.type == Step.Type.NAME; each = each.next) {
       int bytes = each.to - each.from;
       int name = document.member(matches.valueOf(node), path.text.address() + each.from, bytes);
       if (name != Document.NONE) {
-        fits = visit(null, rest, node, name, name + bytes);
+        succeeded = visit(null, rest, node, name, name + bytes);
       } else if (addsMembers && !isUnion) {
-        fits = rest == null && visit(null, null, node, Document.NONE, Document.NONE);
+        succeeded = rest == null && visit(null, null, node, Document.NONE, Document.NONE);
       }
     }
-    return fits || isUnion;
+    return succeeded || isUnion;
   }
 
   private boolean indexes(Step first, @Nullable Step rest, int node) {
@@ -183,12 +183,12 @@ public final class ValkeySearch implements AutoCloseable {
     int found = matches.count();
     int node = matches.addNode(parent, place, value);
     boolean isSelected =
-        condition == null || redis.holdsBy(PathSearch.Rules.VALKEY_ELEMENT, condition, node);
-    boolean fits = !isSelected || follow(rest, node);
+        condition == null || redis.holdsUnder(PathSearch.Rules.VALKEY_ELEMENT, condition, node);
+    boolean succeeded = !isSelected || follow(rest, node);
     if (matches.count() == found) {
       matches.truncate(node, found);
     }
-    return fits;
+    return succeeded;
   }
 
   @Override

@@ -65,7 +65,7 @@ final class MemberNames implements AutoCloseable {
 
   /** Removes duplicate names from the members at the end of {@code out}. */
   void keepLastValues(int first, Text out) {
-    if (!findRepetitions(first, out)) {
+    if (!findDuplicates(first, out)) {
       return;
     }
     int end = out.length();
@@ -85,7 +85,7 @@ final class MemberNames implements AutoCloseable {
     out.truncate(start + length);
   }
 
-  private boolean findRepetitions(int first, Text out) {
+  private boolean findDuplicates(int first, Text out) {
     int slots = Integer.highestOneBit(count() - first) * 4;
     table.truncate(0);
     while (table.count() < slots) {

@@ -18,7 +18,7 @@ public final class Text implements AutoCloseable {
   public static final CommandError TOO_LARGE =
       new CommandError("ERR the JSON document or reply would be larger than 512 MB");
 
-  private static final int FIRST_BYTES = 16 << 10;
+  private static final int INITIAL_BYTES = 16 << 10;
   private static final int KEPT_BYTES_MAX = 1 << 20;
 
   private @Nullable Region region;
@@ -98,7 +98,7 @@ public final class Text implements AutoCloseable {
       throw TOO_LARGE;
     }
     int kept = length;
-    Region larger = new Region(Math.clamp(2 * needed, FIRST_BYTES, BYTES_MAX));
+    Region larger = new Region(Math.clamp(2 * needed, INITIAL_BYTES, BYTES_MAX));
     if (kept > 0) {
       Memory.copy(address, larger.address(), kept);
     }

@@ -57,7 +57,7 @@ class PiecesTest {
       return runner
           .keyspace()
           .database(0)
-          .glance(key.address(), 1, runner.keyspace().hash(key.address(), 1));
+          .findQuietly(key.address(), 1, runner.keyspace().hash(key.address(), 1));
     }
   }
 

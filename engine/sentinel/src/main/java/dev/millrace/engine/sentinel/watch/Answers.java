@@ -22,13 +22,13 @@ final class Answers {
   /**
    * A subcommand.
    *
-   * @param words its arity, including its name; a negative value is a minimum
+   * @param args its arity, including its name; a negative value is a minimum
    */
-  private record Subcommand(int words, Handler handler) {}
+  private record Subcommand(int args, Handler handler) {}
 
   /** Runs a subcommand with the arguments after its name. */
   interface Handler {
-    void answer(List<String> words, Consumer<Reply> answered);
+    void handle(List<String> args, Consumer<Reply> onReply);
   }
 
   private final Clock clock;
@@ -58,60 +58,60 @@ final class Answers {
   }
 
   private void declare() {
-    add("help", 1, words -> Help.answer());
-    add("myid", 1, words -> new Reply.Text(self.id));
-    add("masters", 1, words -> describe(roster.masters().stream()));
-    add("pending-scripts", 1, words -> pendingScripts());
-    add("master", 2, words -> description.of(master(words)));
-    add("primaries", 1, words -> describe(roster.masters().stream()));
-    add("primary", 2, words -> description.of(master(words)));
-    add("get-primary-addr-by-name", 2, words -> address(words.getFirst()));
-    add("replicas", 2, words -> replicas(master(words)));
-    add("slaves", 2, words -> replicas(master(words)));
-    add("sentinels", 2, words -> describe(master(words).peers.stream()));
-    add("get-master-addr-by-name", 2, words -> address(words.getFirst()));
-    add("ckquorum", 2, words -> quorum(master(words)));
-    add("info-cache", -2, this::reports);
+    add("help", 1, args -> Help.answer());
+    add("myid", 1, args -> new Reply.Text(self.id));
+    add("masters", 1, args -> describe(roster.masters().stream()));
+    add("pending-scripts", 1, args -> pendingScripts());
+    add("master", 2, args -> description.of(master(args)));
+    add("primaries", 1, args -> describe(roster.masters().stream()));
+    add("primary", 2, args -> description.of(master(args)));
+    add("get-primary-addr-by-name", 2, args -> address(args.getFirst()));
+    add("replicas", 2, args -> replicas(master(args)));
+    add("slaves", 2, args -> replicas(master(args)));
+    add("sentinels", 2, args -> describe(master(args).peers.stream()));
+    add("get-master-addr-by-name", 2, args -> address(args.getFirst()));
+    add("ckquorum", 2, args -> quorum(master(args)));
+    add("info-cache", -2, this::infoCache);
   }
 
   /** Registers a subcommand that replies immediately. */
-  void add(String name, int words, Function<List<String>, Reply> answer) {
-    addLater(name, words, (given, answered) -> answered.accept(answer.apply(given)));
+  void add(String name, int args, Function<List<String>, Reply> handler) {
+    addAsync(name, args, (given, onReply) -> onReply.accept(handler.apply(given)));
   }
 
   /** Registers a subcommand that may reply asynchronously. */
-  void addLater(String name, int words, Handler handler) {
-    subcommands.put(name, new Subcommand(words, handler));
+  void addAsync(String name, int args, Handler handler) {
+    subcommands.put(name, new Subcommand(args, handler));
   }
 
   /** Dispatches a subcommand, whose reply may be asynchronous. */
-  void answer(List<String> words, Consumer<Reply> answered) {
-    if (words.isEmpty()) {
-      answered.accept(failure("wrong number of arguments for 'sentinel' command"));
+  void handle(List<String> args, Consumer<Reply> onReply) {
+    if (args.isEmpty()) {
+      onReply.accept(failure("wrong number of arguments for 'sentinel' command"));
       return;
     }
-    String name = words.getFirst();
+    String name = args.getFirst();
     Subcommand subcommand = subcommands.get(name);
     if (subcommand == null) {
       String shown = name.substring(0, Math.min(name.length(), MAX_SHOWN));
-      answered.accept(failure("unknown subcommand '" + shown + "'. Try SENTINEL HELP."));
+      onReply.accept(failure("unknown subcommand '" + shown + "'. Try SENTINEL HELP."));
       return;
     }
-    int wanted = subcommand.words;
-    if (wanted < 0 ? words.size() < -wanted : words.size() != wanted) {
+    int arity = subcommand.args;
+    if (arity < 0 ? args.size() < -arity : args.size() != arity) {
       String full = "sentinel|" + name.toLowerCase(Locale.ROOT);
-      answered.accept(failure("wrong number of arguments for '" + full + "' command"));
+      onReply.accept(failure("wrong number of arguments for '" + full + "' command"));
       return;
     }
-    attempt(answered, () -> subcommand.handler.answer(words.subList(1, words.size()), answered));
+    attempt(onReply, () -> subcommand.handler.handle(args.subList(1, args.size()), onReply));
   }
 
   /** Runs an action and converts a {@link Refusal} to an error reply. */
-  static void attempt(Consumer<Reply> answered, Runnable action) {
+  static void attempt(Consumer<Reply> onReply, Runnable action) {
     try {
       action.run();
     } catch (Refusal refusal) {
-      answered.accept(failure(refusal.message()));
+      onReply.accept(failure(refusal.message()));
     }
   }
 
@@ -126,8 +126,8 @@ final class Answers {
    *
    * @throws Refusal if it is unknown
    */
-  Master master(List<String> words) {
-    Master master = roster.master(words.getFirst());
+  Master master(List<String> args) {
+    Master master = roster.master(args.getFirst());
     if (master == null) {
       throw new Refusal("No such master with that name");
     }
@@ -150,7 +150,7 @@ final class Answers {
     }
     Address address = master.currentAddress();
     return items(
-        new Reply.Text(names.told(address)), new Reply.Text(Integer.toString(address.port())));
+        new Reply.Text(names.announced(address)), new Reply.Text(Integer.toString(address.port())));
   }
 
   private static Reply items(Reply... all) {
@@ -177,9 +177,9 @@ final class Answers {
     return failure("-NOQUORUM " + usable + " usable Sentinels. " + noQuorum + between + noMajority);
   }
 
-  private Reply reports(List<String> words) {
+  private Reply infoCache(List<String> args) {
     Set<Master> masters = new LinkedHashSet<>();
-    for (String word : words) {
+    for (String word : args) {
       Master master = roster.master(word);
       if (master != null) {
         masters.add(master);
@@ -189,12 +189,12 @@ final class Answers {
         masters.stream()
             .<Reply>mapMulti((master, next) -> {
               next.accept(new Reply.Text(master.name()));
-              next.accept(reports(master));
+              next.accept(infoCache(master));
             })
             .toList());
   }
 
-  private Reply reports(Master master) {
+  private Reply infoCache(Master master) {
     Stream<Server> servers = Stream.concat(Stream.of(master), master.replicas.stream());
     return new Reply.Items(servers.map(this::report).toList());
   }
@@ -212,9 +212,9 @@ final class Answers {
 
   private Reply script(Scripts.Call call) {
     Map<String, Reply> fields = new LinkedHashMap<>();
-    fields.put("argv", new Reply.Items(call.words().stream().<Reply>map(Reply.Text::new).toList()));
+    fields.put("argv", new Reply.Items(call.args().stream().<Reply>map(Reply.Text::new).toList()));
     fields.put("flags", new Reply.Text(call.isRunning() ? "running" : "scheduled"));
-    fields.put("pid", new Reply.Text(Long.toString(call.process())));
+    fields.put("pid", new Reply.Text(Long.toString(call.pid())));
     long since = clock.since(call.at());
     if (call.isRunning()) {
       fields.put("run-time", new Reply.Text(Long.toString(since)));

@@ -51,8 +51,8 @@ final class Candidacy {
 
   /** Starts a failover in a new epoch. */
   void begin(Master master, Cause cause) {
-    votes.reach(self.epoch + 1, master);
-    events.tell(Level.WARNING, "+try-failover", master);
+    votes.advanceEpoch(self.epoch + 1, master);
+    events.emit(Level.WARNING, "+try-failover", master);
     votes.delay(master);
     master.failover = new Failover(self.epoch, cause, clock.now());
   }
@@ -70,17 +70,17 @@ final class Candidacy {
     boolean isWanted = master.isObjectivelyDown && leader.equalsIgnoreCase(self.id);
     boolean mayLead = failover.isForced || isWanted;
     if (mayLead && stateFile.isSaved(self.epochChange)) {
-      events.tell(Level.WARNING, "+elected-leader", master);
+      events.emit(Level.WARNING, "+elected-leader", master);
       if (self.crashes.contains(Self.Crash.AFTER_ELECTION)) {
         world.crash();
       }
       failover.enter(State.SELECT_SLAVE, clock.now());
-      events.tell(Level.WARNING, "+failover-state-select-slave", master);
+      events.emit(Level.WARNING, "+failover-state-select-slave", master);
       return;
     }
     long limit = Math.min(clock.period(Period.ELECTION), master.settings.failoverTimeout);
     if (clock.since(master.failoverAt) > limit) {
-      events.tell(Level.WARNING, "-failover-abort-not-elected", master);
+      events.emit(Level.WARNING, "-failover-abort-not-elected", master);
       master.failover = null;
     } else if (votes.areSplit(master, failover.epoch)) {
       retry(master, failover);
@@ -92,7 +92,7 @@ final class Candidacy {
     if (failover.retryAt == Clock.NEVER) {
       failover.retryAt = clock.now() + world.random(Votes.MAX_DELAY);
     } else if (clock.now() >= failover.retryAt) {
-      votes.reach(self.epoch + 1, master);
+      votes.advanceEpoch(self.epoch + 1, master);
     }
   }
 }

@@ -45,91 +45,91 @@ final class Changes {
 
   /** Registers the subcommands. */
   void declare(Answers answers, Failovers failovers) {
-    answers.addLater("flushconfig", 1, (words, answered) -> save(answered));
-    answers.addLater("monitor", 5, this::monitor);
-    answers.addLater("remove", 2, (words, answered) -> remove(answers.master(words), answered));
-    answers.addLater("set", -4, (words, answered) -> set(answers.master(words), words, answered));
-    answers.addLater("config", -2, this::config);
+    answers.addAsync("flushconfig", 1, (args, onReply) -> save(onReply));
+    answers.addAsync("monitor", 5, this::monitor);
+    answers.addAsync("remove", 2, (args, onReply) -> remove(answers.master(args), onReply));
+    answers.addAsync("set", -4, (args, onReply) -> set(answers.master(args), args, onReply));
+    answers.addAsync("config", -2, this::config);
     answers.add("debug", -1, this::debug);
-    answers.addLater("reset", 2, (words, answered) -> save(reset(words.getFirst()), answered));
+    answers.addAsync("reset", 2, (args, onReply) -> save(reset(args.getFirst()), onReply));
     answers.add("simulate-failure", -2, this::simulateFailure);
     answers.add(
         "failover",
         -2,
-        words -> {
+        args -> {
           boolean isCoordinated =
-              words.size() == 2 && words.getLast().equalsIgnoreCase("coordinated");
-          if (words.size() > 1 && !isCoordinated) {
+              args.size() == 2 && args.getLast().equalsIgnoreCase("coordinated");
+          if (args.size() > 1 && !isCoordinated) {
             throw new Refusal("Unknown failover option specified");
           }
-          failovers.force(answers.master(words), isCoordinated ? Cause.COORDINATED : Cause.FORCED);
+          failovers.force(answers.master(args), isCoordinated ? Cause.COORDINATED : Cause.FORCED);
           return Answers.OK;
         });
   }
 
   /** Replies once the state is on disk. */
-  private void save(Consumer<Reply> answered) {
-    save(Answers.OK, answered);
+  private void save(Consumer<Reply> onReply) {
+    save(Answers.OK, onReply);
   }
 
-  private void save(Reply done, Consumer<Reply> answered) {
+  private void save(Reply done, Consumer<Reply> onReply) {
     stateFile.save(
         stateFile.changed(),
         failure ->
-            answered.accept(
+            onReply.accept(
                 failure == null
                     ? done
                     : Answers.failure("Failed to save config file. Check server logs.")));
   }
 
-  private void monitor(List<String> words, Consumer<Reply> answered) {
-    long quorum = number(words.get(3), "Invalid quorum");
-    long port = number(words.get(2), "Invalid port");
+  private void monitor(List<String> args, Consumer<Reply> onReply) {
+    long quorum = number(args.get(3), "Invalid quorum");
+    long port = number(args.get(2), "Invalid port");
     if (quorum <= 0) {
       throw new Refusal("Quorum must be 1 or greater.");
     }
-    String host = words.get(1);
-    int least = (int) Math.min(quorum, Integer.MAX_VALUE);
-    Runnable add = () -> monitor(words.getFirst(), host, port, least, answered);
-    names.whenKnown(List.of(host), () -> Answers.attempt(answered, add));
+    String host = args.get(1);
+    int clampedQuorum = (int) Math.min(quorum, Integer.MAX_VALUE);
+    Runnable add = () -> monitor(args.getFirst(), host, port, clampedQuorum, onReply);
+    names.whenResolved(List.of(host), () -> Answers.attempt(onReply, add));
   }
 
-  private void monitor(String name, String host, long port, int quorum, Consumer<Reply> answered) {
+  private void monitor(String name, String host, long port, int quorum, Consumer<Reply> onReply) {
     Address found = names.find(host, 0);
     if (found == null || found.ip().isEmpty()) {
       throw new Refusal("Invalid IP address or hostname specified");
     }
     Master master = roster.addMaster(name, roster.address(host, port), quorum);
-    events.tell(Level.WARNING, "+monitor", master, "quorum " + quorum);
-    save(answered);
+    events.emit(Level.WARNING, "+monitor", master, "quorum " + quorum);
+    save(onReply);
   }
 
   private static long number(String text, String otherwise) {
-    Long number = Numbers.whole(text);
+    Long number = Numbers.parseStrict(text);
     if (number == null) {
       throw new Refusal(otherwise);
     }
     return number;
   }
 
-  private void remove(Master master, Consumer<Reply> answered) {
-    events.tell(Level.WARNING, "-monitor", master);
+  private void remove(Master master, Consumer<Reply> onReply) {
+    events.emit(Level.WARNING, "-monitor", master);
     roster.removeMaster(master);
-    save(answered);
+    save(onReply);
   }
 
-  private void set(Master master, List<String> words, Consumer<Reply> answered) {
-    masterOptions.set(master, words.subList(1, words.size()));
-    save(answered);
+  private void set(Master master, List<String> args, Consumer<Reply> onReply) {
+    masterOptions.set(master, args.subList(1, args.size()));
+    save(onReply);
   }
 
-  private void config(List<String> words, Consumer<Reply> answered) {
-    String word = words.getFirst().toLowerCase(Locale.ROOT);
-    if (word.equals("set") && words.size() >= 3) {
-      selfOptions.set(words.subList(1, words.size()));
-      save(answered);
-    } else if (word.equals("get") && words.size() >= 2) {
-      answered.accept(selfOptions.get(words.subList(1, words.size())));
+  private void config(List<String> args, Consumer<Reply> onReply) {
+    String word = args.getFirst().toLowerCase(Locale.ROOT);
+    if (word.equals("set") && args.size() >= 3) {
+      selfOptions.set(args.subList(1, args.size()));
+      save(onReply);
+    } else if (word.equals("get") && args.size() >= 2) {
+      onReply.accept(selfOptions.get(args.subList(1, args.size())));
     } else {
       throw new Refusal("Only SENTINEL CONFIG GET <option> / SET <option> <value> are supported.");
     }
@@ -142,31 +142,31 @@ final class Changes {
       if (glob.matches(master.name())) {
         succession.reset(master);
         roster.removePeers(master);
-        events.tell(Level.WARNING, "+reset-master", master);
+        events.emit(Level.WARNING, "+reset-master", master);
         reset++;
       }
     }
     return new Reply.Number(reset);
   }
 
-  private Reply debug(List<String> words) {
-    if (words.isEmpty()) {
+  private Reply debug(List<String> args) {
+    if (args.isEmpty()) {
       Map<String, Reply> fields = new LinkedHashMap<>();
       for (Period period : Period.values()) {
-        String name = period.word().toUpperCase(Locale.ROOT);
+        String name = period.label().toUpperCase(Locale.ROOT);
         fields.put(name, new Reply.Text(Long.toString(clock.period(period))));
       }
       return new Reply.Fields(fields);
     }
-    for (int i = 0; i < words.size(); i += 2) {
-      String option = words.get(i);
+    for (int i = 0; i < args.size(); i += 2) {
+      String option = args.get(i);
       Period period = Period.named(option);
-      if (period == null || i + 1 == words.size()) {
+      if (period == null || i + 1 == args.size()) {
         throw new Refusal(
             "Unknown option or number of arguments for SENTINEL DEBUG '" + option + "'");
       }
-      String value = words.get(i + 1);
-      Long millis = Numbers.whole(value);
+      String value = args.get(i + 1);
+      Long millis = Numbers.parseStrict(value);
       if (millis == null || millis <= 0) {
         throw new Refusal("Invalid argument '" + value + "' for SENTINEL DEBUG '" + option + "'");
       }
@@ -175,9 +175,9 @@ final class Changes {
     return Answers.OK;
   }
 
-  private Reply simulateFailure(List<String> words) {
+  private Reply simulateFailure(List<String> args) {
     self.crashes.clear();
-    for (String word : words) {
+    for (String word : args) {
       switch (word.toLowerCase(Locale.ROOT)) {
         case "crash-after-election" -> self.crashes.add(Self.Crash.AFTER_ELECTION);
         case "crash-after-promotion" -> self.crashes.add(Self.Crash.AFTER_PROMOTION);

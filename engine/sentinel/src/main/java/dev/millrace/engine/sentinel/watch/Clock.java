@@ -10,12 +10,12 @@ final class Clock {
 
   private final World world;
   private final Map<Period, Long> periods = new EnumMap<>(Period.class);
-  private long outer;
-  private long setBackBy;
+  private long lastSystemMillis;
+  private long correctionMillis;
 
   Clock(World world) {
     this.world = world;
-    this.outer = world.now();
+    this.lastSystemMillis = world.now();
   }
 
   /**
@@ -24,9 +24,9 @@ final class Clock {
    */
   long now() {
     long now = world.now();
-    setBackBy += Math.max(0, outer - now);
-    outer = now;
-    return now + setBackBy;
+    correctionMillis += Math.max(0, lastSystemMillis - now);
+    lastSystemMillis = now;
+    return now + correctionMillis;
   }
 
   /** The time elapsed since {@code moment}. */
@@ -35,7 +35,7 @@ final class Clock {
   }
 
   long period(Period which) {
-    return periods.getOrDefault(which, which.byDefault());
+    return periods.getOrDefault(which, which.defaultMillis());
   }
 
   void period(Period which, long millis) {

@@ -6,7 +6,7 @@ import java.util.Set;
 
 /** Parses the {@code sentinel} directives of a configuration, in any order. */
 final class ConfigurationReader {
-  private static final Set<String> GENERAL =
+  private static final Set<String> GLOBAL =
       Set.of(
           "announce-ip",
           "announce-port",
@@ -41,10 +41,10 @@ final class ConfigurationReader {
     for (int stage = 0; stage < 3; stage++) {
       for (int i = 0; i < lines.size(); i++) {
         List<String> line = lines.get(i);
-        String word = line.isEmpty() ? "" : line.getFirst().toLowerCase(Locale.ROOT);
-        if (stage == stage(word)) {
+        String directive = line.isEmpty() ? "" : line.getFirst().toLowerCase(Locale.ROOT);
+        if (stage == stage(directive)) {
           try {
-            read(word, line);
+            read(directive, line);
           } catch (Refusal refusal) {
             throw new ConfigurationError(i, refusal.message());
           }
@@ -53,24 +53,24 @@ final class ConfigurationReader {
     }
   }
 
-  private static int stage(String word) {
-    return GENERAL.contains(word) ? 0 : word.equals("monitor") ? 1 : 2;
+  private static int stage(String directive) {
+    return GLOBAL.contains(directive) ? 0 : directive.equals("monitor") ? 1 : 2;
   }
 
-  private void read(String word, List<String> line) {
-    boolean isTaken =
+  private void read(String directive, List<String> line) {
+    boolean isRecognized =
         switch (line.size()) {
-          case 2 -> general(word, line.get(1));
-          case 3 -> setting(word, line.get(1), line.get(2));
-          default -> longer(word, line);
+          case 2 -> globalOption(directive, line.get(1));
+          case 3 -> setting(directive, line.get(1), line.get(2));
+          default -> multiArgument(directive, line);
         };
-    if (!isTaken) {
+    if (!isRecognized) {
       throw new Refusal("Unrecognized sentinel configuration statement.");
     }
   }
 
-  private boolean general(String word, String value) {
-    switch (word) {
+  private boolean globalOption(String directive, String value) {
+    switch (directive) {
       case "current-epoch" -> self.epoch = Math.max(self.epoch, Numbers.epoch(value));
       case "myid" -> {
         if (value.length() != Self.ID_LENGTH) {
@@ -80,11 +80,11 @@ final class ConfigurationReader {
       }
       case "announce-ip" -> self.announcedIp = value;
       case "announce-port" -> self.announcedPort = Numbers.leadingInt(value);
-      case "deny-scripts-reconfig" -> self.deniesScripts = yes(word, value, "options.");
+      case "deny-scripts-reconfig" -> self.deniesScripts = parseYesNo(directive, value, "options.");
       case "sentinel-user" -> self.user = value;
       case "sentinel-pass" -> self.password = value;
-      case "resolve-hostnames" -> names.areResolved = yes(word, value, "option.");
-      case "announce-hostnames" -> names.areAnnounced = yes(word, value, "option.");
+      case "resolve-hostnames" -> names.areResolved = parseYesNo(directive, value, "option.");
+      case "announce-hostnames" -> names.areAnnounced = parseYesNo(directive, value, "option.");
       default -> {
         return false;
       }
@@ -92,17 +92,17 @@ final class ConfigurationReader {
     return true;
   }
 
-  private static boolean yes(String word, String value, String what) {
+  private static boolean parseYesNo(String directive, String value, String what) {
     Boolean yes = YesOrNo.read(value);
     if (yes == null) {
-      throw new Refusal("Please specify yes or no for the " + word + " " + what);
+      throw new Refusal("Please specify yes or no for the " + directive + " " + what);
     }
     return yes;
   }
 
-  private boolean setting(String word, String name, String value) {
+  private boolean setting(String directive, String name, String value) {
     long number = Math.min(Numbers.leading(value), Settings.MAX_MILLIS);
-    switch (word) {
+    switch (directive) {
       case "down-after-milliseconds" -> settings(name).downAfter = positive(number);
       case "failover-timeout" -> settings(name).failoverTimeout = positive(number);
       case "parallel-syncs" -> settings(name).parallelSyncs = Numbers.leadingInt(value);
@@ -122,7 +122,7 @@ final class ConfigurationReader {
         settings.rebootDownAfter = number;
       }
       case "allow-empty-master" -> {
-        settings(name).allowsEmptyMaster = yes(word, value, "option.");
+        settings(name).allowsEmptyMaster = parseYesNo(directive, value, "option.");
       }
       case "config-epoch" -> {
         Master master = master(name);
@@ -137,8 +137,8 @@ final class ConfigurationReader {
     return true;
   }
 
-  private boolean longer(String word, List<String> line) {
-    switch (word + " " + line.size()) {
+  private boolean multiArgument(String directive, List<String> line) {
+    switch (directive + " " + line.size()) {
       case "monitor 5" -> {
         int quorum = Numbers.leadingInt(line.get(4));
         if (quorum <= 0) {

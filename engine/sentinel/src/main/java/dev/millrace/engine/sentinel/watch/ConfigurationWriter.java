@@ -39,10 +39,10 @@ final class ConfigurationWriter {
     Settings settings = master.settings;
     Address address = master.currentAddress();
     lines.add("monitor", name, address.host(), address.port(), settings.quorum);
-    boolean isUsual = settings.downAfter == Period.DEFAULT_DOWN_AFTER.byDefault();
-    lines.addUnless(isUsual, "down-after-milliseconds", name, settings.downAfter);
-    isUsual = settings.failoverTimeout == Period.DEFAULT_FAILOVER_TIMEOUT.byDefault();
-    lines.addUnless(isUsual, "failover-timeout", name, settings.failoverTimeout);
+    boolean isDefault = settings.downAfter == Period.DEFAULT_DOWN_AFTER.defaultMillis();
+    lines.addUnless(isDefault, "down-after-milliseconds", name, settings.downAfter);
+    isDefault = settings.failoverTimeout == Period.DEFAULT_FAILOVER_TIMEOUT.defaultMillis();
+    lines.addUnless(isDefault, "failover-timeout", name, settings.failoverTimeout);
     lines.addUnless(settings.parallelSyncs == 1, "parallel-syncs", name, settings.parallelSyncs);
     lines.addText("notification-script", name, settings.notificationScript);
     lines.addText("client-reconfig-script", name, settings.reconfigurationScript);
@@ -81,17 +81,17 @@ final class ConfigurationWriter {
   private static final class Lines {
     final List<List<String>> all = new ArrayList<>();
 
-    void add(Object... words) {
+    void add(Object... args) {
       List<String> line = new ArrayList<>();
-      for (Object word : words) {
+      for (Object word : args) {
         line.add(word.toString());
       }
       all.add(line);
     }
 
-    void addUnless(boolean isDefault, Object... words) {
+    void addUnless(boolean isDefault, Object... args) {
       if (!isDefault) {
-        add(words);
+        add(args);
       }
     }
 

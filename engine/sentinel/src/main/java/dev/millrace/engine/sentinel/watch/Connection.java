@@ -18,7 +18,7 @@ public interface Connection {
   }
 
   /** Sends a command. */
-  void send(List<String> words, Consumer<Reply> answered);
+  void send(List<String> args, Consumer<Reply> onReply);
 
   /** The local address; empty until connected. */
   String localAddress();

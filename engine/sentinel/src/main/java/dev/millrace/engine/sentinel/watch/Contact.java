@@ -24,58 +24,58 @@ final class Contact {
   }
 
   /** Reopens any missing connection. */
-  void tick(Instance one) {
-    Link link = one.link;
+  void tick(Instance instance) {
+    Link link = instance.link;
     if (!link.isBroken()
-        || one.address.port() == 0
+        || instance.address.port() == 0
         || clock.since(link.triedAt) < clock.period(Period.PING)) {
       return;
     }
     link.triedAt = clock.now();
     if (link.hasCommands()) {
-      connect(one);
+      connect(instance);
       return;
     }
-    Address tried = one.address;
-    names.renew(
+    Address tried = instance.address;
+    names.resolveAgain(
         tried,
         found -> {
-          if (one.address.equals(tried) && !link.isReleased()) {
-            one.address = found;
-            connect(one);
+          if (instance.address.equals(tried) && !link.isReleased()) {
+            instance.address = found;
+            connect(instance);
           }
         });
   }
 
-  private void connect(Instance one) {
-    if (one.address.ip().isEmpty()) {
-      events.tell(Level.DEBUG, "-cmd-link-reconnection", one, "#no address");
+  private void connect(Instance instance) {
+    if (instance.address.ip().isEmpty()) {
+      events.emit(Level.DEBUG, "-cmd-link-reconnection", instance, "#no address");
       return;
     }
-    if (!one.link.hasCommands()) {
-      one.link.connect(
-          one.address,
-          handshake(one, "cmd"),
-          why -> events.tell(Level.DEBUG, "-cmd-link-reconnection", one, "#" + why));
-      if (one instanceof Server server) {
+    if (!instance.link.hasCommands()) {
+      instance.link.connect(
+          instance.address,
+          handshake(instance, "cmd"),
+          why -> events.emit(Level.DEBUG, "-cmd-link-reconnection", instance, "#" + why));
+      if (instance instanceof Server server) {
         server.reconnected();
       }
     }
-    if (one.link.needsListener()) {
-      List<List<String>> first = handshake(one, "pubsub");
-      first.add(Orders.command(one, "SUBSCRIBE", Hello.CHANNEL));
-      one.link.listen(
-          one.address,
-          first,
-          message -> onMessage(one, message),
-          why -> events.tell(Level.DEBUG, "-pubsub-link-reconnection", one, "#" + why));
+    if (instance.link.needsSubscription()) {
+      List<List<String>> commands = handshake(instance, "pubsub");
+      commands.add(Orders.command(instance, "SUBSCRIBE", Hello.CHANNEL));
+      instance.link.subscribe(
+          instance.address,
+          commands,
+          message -> onMessage(instance, message),
+          why -> events.emit(Level.DEBUG, "-pubsub-link-reconnection", instance, "#" + why));
     }
   }
 
-  private List<List<String>> handshake(Instance one, String purpose) {
+  private List<List<String>> handshake(Instance instance, String purpose) {
     List<List<String>> commands = new ArrayList<>();
-    Settings settings = one.master().settings;
-    boolean isPeer = one instanceof Peer;
+    Settings settings = instance.master().settings;
+    boolean isPeer = instance instanceof Peer;
     String user = isPeer ? self.user : settings.user;
     String password = isPeer ? self.password : settings.password;
     if (isPeer && password.isEmpty()) {
@@ -86,11 +86,11 @@ final class Contact {
     if (!password.isEmpty()) {
       commands.add(
           user.isEmpty()
-              ? Orders.command(one, "AUTH", password)
-              : Orders.command(one, "AUTH", user, password));
+              ? Orders.command(instance, "AUTH", password)
+              : Orders.command(instance, "AUTH", user, password));
     }
     String id = self.id.substring(0, Math.min(8, self.id.length()));
-    commands.add(Orders.command(one, "CLIENT", "SETNAME", "sentinel-" + id + "-" + purpose));
+    commands.add(Orders.command(instance, "CLIENT", "SETNAME", "sentinel-" + id + "-" + purpose));
     return commands;
   }
 
@@ -101,7 +101,7 @@ final class Contact {
         && parts.getFirst() instanceof Reply.Text(String kind)
         && kind.equals("message")
         && parts.getLast() instanceof Reply.Text(String text)) {
-      hellos.take(text);
+      hellos.process(text);
     }
   }
 }

@@ -39,7 +39,7 @@ final class Corrections {
     if (clock.since(wrongSince) > wait
         && clock.since(replica.downSince) > wait
         && orders.follow(replica, replica.master().address)) {
-      events.tell(Level.NOTICE, type, replica);
+      events.emit(Level.NOTICE, type, replica);
     }
   }
 

@@ -16,30 +16,30 @@ final class Description {
     this.names = names;
   }
 
-  Reply of(Instance one) {
+  Reply of(Instance instance) {
     Fields fields = new Fields();
-    Link link = one.link;
-    fields.add("name", names.of(one));
-    fields.add("ip", names.told(one.address));
-    fields.add("port", one.address.port());
-    fields.add("runid", one.runId);
-    fields.add("flags", String.join(",", flags(one)));
+    Link link = instance.link;
+    fields.add("name", names.of(instance));
+    fields.add("ip", names.announced(instance.address));
+    fields.add("port", instance.address.port());
+    fields.add("runid", instance.runId);
+    fields.add("flags", String.join(",", flags(instance)));
     fields.add("link-pending-commands", link.pending());
-    fields.add("link-refcount", link.users());
-    if (one instanceof Master master && master.failover != null) {
-      fields.add("failover-state", master.failover.state.word());
+    fields.add("link-refcount", link.refCount());
+    if (instance instanceof Master master && master.failover != null) {
+      fields.add("failover-state", master.failover.state.label());
     }
-    fields.add("last-ping-sent", since(link.openPingAt));
+    fields.add("last-ping-sent", since(link.pendingPingAt));
     fields.add("last-ok-ping-reply", since(link.availableAt));
     fields.add("last-ping-reply", since(link.answeredAt));
-    if (one.isDown) {
-      fields.add("s-down-time", since(one.downSince));
+    if (instance.isDown) {
+      fields.add("s-down-time", since(instance.downSince));
     }
-    if (one instanceof Master master && master.isObjectivelyDown) {
+    if (instance instanceof Master master && master.isObjectivelyDown) {
       fields.add("o-down-time", since(master.objectivelyDownSince));
     }
-    fields.add("down-after-milliseconds", one.downAfter());
-    switch (one) {
+    fields.add("down-after-milliseconds", instance.downAfter());
+    switch (instance) {
       case Master master -> {
         addServer(master, fields);
         addMaster(master, fields);
@@ -49,7 +49,7 @@ final class Description {
         addReplica(replica, fields);
       }
       case Peer peer -> {
-        fields.add("last-hello-message", since(peer.heardAt));
+        fields.add("last-hello-message", since(peer.lastHelloAt));
         fields.add("voted-leader", peer.vote.leader().isEmpty() ? "?" : peer.vote.leader());
         fields.add("voted-leader-epoch", peer.vote.epoch());
       }
@@ -61,21 +61,21 @@ final class Description {
     return moment == Clock.NEVER ? 0 : clock.since(moment);
   }
 
-  private static List<String> flags(Instance one) {
+  private static List<String> flags(Instance instance) {
     List<String> flags = new ArrayList<>();
-    add(flags, one.isDown, "s_down");
-    add(flags, one instanceof Master master && master.isObjectivelyDown, "o_down");
-    flags.add(one.kind());
-    add(flags, one.link.isBroken(), "disconnected");
-    add(flags, one instanceof Peer peer && peer.seesMasterDown, "master_down");
-    Failover failover = one instanceof Master master ? master.failover : null;
+    add(flags, instance.isDown, "s_down");
+    add(flags, instance instanceof Master master && master.isObjectivelyDown, "o_down");
+    flags.add(instance.kind());
+    add(flags, instance.link.isBroken(), "disconnected");
+    add(flags, instance instanceof Peer peer && peer.seesMasterDown, "master_down");
+    Failover failover = instance instanceof Master master ? master.failover : null;
     add(flags, failover != null, "failover_in_progress");
-    if (one instanceof Replica replica) {
+    if (instance instanceof Replica replica) {
       add(flags, replica.isPromoted(), "promoted");
-      add(flags, replica.turn != Replica.Turn.NOT_YET, replica.turn.word());
+      add(flags, replica.reconf != Replica.Reconf.NOT_YET, replica.reconf.label());
     }
     add(flags, failover != null && failover.isForced, "force_failover");
-    add(flags, one.wasFreed, "script_kill_sent");
+    add(flags, instance.scriptKillSent, "script_kill_sent");
     return flags;
   }
 
@@ -87,7 +87,7 @@ final class Description {
 
   private void addServer(Server server, Fields fields) {
     fields.add("info-refresh", since(server.reportedAt));
-    fields.add("role-reported", server.role.word());
+    fields.add("role-reported", server.role.label());
     fields.add("role-reported-time", since(server.roleSince));
   }
 

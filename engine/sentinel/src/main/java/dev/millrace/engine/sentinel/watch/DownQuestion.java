@@ -28,33 +28,33 @@ final class DownQuestion {
   /**
    * Replies with the master's state and this Sentinel's vote, after saving any vote to disk.
    *
-   * @param words the master's host and port, the epoch, and the candidate's run ID or {@code *}
+   * @param args the master's host and port, the epoch, and the candidate's run ID or {@code *}
    */
-  void answer(List<String> words, Consumer<Reply> answered) {
-    String host = words.get(0);
-    long port = number(words.get(1));
-    number(words.get(2));
-    long epoch = Numbers.epoch(words.get(2));
-    String candidate = words.get(3);
-    names.whenKnown(
+  void answer(List<String> args, Consumer<Reply> onReply) {
+    String host = args.get(0);
+    long port = number(args.get(1));
+    number(args.get(2));
+    long epoch = Numbers.epoch(args.get(2));
+    String candidate = args.get(3);
+    names.whenResolved(
         List.of(host),
         () -> {
           Master master = master(host, port);
           boolean isDown = master != null && master.isDown && !tilt.isOn();
           if (master == null || candidate.equals("*")) {
-            answered.accept(answer(isDown, Vote.NONE));
+            onReply.accept(answer(isDown, Vote.NONE));
           } else {
             votes.cast(master, epoch, candidate);
             Vote vote = master.vote;
             stateFile.save(
                 master.voteChange,
-                failure -> answered.accept(answer(isDown, failure == null ? vote : Vote.NONE)));
+                failure -> onReply.accept(answer(isDown, failure == null ? vote : Vote.NONE)));
           }
         });
   }
 
   private static long number(String text) {
-    Long number = Numbers.whole(text);
+    Long number = Numbers.parseStrict(text);
     if (number == null) {
       throw new Refusal("value is not an integer or out of range");
     }

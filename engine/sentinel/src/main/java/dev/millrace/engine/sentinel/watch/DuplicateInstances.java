@@ -53,9 +53,9 @@ final class DuplicateInstances {
     if (replica.isPromoted()) {
       return;
     }
-    events.tell(Level.NOTICE, "-dup-slave", replica, "#same server as another address");
+    events.emit(Level.NOTICE, "-dup-slave", replica, "#same server as another address");
     roster.removeReplica(replica);
-    master.left.add(replica.address);
+    master.movedFrom.add(replica.address);
     stateFile.changed();
   }
 }

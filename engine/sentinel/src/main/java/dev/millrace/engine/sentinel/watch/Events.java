@@ -18,35 +18,35 @@ final class Events {
   }
 
   /** Emits an event about an instance. */
-  void tell(Level level, String type, Instance whom) {
-    tell(level, type, whom, "");
+  void emit(Level level, String type, Instance instance) {
+    emit(level, type, instance, "");
   }
 
   /** Emits an event about an instance, with extra detail. */
-  void tell(Level level, String type, Instance whom, String more) {
-    String text = describe(whom);
-    if (!(whom instanceof Master)) {
-      text += " @ " + place(whom.master());
+  void emit(Level level, String type, Instance instance, String detail) {
+    String text = describe(instance);
+    if (!(instance instanceof Master)) {
+      text += " @ " + nameAndAddress(instance.master());
     }
-    tellOnly(level, type, whom.master(), more.isEmpty() ? text : text + " " + more);
+    emitText(level, type, instance.master(), detail.isEmpty() ? text : text + " " + detail);
   }
 
   /** Emits an event whose text is not prefixed with an instance description. */
-  void tellOnly(Level level, String type, Master master, String text) {
-    String told = text.substring(0, Math.min(text.length(), MAX_LENGTH));
-    world.event(level, type, told);
+  void emitText(Level level, String type, Master master, String text) {
+    String truncated = text.substring(0, Math.min(text.length(), MAX_LENGTH));
+    world.event(level, type, truncated);
     String script = master.settings.notificationScript;
     if (level == Level.WARNING && !script.isEmpty()) {
-      scripts.call(List.of(script, type, told));
+      scripts.call(List.of(script, type, truncated));
     }
   }
 
-  private String describe(Instance whom) {
-    return whom.kind() + " " + place(whom);
+  private String describe(Instance instance) {
+    return instance.kind() + " " + nameAndAddress(instance);
   }
 
-  private String place(Instance whom) {
-    Address address = whom.address;
-    return names.of(whom) + " " + names.told(address) + " " + address.port();
+  private String nameAndAddress(Instance instance) {
+    Address address = instance.address;
+    return names.of(instance) + " " + names.announced(address) + " " + address.port();
   }
 }

@@ -15,7 +15,7 @@ final class Failover {
     RECONF_SLAVES,
     UPDATE_CONFIG;
 
-    String word() {
+    String label() {
       return name().toLowerCase(Locale.ROOT);
     }
 

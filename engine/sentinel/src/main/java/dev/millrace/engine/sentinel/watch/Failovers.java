@@ -45,10 +45,10 @@ final class Failovers {
     switch (failover.state) {
       case WAIT_START -> candidacy.tick(master, failover);
       case SELECT_SLAVE -> promotion.choose(master, failover);
-      case SEND_SLAVEOF_NOONE -> promotion.order(master, failover);
+      case SEND_SLAVEOF_NOONE -> promotion.sendPromotion(master, failover);
       case WAIT_PROMOTION -> promotion.await(master, failover);
       case RECONF_SLAVES -> turns.tick(master, failover);
-      case UPDATE_CONFIG -> succession.change(master, failover.chosen().address);
+      case UPDATE_CONFIG -> succession.switchMaster(master, failover.chosen().address);
     }
   }
 
@@ -82,12 +82,12 @@ final class Failovers {
         && failover.promoted == replica
         && failover.state == State.WAIT_PROMOTION) {
       promotion.done(master, failover);
-      stateFile.save(stateFile.changed(), failure -> promotion.settle(master, failover));
+      stateFile.save(stateFile.changed(), failure -> promotion.demoteOldMaster(master, failover));
       if (self.crashes.contains(Self.Crash.AFTER_PROMOTION)) {
         world.crash();
       }
-      events.tell(Level.WARNING, "+failover-state-reconf-slaves", master);
-      succession.tellClients(master, true, master.address, replica.address);
+      events.emit(Level.WARNING, "+failover-state-reconf-slaves", master);
+      succession.runReconfigScript(master, true, master.address, replica.address);
       forceHellos(master);
     }
   }
@@ -96,8 +96,8 @@ final class Failovers {
    * Schedules an immediate hello message to every instance, to announce the new master promptly.
    */
   private static void forceHellos(Master master) {
-    master.greetedAt = Clock.NEVER;
-    master.replicas.forEach(replica -> replica.greetedAt = Clock.NEVER);
-    master.peers.forEach(peer -> peer.greetedAt = Clock.NEVER);
+    master.helloSentAt = Clock.NEVER;
+    master.replicas.forEach(replica -> replica.helloSentAt = Clock.NEVER);
+    master.peers.forEach(peer -> peer.helloSentAt = Clock.NEVER);
   }
 }

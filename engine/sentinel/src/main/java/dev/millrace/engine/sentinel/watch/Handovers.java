@@ -13,7 +13,7 @@ final class Handovers {
   /** How long a master may pause writes. */
   private static final long MAX_PAUSE = 10_000;
 
-  private static final long MAX_ANSWER = 2_000;
+  private static final long REPLY_TIMEOUT = 2_000;
 
   private static final String TARGET_NOT_READY = "ERR FAILOVER target replica is not ready";
 
@@ -31,7 +31,7 @@ final class Handovers {
    * Sends FAILOVER to the master, if that is possible and has not been done yet. Returns true while
    * the reply is pending.
    */
-  boolean isOpen(Master master, Failover failover) {
+  boolean requestOrAwait(Master master, Failover failover) {
     boolean isPossible = failover.isForced && !master.isDown && !master.link.isBroken();
     if (failover.handover == Handover.NOT_ASKED) {
       failover.handover = isPossible ? Handover.ASKED : Handover.REFUSED;
@@ -39,7 +39,7 @@ final class Handovers {
         ask(master, failover);
       }
     } else if (failover.handover == Handover.ASKED
-        && (!isPossible || clock.since(failover.stateSince) > MAX_ANSWER)) {
+        && (!isPossible || clock.since(failover.stateSince) > REPLY_TIMEOUT)) {
       refuse(master, failover, "no answer");
     }
     return failover.handover == Handover.ASKED;
@@ -67,14 +67,14 @@ final class Handovers {
             }
           } else {
             failover.handover = Handover.AGREED;
-            events.tell(Level.NOTICE, "+handover", replica);
+            events.emit(Level.NOTICE, "+handover", replica);
           }
         });
   }
 
   private void refuse(Master master, Failover failover, String why) {
     failover.handover = Handover.REFUSED;
-    events.tell(Level.NOTICE, "-handover", master, "#" + why);
+    events.emit(Level.NOTICE, "-handover", master, "#" + why);
   }
 
   private static long pause(Master master) {
@@ -100,12 +100,12 @@ final class Handovers {
    * If the old master did not hand over, it may still accept writes that would be lost. So it is
    * also made a replica at once, if that is safe.
    */
-  void settle(Master master, Failover failover) {
+  void finish(Master master, Failover failover) {
     if (failover.handover == Handover.AGREED) {
-      orders.settle(master);
-      orders.settle(failover.chosen());
+      orders.finishRoleChange(master);
+      orders.finishRoleChange(failover.chosen());
     } else if (mayConvertAtOnce(master) && orders.follow(master, failover.chosen().address)) {
-      events.tell(Level.NOTICE, "+convert-to-slave", master);
+      events.emit(Level.NOTICE, "+convert-to-slave", master);
     }
   }
 

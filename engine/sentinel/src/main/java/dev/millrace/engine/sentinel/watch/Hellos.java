@@ -35,22 +35,22 @@ final class Hellos {
     this.succession = succession;
   }
 
-  void take(String message) {
+  void process(String message) {
     Hello hello = Hello.read(message);
     if (hello != null && !hello.id().equals(self.id)) {
-      names.whenKnown(List.of(hello.ip(), hello.masterHost()), () -> take(hello));
+      names.whenResolved(List.of(hello.ip(), hello.masterHost()), () -> process(hello));
     }
   }
 
-  private void take(Hello hello) {
+  private void process(Hello hello) {
     Master master = roster.master(hello.master());
     if (master == null) {
       return;
     }
     Peer peer = sender(master, hello);
-    votes.reach(hello.epoch(), master);
+    votes.advanceEpoch(hello.epoch(), master);
     if (peer != null) {
-      peer.heardAt = clock.now();
+      peer.lastHelloAt = clock.now();
       if (hello.configEpoch() > master.configEpoch) {
         follow(peer, hello);
       } else if (hello.configEpoch() == master.configEpoch && master.failover == null) {
@@ -71,16 +71,16 @@ final class Hellos {
     if (!isReplaced || theirs == null || theirs.ip().isEmpty() || theirs.isSameAs(master.address)) {
       return;
     }
-    if (place(theirs).compareTo(place(master.address)) < 0) {
+    if (sortKey(theirs).compareTo(sortKey(master.address)) < 0) {
       follow(peer, hello);
     } else {
-      votes.reach(self.epoch + 1, master);
+      votes.advanceEpoch(self.epoch + 1, master);
       master.configEpoch = self.epoch;
       stateFile.changed();
     }
   }
 
-  private static String place(Address address) {
+  private static String sortKey(Address address) {
     return address.ip() + " " + address.port();
   }
 
@@ -111,13 +111,13 @@ final class Hellos {
   private @Nullable Peer add(Master master, String id, Address address) {
     for (Peer other : master.peers) {
       if (other.address.isSameAs(address)) {
-        events.tell(Level.NOTICE, "+sentinel-invalid-addr", other);
+        events.emit(Level.NOTICE, "+sentinel-invalid-addr", other);
         removeEverywhere(other.runId);
       }
     }
     Peer peer = roster.addPeer(master, id, address);
     if (peer != null) {
-      events.tell(Level.NOTICE, "+sentinel", peer);
+      events.emit(Level.NOTICE, "+sentinel", peer);
       stateFile.changed();
     }
     return peer;
@@ -134,7 +134,7 @@ final class Hellos {
 
   private void move(Peer moved, Address address) {
     String where = "ip " + address.host() + " port " + address.port() + " for " + moved.runId;
-    events.tell(Level.NOTICE, "+sentinel-address-switch", moved.master(), where);
+    events.emit(Level.NOTICE, "+sentinel-address-switch", moved.master(), where);
     int others = 0;
     for (Master master : roster.masters()) {
       Peer peer = master.peer(moved.runId);
@@ -148,7 +148,7 @@ final class Hellos {
     stateFile.changed();
     if (others > 0) {
       String more = others + " additional matching instances";
-      events.tell(Level.NOTICE, "+sentinel-address-update", moved, more);
+      events.emit(Level.NOTICE, "+sentinel-address-update", moved, more);
     }
   }
 
@@ -166,9 +166,9 @@ final class Hellos {
     }
     if (!master.address.isSameAs(next)) {
       Address old = master.address;
-      events.tell(Level.WARNING, "+config-update-from", peer);
-      succession.change(master, next);
-      succession.tellClients(master, false, old, next);
+      events.emit(Level.WARNING, "+config-update-from", peer);
+      succession.switchMaster(master, next);
+      succession.runReconfigScript(master, false, old, next);
     }
   }
 }

@@ -30,15 +30,15 @@ final class Inquiry {
     // reused after a crash.
     boolean seeksVotes = master.failover != null && stateFile.isSaved(self.epochChange);
     for (Peer peer : master.peers) {
-      if (clock.since(peer.toldAt) > clock.period(Period.ASK) * VALID_PERIODS) {
+      if (clock.since(peer.repliedAt) > clock.period(Period.ASK) * VALID_PERIODS) {
         peer.seesMasterDown = false;
         peer.vote = new Vote("", peer.vote.epoch());
       }
       boolean isDue = clock.since(peer.askedAt) >= clock.period(Period.ASK);
-      boolean isUrgent = seeksVotes && peer.soughtEpoch != self.epoch;
+      boolean isUrgent = seeksVotes && peer.voteRequestEpoch != self.epoch;
       boolean isReachable = !peer.link.isBroken() && peer.link.hasRoom();
       if (master.isDown && isReachable && (isDue || isUrgent)) {
-        peer.soughtEpoch = seeksVotes ? self.epoch : peer.soughtEpoch;
+        peer.voteRequestEpoch = seeksVotes ? self.epoch : peer.voteRequestEpoch;
         ask(peer, seeksVotes ? self.id : "*");
       }
     }
@@ -52,7 +52,7 @@ final class Inquiry {
             peer,
             "SENTINEL",
             "is-master-down-by-addr",
-            names.told(master),
+            names.announced(master),
             Integer.toString(master.port()),
             Long.toString(self.epoch),
             candidate),
@@ -62,13 +62,13 @@ final class Inquiry {
               && all.get(0) instanceof Reply.Number(long isDown)
               && all.get(1) instanceof Reply.Text(String leader)
               && all.get(2) instanceof Reply.Number(long epoch)) {
-            told(peer, isDown == 1, leader, epoch);
+            onReply(peer, isDown == 1, leader, epoch);
           }
         });
   }
 
-  private void told(Peer peer, boolean isDown, String leader, long epoch) {
-    peer.toldAt = clock.now();
+  private void onReply(Peer peer, boolean isDown, String leader, long epoch) {
+    peer.repliedAt = clock.now();
     peer.seesMasterDown = isDown;
     if (leader.equals("*")) {
       return;

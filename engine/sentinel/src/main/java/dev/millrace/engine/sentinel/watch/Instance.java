@@ -9,7 +9,7 @@ abstract sealed class Instance permits Server, Peer {
   String runId = "";
 
   /** When the last hello was sent to this instance. */
-  long greetedAt;
+  long helloSentAt;
 
   /** Whether the instance is subjectively down (SDOWN). */
   boolean isDown;
@@ -18,12 +18,12 @@ abstract sealed class Instance permits Server, Peer {
   long downSince = Clock.NEVER;
 
   /** Whether SCRIPT KILL has been sent to the busy instance. */
-  boolean wasFreed;
+  boolean scriptKillSent;
 
   Instance(Address address, Link link, long now) {
     this.address = address;
     this.link = link;
-    this.greetedAt = now;
+    this.helloSentAt = now;
   }
 
   /** The master that this instance belongs to; a master returns itself. */
@@ -37,12 +37,12 @@ abstract sealed class Instance permits Server, Peer {
    * because they may belong to another Sentinel deployment.
    */
   final boolean carriesHellos() {
-    return !(this instanceof Replica replica) || replica.kinship == Server.Kinship.OURS;
+    return !(this instanceof Replica replica) || replica.membership == Server.Membership.OURS;
   }
 
   /** Whether an unrelated server has taken this replica's address. */
   final boolean isUnrelatedReplica() {
-    return this instanceof Replica replica && replica.kinship == Server.Kinship.UNRELATED;
+    return this instanceof Replica replica && replica.membership == Server.Membership.UNRELATED;
   }
 
   /** The {@code down-after-milliseconds} that applies to this instance. */

@@ -15,27 +15,27 @@ final class Judgement {
   }
 
   /** Updates an instance's SDOWN state. */
-  void tick(Instance one) {
-    one.link.closeSilent(one.downAfter());
+  void tick(Instance instance) {
+    instance.link.closeSilent(instance.downAfter());
     // Treat an unrelated server at a replica's address as down, so that clients do not read from
     // it.
     boolean isDown =
-        silence(one.link) > one.downAfter()
-            || one.isUnrelatedReplica()
-            || one instanceof Master m && fails(m);
-    if (isDown && !one.isDown) {
-      events.tell(Level.WARNING, "+sdown", one);
-      one.downSince = clock.now();
-    } else if (!isDown && one.isDown) {
-      events.tell(Level.WARNING, "-sdown", one);
-      one.wasFreed = false;
+        silence(instance.link) > instance.downAfter()
+            || instance.isUnrelatedReplica()
+            || instance instanceof Master m && isUnusable(m);
+    if (isDown && !instance.isDown) {
+      events.emit(Level.WARNING, "+sdown", instance);
+      instance.downSince = clock.now();
+    } else if (!isDown && instance.isDown) {
+      events.emit(Level.WARNING, "-sdown", instance);
+      instance.scriptKillSent = false;
     }
-    one.isDown = isDown;
+    instance.isDown = isDown;
   }
 
   private long silence(Link link) {
-    if (link.openPingAt != Clock.NEVER) {
-      return clock.since(link.openPingAt);
+    if (link.pendingPingAt != Clock.NEVER) {
+      return clock.since(link.pendingPingAt);
     }
     return link.isBroken() ? clock.since(link.availableAt) : 0;
   }
@@ -44,27 +44,27 @@ final class Judgement {
    * Whether a master counts as down although it replies. That is the case if it has lost its data,
    * or has spent too long loading or acting as a replica.
    */
-  private boolean fails(Master master) {
+  private boolean isUnusable(Master master) {
     long twoReports = clock.period(Period.INFO) * 2;
-    boolean follows =
+    boolean isReplicaTooLong =
         master.role == Role.REPLICA
             && clock.since(master.roleSince) > master.downAfter() + twoReports;
-    boolean loads =
+    boolean isLoadingTooLong =
         master.rebootingSince != Clock.NEVER
             && clock.since(master.rebootingSince) > master.settings.rebootDownAfter;
-    return lostData.isSeen(master) || follows || loads;
+    return lostData.isDetected(master) || isReplicaTooLong || isLoadingTooLong;
   }
 
   /** Updates a master's ODOWN state by checking the quorum. */
-  void count(Master master) {
+  void checkQuorum(Master master) {
     long votes = 1 + master.peers.stream().filter(peer -> peer.seesMasterDown).count();
     int quorum = master.settings.quorum;
     boolean isDown = master.isDown && votes >= quorum;
     if (isDown && !master.isObjectivelyDown) {
-      events.tell(Level.WARNING, "+odown", master, "#quorum " + votes + "/" + quorum);
+      events.emit(Level.WARNING, "+odown", master, "#quorum " + votes + "/" + quorum);
       master.objectivelyDownSince = clock.now();
     } else if (!isDown && master.isObjectivelyDown) {
-      events.tell(Level.WARNING, "-odown", master);
+      events.emit(Level.WARNING, "-odown", master);
     }
     master.isObjectivelyDown = isDown;
   }

@@ -16,7 +16,7 @@ final class Link {
   long triedAt = Clock.NEVER;
 
   /** When the oldest PING without a valid reply was sent; {@link Clock#NEVER} if there is none. */
-  long openPingAt;
+  long pendingPingAt;
 
   /** The time of the last PING on the current connection; {@link Clock#NEVER} if there was none. */
   long pingedAt = Clock.NEVER;
@@ -33,7 +33,7 @@ final class Link {
   private @Nullable Line commands;
   private @Nullable Line channel;
   private int pending;
-  private int users = 1;
+  private int refCount = 1;
 
   /**
    * Creates a disconnected link.
@@ -51,7 +51,7 @@ final class Link {
   void restart() {
     long now = clock.now();
     triedAt = Clock.NEVER;
-    openPingAt = now;
+    pendingPingAt = now;
     pingedAt = Clock.NEVER;
     availableAt = now;
     answeredAt = now;
@@ -59,24 +59,24 @@ final class Link {
 
   /** Increments the reference count. */
   Link share() {
-    users++;
+    refCount++;
     return this;
   }
 
   /** Decrements the reference count, and closes the link at zero. */
   void release() {
-    if (--users == 0) {
+    if (--refCount == 0) {
       close();
     }
   }
 
-  int users() {
-    return users;
+  int refCount() {
+    return refCount;
   }
 
   /** Whether the reference count is zero. */
   boolean isReleased() {
-    return users == 0;
+    return refCount == 0;
   }
 
   int pending() {
@@ -92,17 +92,17 @@ final class Link {
     return commands != null;
   }
 
-  boolean needsListener() {
+  boolean needsSubscription() {
     return needsChannel && channel == null;
   }
 
   /** False while too many commands are awaiting a reply. */
   boolean hasRoom() {
-    return pending < MAX_PENDING * users;
+    return pending < MAX_PENDING * refCount;
   }
 
-  /** Opens the command connection and sends the handshake commands in {@code first}. */
-  void connect(Address address, List<List<String>> first, Consumer<String> lost) {
+  /** Opens the command connection and sends the handshake commands in {@code handshake}. */
+  void connect(Address address, List<List<String>> handshake, Consumer<String> lost) {
     Line line = new Line(address, message -> {}, lost);
     if (line.isLost) {
       return;
@@ -110,24 +110,24 @@ final class Link {
     commands = line;
     pending = 0;
     pingedAt = Clock.NEVER;
-    for (List<String> command : first) {
+    for (List<String> command : handshake) {
       send(command, reply -> {});
     }
   }
 
-  /** Opens the Pub/Sub connection. The last command in {@code first} must be the SUBSCRIBE. */
-  void listen(
-      Address address, List<List<String>> first, Consumer<Reply> heard, Consumer<String> lost) {
-    Line line = new Line(address, heard, lost);
+  /** Opens the Pub/Sub connection. The last command in {@code handshake} must be the SUBSCRIBE. */
+  void subscribe(
+      Address address, List<List<String>> handshake, Consumer<Reply> onMessage, Consumer<String> lost) {
+    Line line = new Line(address, onMessage, lost);
     if (line.isLost) {
       return;
     }
     channel = line;
-    for (List<String> command : first.subList(0, first.size() - 1)) {
+    for (List<String> command : handshake.subList(0, handshake.size() - 1)) {
       line.connection.send(command, reply -> {});
     }
     line.connection.send(
-        first.getLast(),
+        handshake.getLast(),
         reply -> {
           // A rejected SUBSCRIBE counts as a failed connection, even though the socket is open.
           if (reply instanceof Reply.Failure(String why) && line == channel) {
@@ -140,9 +140,9 @@ final class Link {
   /**
    * Sends a command if connected.
    *
-   * @param answered called with the reply, unless the connection is lost first
+   * @param onReply called with the reply, unless the connection is lost first
    */
-  void send(List<String> command, Consumer<Reply> answered) {
+  void send(List<String> command, Consumer<Reply> onReply) {
     Line line = commands;
     if (line == null) {
       return;
@@ -153,7 +153,7 @@ final class Link {
         reply -> {
           if (line == commands) {
             pending--;
-            answered.accept(reply);
+            onReply.accept(reply);
           }
         });
   }
@@ -183,8 +183,8 @@ final class Link {
   void closeSilent(long downAfter) {
     long half = downAfter / 2;
     boolean isUnanswered =
-        openPingAt != Clock.NEVER
-            && clock.since(openPingAt) > half
+        pendingPingAt != Clock.NEVER
+            && clock.since(pendingPingAt) > half
             && clock.since(answeredAt) > half;
     if (commands != null && commands.isOld() && isUnanswered) {
       closeCommands();
@@ -216,15 +216,15 @@ final class Link {
   /** The command connection or the Pub/Sub connection. */
   private final class Line implements Connection.Listener {
     private final long since = clock.now();
-    private final Consumer<Reply> heard;
-    private final Consumer<String> whenLost;
+    private final Consumer<Reply> onMessage;
+    private final Consumer<String> onLost;
     private long heardAt = since;
     private boolean isLost;
     private final Connection connection;
 
-    Line(Address address, Consumer<Reply> heard, Consumer<String> whenLost) {
-      this.heard = heard;
-      this.whenLost = whenLost;
+    Line(Address address, Consumer<Reply> onMessage, Consumer<String> onLost) {
+      this.onMessage = onMessage;
+      this.onLost = onLost;
       this.connection = world.connect(address.ip(), address.port(), this);
     }
 
@@ -235,7 +235,7 @@ final class Link {
     @Override
     public void pushed(Reply message) {
       heardAt = clock.now();
-      heard.accept(message);
+      onMessage.accept(message);
     }
 
     @Override
@@ -243,7 +243,7 @@ final class Link {
       isLost = true;
       commands = this == commands ? null : commands;
       channel = this == channel ? null : channel;
-      whenLost.accept(why);
+      onLost.accept(why);
     }
   }
 }

@@ -18,44 +18,44 @@ final class LostData {
   }
 
   /** Whether a replica still holds data that this master has lost. */
-  boolean isSeen(Master master) {
+  boolean isDetected(Master master) {
     Restart restart = master.restart;
     if (restart == null || master.report.isLoading()) {
       return false;
     }
-    boolean isOpen =
+    boolean isInWindow =
         !master.settings.allowsEmptyMaster
             && clock.since(restart.at()) <= master.settings.failoverTimeout;
-    if (isOpen && master.replicas.stream().anyMatch(one -> hasMore(one, master, restart))) {
+    if (isInWindow && master.replicas.stream().anyMatch(one -> hasMore(one, master, restart))) {
       if (!restart.lostData()) {
         master.restart = new Restart(restart.before(), restart.at(), true);
-        events.tell(Level.WARNING, "+master-lost-data", master);
+        events.emit(Level.WARNING, "+master-lost-data", master);
       }
       return true;
     }
     // Wait for fresh replica reports, because those from before the restart may be stale.
-    if (!isOpen || ReplicaChoice.isInformed(master, restart.at())) {
+    if (!isInWindow || ReplicaChoice.haveAllReported(master, restart.at())) {
       master.restart = null;
     }
     return false;
   }
 
   private static boolean hasMore(Replica replica, Master master, Restart restart) {
-    InfoReport its = replica.report;
-    InfoReport now = master.report;
-    boolean holdsOld = its.history().isKnown() && its.history().commonWith(restart.before()) > 0;
-    if (replica.isDown || !holdsOld || now.history().continues(its.history())) {
+    InfoReport replicaInfo = replica.report;
+    InfoReport masterInfo = master.report;
+    boolean holdsOld = replicaInfo.history().isKnown() && replicaInfo.history().commonWith(restart.before()) > 0;
+    if (replica.isDown || !holdsOld || masterInfo.history().continues(replicaInfo.history())) {
       return false;
     }
     // A restarted master that shares no replication ID with the replica has lost its data. Skip
     // this test for Redis or Valkey with an AOF, because loading their AOF restores the data but
     // not the IDs.
     boolean losesIds =
-        now.origin().mayHaveLostIds() && !(now.isMillrace() && master.lastRecognized.isMillrace());
-    if (!losesIds && its.keys() > 0 && Collections.disjoint(now.historyIds(), its.historyIds())) {
+        masterInfo.origin().mayHaveLostIds() && !(masterInfo.isMillrace() && master.lastRecognized.isMillrace());
+    if (!losesIds && replicaInfo.keys() > 0 && Collections.disjoint(masterInfo.historyIds(), replicaInfo.historyIds())) {
       return true;
     }
-    boolean tellKeys = now.keys() >= 0 && its.keys() >= 0;
-    return tellKeys ? now.keys() * 2 < its.keys() : now.history().offset() < its.history().offset();
+    boolean haveKeyCounts = masterInfo.keys() >= 0 && replicaInfo.keys() >= 0;
+    return haveKeyCounts ? masterInfo.keys() * 2 < replicaInfo.keys() : masterInfo.history().offset() < replicaInfo.history().offset();
   }
 }

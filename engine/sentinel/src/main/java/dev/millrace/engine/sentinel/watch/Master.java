@@ -58,10 +58,10 @@ final class Master extends Server {
    * The old addresses of replicas that have moved. An address stays here for as long as the
    * master's INFO still lists it.
    */
-  final List<Address> left = new ArrayList<>();
+  final List<Address> movedFrom = new ArrayList<>();
 
   /** The time of the last warning about too many replicas or Sentinels. */
-  long fullToldAt = Clock.NEVER;
+  long limitWarnedAt = Clock.NEVER;
 
   private final String name;
 
@@ -107,7 +107,7 @@ final class Master extends Server {
 
   @Override
   String kind() {
-    return Role.MASTER.word();
+    return Role.MASTER.label();
   }
 
   @Override

@@ -22,22 +22,22 @@ final class MasterOptions {
   /**
    * Sets options.
    *
-   * @param words each option followed by its values
+   * @param args each option followed by its values
    * @throws Refusal if one is invalid; the options before it stay applied
    */
-  void set(Master master, List<String> words) {
-    for (int at = 0; at < words.size(); ) {
-      String option = words.get(at);
+  void set(Master master, List<String> args) {
+    for (int at = 0; at < args.size(); ) {
+      String option = args.get(at);
       int values = option.equalsIgnoreCase("rename-command") ? 2 : 1;
-      if (at + values >= words.size()) {
+      if (at + values >= args.size()) {
         throw unknown(option);
       }
-      List<String> given = words.subList(at + 1, at + 1 + values);
+      List<String> given = args.subList(at + 1, at + 1 + values);
       set(master, option, given);
       stateFile.changed();
       boolean isSecret = option.equalsIgnoreCase("auth-pass");
       String shown = isSecret ? "******" : String.join(" ", given);
-      events.tell(Level.WARNING, "+set", master, option + " " + shown);
+      events.emit(Level.WARNING, "+set", master, option + " " + shown);
       at += 1 + values;
     }
   }
@@ -87,9 +87,9 @@ final class MasterOptions {
     }
   }
 
-  private static long number(String option, String value, long least) {
-    Long number = Numbers.whole(value);
-    if (number == null || number < least) {
+  private static long number(String option, String value, long min) {
+    Long number = Numbers.parseStrict(value);
+    if (number == null || number < min) {
       throw invalid(option, value);
     }
     return Math.min(number, Settings.MAX_MILLIS);

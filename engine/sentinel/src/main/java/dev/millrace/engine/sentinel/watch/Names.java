@@ -40,7 +40,7 @@ final class Names {
   }
 
   /** The host name or IP address to announce. */
-  String told(Address address) {
+  String announced(Address address) {
     return areAnnounced || address.ip().isEmpty() ? address.host() : address.ip();
   }
 
@@ -50,7 +50,7 @@ final class Names {
       case Master master -> master.name();
       case Peer peer -> peer.runId;
       case Replica replica -> {
-        String host = told(replica.address);
+        String host = announced(replica.address);
         String port = ":" + replica.address.port();
         yield host.contains(":") ? "[" + host + "]" + port : host + port;
       }
@@ -58,7 +58,7 @@ final class Names {
   }
 
   /** Resolves a host again in case it has moved. Keeps the old address if the lookup fails. */
-  void renew(Address address, Consumer<Address> then) {
+  void resolveAgain(Address address, Consumer<Address> then) {
     if (!areResolved || !IpText.of(address.host()).isEmpty() || pending == MAX_PENDING) {
       then.accept(address);
       return;
@@ -72,7 +72,7 @@ final class Names {
   }
 
   /** Runs {@code then} once the lookups of these hosts have succeeded or failed. */
-  void whenKnown(Collection<String> hosts, Runnable then) {
+  void whenResolved(Collection<String> hosts, Runnable then) {
     List<String> unknown =
         areResolved
             ? hosts.stream().distinct().filter(host -> ip(host).isEmpty()).toList()

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 /** Parses numbers as Redis does. */
 final class Numbers {
   private static final Pattern LEADING = Pattern.compile("\\s*([-+]?)([0-9]+)");
-  private static final Pattern WHOLE = Pattern.compile("0|-?[1-9][0-9]*");
+  private static final Pattern INTEGER = Pattern.compile("0|-?[1-9][0-9]*");
 
   /** The largest accepted epoch. A larger one could soon overflow and make elections impossible. */
   private static final long MAX_EPOCH = 1L << 62;
@@ -41,8 +41,8 @@ final class Numbers {
   }
 
   /** Strictly parses an integer argument; null if it is invalid. */
-  static @Nullable Long whole(String text) {
-    if (!WHOLE.matcher(text).matches()) {
+  static @Nullable Long parseStrict(String text) {
+    if (!INTEGER.matcher(text).matches()) {
       return null;
     }
     try {

@@ -16,12 +16,12 @@ final class Orders {
 
   /** Makes a server a replica, which replaces its data; false if the command cannot be sent now. */
   boolean follow(Server server, Address master) {
-    return server.kinship == Server.Kinship.OURS
-        && change(server, List.of(names.told(master), Integer.toString(master.port())));
+    return server.membership == Server.Membership.OURS
+        && change(server, List.of(names.announced(master), Integer.toString(master.port())));
   }
 
   /** Promotes a replica; false if the command cannot be sent now. */
-  boolean lead(Replica replica) {
+  boolean promote(Replica replica) {
     return change(replica, List.of("NO", "ONE"));
   }
 
@@ -29,7 +29,7 @@ final class Orders {
    * Finishes a role change that a server has made itself, through FAILOVER. Sends it CONFIG REWRITE
    * and disconnects its clients.
    */
-  void settle(Server server) {
+  void finishRoleChange(Server server) {
     change(server, List.of());
   }
 
@@ -38,7 +38,7 @@ final class Orders {
    * saw the old role stays connected.
    */
   private static boolean change(Server server, List<String> master) {
-    if (server.kinship == Server.Kinship.UNRELATED
+    if (server.membership == Server.Membership.UNRELATED
         || server.link.isBroken()
         || !server.link.hasRoom()) {
       return false;
@@ -54,14 +54,14 @@ final class Orders {
     return true;
   }
 
-  private static void send(Server server, String... words) {
-    server.link.send(command(server, words), reply -> {});
+  private static void send(Server server, String... args) {
+    server.link.send(command(server, args), reply -> {});
   }
 
   /** Builds a command, applying the instance's rename-command settings. */
-  static List<String> command(Instance instance, String... words) {
-    List<String> command = new ArrayList<>(List.of(words));
-    command.set(0, instance.master().settings.command(words[0]));
+  static List<String> command(Instance instance, String... args) {
+    List<String> command = new ArrayList<>(List.of(args));
+    command.set(0, instance.master().settings.command(args[0]));
     return command;
   }
 }

@@ -3,7 +3,7 @@ package dev.millrace.engine.sentinel.watch;
 /** Another Sentinel that watches the same master. */
 final class Peer extends Instance {
   /** The time of the peer's last hello. */
-  long heardAt;
+  long lastHelloAt;
 
   /** Whether the peer also considers the master down. */
   boolean seesMasterDown;
@@ -12,13 +12,13 @@ final class Peer extends Instance {
   Vote vote = Vote.NONE;
 
   /**
-   * When this Sentinel last asked the peer whether the master is down. {@link #toldAt} is when the
-   * peer last replied, and {@link #soughtEpoch} is the last epoch in which its vote was requested.
+   * When this Sentinel last asked the peer whether the master is down. {@link #repliedAt} is when the
+   * peer last replied, and {@link #voteRequestEpoch} is the last epoch in which its vote was requested.
    */
   long askedAt = Clock.NEVER;
 
-  long toldAt;
-  long soughtEpoch = -1;
+  long repliedAt;
+  long voteRequestEpoch = -1;
 
   private final Master master;
 
@@ -26,8 +26,8 @@ final class Peer extends Instance {
     super(address, link, now);
     this.master = master;
     this.runId = id;
-    this.heardAt = now;
-    this.toldAt = now;
+    this.lastHelloAt = now;
+    this.repliedAt = now;
   }
 
   @Override

@@ -18,30 +18,30 @@ enum Period {
   SCRIPT_RUN("script-max-runtime", 60_000),
   SCRIPT_RETRY("script-retry-delay", 30_000);
 
-  private final String word;
-  private final long byDefault;
+  private final String label;
+  private final long defaultMillis;
 
-  Period(String word, long byDefault) {
-    this.word = word;
-    this.byDefault = byDefault;
+  Period(String label, long defaultMillis) {
+    this.label = label;
+    this.defaultMillis = defaultMillis;
   }
 
   /** The period with this name, or null. */
-  static @Nullable Period named(String word) {
+  static @Nullable Period named(String label) {
     for (Period period : values()) {
-      if (period.word.equalsIgnoreCase(word)) {
+      if (period.label.equalsIgnoreCase(label)) {
         return period;
       }
     }
     return null;
   }
 
-  String word() {
-    return word;
+  String label() {
+    return label;
   }
 
   /** The default, in milliseconds. */
-  long byDefault() {
-    return byDefault;
+  long defaultMillis() {
+    return defaultMillis;
   }
 }

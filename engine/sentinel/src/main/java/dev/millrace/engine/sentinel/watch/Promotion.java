@@ -26,12 +26,12 @@ final class Promotion {
   }
 
   void choose(Master master, Failover failover) {
-    long moment = clock.period(Period.PING);
+    long pingPeriod = clock.period(Period.PING);
     // Wait briefly for fresh INFO reports from the replicas. If the master is down, the reports
     // should be from after the failure, because only then are the offsets final. Otherwise any
     // recent report will do.
-    long fresh = master.isDown ? master.downSince : failover.stateSince - moment;
-    if (clock.since(failover.stateSince) <= moment && !ReplicaChoice.isInformed(master, fresh)) {
+    long fresh = master.isDown ? master.downSince : failover.stateSince - pingPeriod;
+    if (clock.since(failover.stateSince) <= pingPeriod && !ReplicaChoice.haveAllReported(master, fresh)) {
       return;
     }
     Replica best = choice.best(master, failover.cause);
@@ -40,24 +40,24 @@ final class Promotion {
       abort(master, "-failover-abort-no-good-slave");
       return;
     }
-    events.tell(Level.WARNING, "+selected-slave", best);
+    events.emit(Level.WARNING, "+selected-slave", best);
     failover.promoted = best;
     failover.enter(State.SEND_SLAVEOF_NOONE, clock.now());
-    events.tell(Level.NOTICE, "+failover-state-send-slaveof-noone", best);
+    events.emit(Level.NOTICE, "+failover-state-send-slaveof-noone", best);
   }
 
   /** Logs why each reachable replica was rejected for promotion. */
   void explainRefusal(Master master) {
     for (Replica replica : master.replicas) {
-      String objection = choice.objection(replica);
+      String objection = choice.rejectionReason(replica);
       if (objection != null) {
-        events.tell(Level.WARNING, "-stale-slave", replica, "#" + objection);
+        events.emit(Level.WARNING, "-stale-slave", replica, "#" + objection);
       }
     }
   }
 
-  void order(Master master, Failover failover) {
-    if (handovers.isOpen(master, failover)) {
+  void sendPromotion(Master master, Failover failover) {
+    if (handovers.requestOrAwait(master, failover)) {
       return;
     }
     if (failover.handover == Handover.VETOED
@@ -66,8 +66,8 @@ final class Promotion {
       return;
     }
     Replica replica = failover.chosen();
-    if (failover.handover == Handover.AGREED || orders.lead(replica)) {
-      events.tell(Level.NOTICE, "+failover-state-wait-promotion", replica);
+    if (failover.handover == Handover.AGREED || orders.promote(replica)) {
+      events.emit(Level.NOTICE, "+failover-state-wait-promotion", replica);
       failover.enter(State.WAIT_PROMOTION, clock.now());
     } else {
       abortIfLate(master, failover);
@@ -91,13 +91,13 @@ final class Promotion {
   void done(Master master, Failover failover) {
     master.configEpoch = failover.epoch;
     failover.enter(State.RECONF_SLAVES, clock.now());
-    events.tell(Level.WARNING, "+promoted-slave", failover.chosen());
+    events.emit(Level.WARNING, "+promoted-slave", failover.chosen());
   }
 
   /** Makes the old master a replica, if it can be reached. */
-  void settle(Master master, Failover failover) {
+  void demoteOldMaster(Master master, Failover failover) {
     if (master.failover == failover) {
-      handovers.settle(master, failover);
+      handovers.finish(master, failover);
     }
   }
 
@@ -108,7 +108,7 @@ final class Promotion {
   }
 
   private void abort(Master master, String type) {
-    events.tell(Level.WARNING, type, master);
+    events.emit(Level.WARNING, type, master);
     master.failover = null;
   }
 }

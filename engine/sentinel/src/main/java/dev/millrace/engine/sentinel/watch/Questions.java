@@ -25,29 +25,29 @@ final class Questions {
     this.reports = reports;
   }
 
-  void tick(Instance one) {
-    if (one.link.isBroken() || !one.link.hasRoom()) {
+  void tick(Instance instance) {
+    if (instance.link.isBroken() || !instance.link.hasRoom()) {
       return;
     }
-    if (one instanceof Server server && clock.since(server.askedAt) > reportPeriod(server)) {
-      askForReport(server);
+    if (instance instanceof Server server && clock.since(server.infoRequestedAt) > infoPeriod(server)) {
+      requestInfo(server);
     }
-    if (isPingDue(one)) {
-      ping(one);
+    if (isPingDue(instance)) {
+      ping(instance);
     }
-    if (one.carriesHellos() && clock.since(one.greetedAt) > clock.period(Period.PUBLISH)) {
-      sendHello(one);
+    if (instance.carriesHellos() && clock.since(instance.helloSentAt) > clock.period(Period.PUBLISH)) {
+      sendHello(instance);
     }
   }
 
-  private boolean isPingDue(Instance one) {
-    long period = Math.min(one.downAfter(), clock.period(Period.PING));
-    long last = one.link.pingedAt;
+  private boolean isPingDue(Instance instance) {
+    long period = Math.min(instance.downAfter(), clock.period(Period.PING));
+    long last = instance.link.pingedAt;
     return last == Clock.NEVER
-        || clock.since(one.link.answeredAt) > period && clock.since(last) > period / 2;
+        || clock.since(instance.link.answeredAt) > period && clock.since(last) > period / 2;
   }
 
-  private long reportPeriod(Server server) {
+  private long infoPeriod(Server server) {
     Master master = server.master();
     Failover failover = master.failover;
     if (failover != null
@@ -56,17 +56,17 @@ final class Questions {
       return PROMOTION_INFO_MILLIS;
     }
     boolean isReplica = server instanceof Replica;
-    boolean isClose =
+    boolean needsFastInfo =
         master.restart != null
             || isReplica && (master.isDown || master.failover != null)
             || isReplica && server.report.linkDownMillis() != 0;
-    return isClose
+    return needsFastInfo
         ? Math.min(FAST_INFO_MILLIS, clock.period(Period.INFO))
         : clock.period(Period.INFO);
   }
 
-  private void askForReport(Server server) {
-    server.askedAt = clock.now();
+  private void requestInfo(Server server) {
+    server.infoRequestedAt = clock.now();
     Link link = server.link;
     link.send(
         Orders.command(server, "INFO"),
@@ -75,25 +75,25 @@ final class Questions {
             InfoReport report = InfoReport.read(text, server.report);
             if (report.origin().hasMoreIds()) {
               link.send(
-                  List.of("MILLRACE", "HISTORY"), ids -> take(server, report.withHistory(ids)));
+                  List.of("MILLRACE", "HISTORY"), ids -> onInfo(server, report.withHistory(ids)));
             } else {
-              take(server, report);
+              onInfo(server, report);
             }
           }
         });
   }
 
-  private void take(Server server, InfoReport report) {
-    Runnable taken =
+  private void onInfo(Server server, InfoReport report) {
+    Runnable process =
         () -> {
-          reports.take(server, report);
+          reports.process(server, report);
           if (report.isMillrace()
               && server instanceof Replica replica
-              && replica.kinship == Server.Kinship.OURS) {
+              && replica.membership == Server.Membership.OURS) {
             guard(replica);
           }
         };
-    names.whenKnown(report.hosts(), server.link.whileConnected(taken));
+    names.whenResolved(report.hosts(), server.link.whileConnected(process));
   }
 
   /** Makes a replica keep its data if its master restarts empty; see {@link LostData}. */
@@ -103,17 +103,17 @@ final class Questions {
     replica.link.send(List.of("MILLRACE", "GUARD", Long.toString(millis)), reply -> {});
   }
 
-  private void ping(Instance one) {
-    Link link = one.link;
+  private void ping(Instance instance) {
+    Link link = instance.link;
     link.pingedAt = clock.now();
-    if (link.openPingAt == Clock.NEVER) {
-      link.openPingAt = link.pingedAt;
+    if (link.pendingPingAt == Clock.NEVER) {
+      link.pendingPingAt = link.pingedAt;
     }
-    link.send(Orders.command(one, "PING"), reply -> pinged(one, reply));
+    link.send(Orders.command(instance, "PING"), reply -> onPingReply(instance, reply));
   }
 
-  private void pinged(Instance one, Reply reply) {
-    Link link = one.link;
+  private void onPingReply(Instance instance, Reply reply) {
+    Link link = instance.link;
     link.answeredAt = clock.now();
     String text =
         switch (reply) {
@@ -124,26 +124,26 @@ final class Questions {
     boolean isReady = text.startsWith("PONG");
     if (isReady || text.startsWith("LOADING") || text.startsWith("MASTERDOWN")) {
       link.availableAt = clock.now();
-      link.openPingAt = Clock.NEVER;
-      if (isReady && one instanceof Master master) {
+      link.pendingPingAt = Clock.NEVER;
+      if (isReady && instance instanceof Master master) {
         master.rebootingSince = Clock.NEVER;
       }
     } else if (text.startsWith("BUSY")
-        && one.isDown
-        && !one.wasFreed
-        && !one.isUnrelatedReplica()) {
-      one.wasFreed = true;
-      link.send(Orders.command(one, "SCRIPT", "KILL"), killed -> {});
+        && instance.isDown
+        && !instance.scriptKillSent
+        && !instance.isUnrelatedReplica()) {
+      instance.scriptKillSent = true;
+      link.send(Orders.command(instance, "SCRIPT", "KILL"), killed -> {});
     }
   }
 
-  private void sendHello(Instance one) {
-    Master master = one.master();
-    String ip = self.announcedIp.isEmpty() ? one.link.localAddress() : self.announcedIp;
+  private void sendHello(Instance instance) {
+    Master master = instance.master();
+    String ip = self.announcedIp.isEmpty() ? instance.link.localAddress() : self.announcedIp;
     if (ip.isEmpty()) {
       return;
     }
-    one.greetedAt = clock.now();
+    instance.helloSentAt = clock.now();
     Address current = master.currentAddress();
     Hello hello =
         new Hello(
@@ -152,9 +152,9 @@ final class Questions {
             self.id,
             self.epoch,
             master.name(),
-            names.told(current),
+            names.announced(current),
             current.port(),
             master.configEpoch);
-    one.link.send(Orders.command(one, "PUBLISH", Hello.CHANNEL, hello.message()), reply -> {});
+    instance.link.send(Orders.command(instance, "PUBLISH", Hello.CHANNEL, hello.message()), reply -> {});
   }
 }

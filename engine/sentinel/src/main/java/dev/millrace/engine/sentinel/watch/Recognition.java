@@ -1,6 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
-import dev.millrace.engine.sentinel.watch.Server.Kinship;
+import dev.millrace.engine.sentinel.watch.Server.Membership;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
@@ -21,16 +21,16 @@ final class Recognition {
 
   /** Classifies a server by its latest INFO report. */
   void reported(Server server) {
-    Kinship before = server.kinship;
+    Membership before = server.membership;
     if (isProvenOurs(server)) {
-      server.kinship = Kinship.OURS;
+      server.membership = Membership.OURS;
       record(server);
     } else if (server.report.isLoading()) {
       return;
     } else if (server.report.keys() == 0 && !replicatesElsewhere(server)) {
       // Treat an empty server as ours, because it has no data to lose. Do not remember it as
       // recognized: it may get unrelated keys at any moment, so each report must be checked again.
-      server.kinship = Kinship.OURS;
+      server.membership = Membership.OURS;
     } else if (hasOnlyStrayWrites(server)
         && server.report.origin().savesReplacedData()
         && !replicatesElsewhere(server)) {
@@ -38,25 +38,25 @@ final class Recognition {
       // clients that still use that address. Treat it as ours, so that it is made a replica. The
       // keys could also be another application's, so this is safe only because the server backs
       // them up first. Do not record its replication IDs, which are unrelated to the master's.
-      server.kinship = Kinship.OURS;
+      server.membership = Membership.OURS;
     } else {
-      server.kinship = server.master().lineage.isKnown() ? Kinship.UNRELATED : Kinship.UNKNOWN;
+      server.membership = server.master().lineage.isKnown() ? Membership.UNRELATED : Membership.UNKNOWN;
     }
     if (server instanceof Replica replica) {
       announce(replica, before);
     }
   }
 
-  private void announce(Replica replica, Kinship before) {
-    if (replica.kinship == Kinship.UNRELATED && before != Kinship.UNRELATED) {
-      events.tell(
+  private void announce(Replica replica, Membership before) {
+    if (replica.membership == Membership.UNRELATED && before != Membership.UNRELATED) {
+      events.emit(
           Level.WARNING,
           "+unrelated-server",
           replica,
           "#its data is not from this master, so it is left alone; to discard that data and use"
               + " it as a replica, send it REPLICAOF");
-    } else if (replica.kinship != Kinship.UNRELATED && before == Kinship.UNRELATED) {
-      events.tell(Level.NOTICE, "-unrelated-server", replica);
+    } else if (replica.membership != Membership.UNRELATED && before == Membership.UNRELATED) {
+      events.emit(Level.NOTICE, "-unrelated-server", replica);
     }
   }
 
@@ -109,7 +109,7 @@ final class Recognition {
     // would have been recognized earlier.
     return !server.report.following().isLinkUp()
         && master.replicas.stream()
-            .anyMatch(one -> one.kinship != Kinship.UNRELATED && follows(server, one.address));
+            .anyMatch(one -> one.membership != Membership.UNRELATED && follows(server, one.address));
   }
 
   private boolean follows(Server server, Address address) {
@@ -126,13 +126,13 @@ final class Recognition {
   private boolean resemblesRestartedStockServer(Server server) {
     InfoReport now = server.report;
     InfoReport last = server.lastRecognized;
-    boolean isSetUpAlike =
+    boolean hasSameConfig =
         last.runId().isEmpty()
             || (!last.isMillrace() && last.origin().configFile().equals(now.origin().configFile()));
     return !now.isMillrace()
         && now.origin().mayBeFromDisk()
         && !now.isLoading()
-        && isSetUpAlike
+        && hasSameConfig
         && !replicatesElsewhere(server)
         && hasPlausibleSize(now.keys(), last.keys(), server.master().lastRecognized.keys());
   }
@@ -142,9 +142,9 @@ final class Recognition {
    * counts: the server's own before the restart, and the master's. It must be at least half of the
    * smaller count, and at most twice the larger. A count of -1 means unknown.
    */
-  private static boolean hasPlausibleSize(long keys, long own, long masters) {
-    long fewest = own < 0 || masters < 0 ? Math.max(own, masters) : Math.min(own, masters);
-    return keys > 0 && 2 * keys >= fewest && keys <= 2 * Math.max(own, masters);
+  private static boolean hasPlausibleSize(long keys, long ownKeys, long masterKeys) {
+    long fewest = ownKeys < 0 || masterKeys < 0 ? Math.max(ownKeys, masterKeys) : Math.min(ownKeys, masterKeys);
+    return keys > 0 && 2 * keys >= fewest && keys <= 2 * Math.max(ownKeys, masterKeys);
   }
 
   /**
@@ -163,7 +163,7 @@ final class Recognition {
   private boolean isOurs(InfoReport.Listed listed, Master master) {
     Address address = names.find(listed.host(), listed.port());
     Replica replica = address == null ? null : master.replicaAt(address);
-    return replica != null && replica.kinship != Kinship.UNRELATED;
+    return replica != null && replica.membership != Membership.UNRELATED;
   }
 
   private void record(Server server) {
@@ -176,7 +176,7 @@ final class Recognition {
     } else if (server instanceof Replica replica
         && report.following().isLinkUp()
         && follows(replica, master.address)) {
-      replica.past = Replica.Past.FOLLOWED_MASTER;
+      replica.pastRole = Replica.Past.FOLLOWED_MASTER;
       master.lineage.addCurrent(report.history());
     }
   }

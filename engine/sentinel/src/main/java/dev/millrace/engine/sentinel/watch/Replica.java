@@ -3,21 +3,21 @@ package dev.millrace.engine.sentinel.watch;
 /** A replica of a master. */
 final class Replica extends Server {
   /** The replica's progress in switching to the promoted master. */
-  enum Turn {
+  enum Reconf {
     NOT_YET(""),
     SENT("reconf_sent"),
     IN_PROGRESS("reconf_inprog"),
     DONE("reconf_done");
 
-    private final String word;
+    private final String label;
 
-    Turn(String word) {
-      this.word = word;
+    Reconf(String label) {
+      this.label = label;
     }
 
     /** The flag shown by SENTINEL REPLICAS. */
-    String word() {
-      return word;
+    String label() {
+      return label;
     }
   }
 
@@ -39,9 +39,9 @@ final class Replica extends Server {
   record Lag(long millis, long masterOffset) {}
 
   Lag lag = new Lag(0, 0);
-  Past past = Past.UNKNOWN;
-  Turn turn = Turn.NOT_YET;
-  long turnSentAt = Clock.NEVER;
+  Past pastRole = Past.UNKNOWN;
+  Reconf reconf = Reconf.NOT_YET;
+  long reconfSentAt = Clock.NEVER;
 
   /** For a former master, the time at which this Sentinel stopped directing clients to it. */
   long announcedUntil = Clock.NEVER;
@@ -69,7 +69,7 @@ final class Replica extends Server {
   }
 
   /** False once the replica has been removed from monitoring. */
-  boolean isWatched() {
+  boolean isMonitored() {
     return master.replicas.contains(this);
   }
 
@@ -80,7 +80,7 @@ final class Replica extends Server {
 
   @Override
   String kind() {
-    return Role.REPLICA.word();
+    return Role.REPLICA.label();
   }
 
   @Override

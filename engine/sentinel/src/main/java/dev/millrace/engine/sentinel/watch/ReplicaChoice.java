@@ -33,22 +33,22 @@ final class ReplicaChoice {
   }
 
   /** Whether all reachable replicas have reported since the given time. */
-  static boolean isInformed(Master master, long since) {
+  static boolean haveAllReported(Master master, long since) {
     return master.replicas.stream()
         .allMatch(one -> one.isDown || one.link.isBroken() || one.reportedAt >= since);
   }
 
   /** The best replica, or null if none is eligible. */
   @Nullable Replica best(Master master, Failover.Cause cause) {
-    List<Replica> fit =
+    List<Replica> healthy =
         master.replicas.stream()
-            .filter(replica -> isFit(replica, master))
+            .filter(replica -> isHealthy(replica, master))
             .filter(replica -> master.isDown || replica.report.following().isWritable())
             .toList();
     List<Replica> current =
-        fit.stream().filter(replica -> !isStale(replica) && !isTooOld(replica)).toList();
+        healthy.stream().filter(replica -> !isStale(replica) && !isTooOld(replica)).toList();
     boolean acceptsLoss = cause == Failover.Cause.FORCED && master.isDown;
-    List<Replica> candidates = current.isEmpty() && acceptsLoss ? fit : current;
+    List<Replica> candidates = current.isEmpty() && acceptsLoss ? healthy : current;
     History history = history(master, candidates);
     return candidates.stream().min(order(history)).orElse(null);
   }
@@ -57,9 +57,9 @@ final class ReplicaChoice {
    * Explains why a healthy replica cannot be promoted, with the remedy. Returns null if the replica
    * is unhealthy or can be promoted.
    */
-  @Nullable String objection(Replica replica) {
+  @Nullable String rejectionReason(Replica replica) {
     Master master = replica.master();
-    if (!isFit(replica, master)) {
+    if (!isHealthy(replica, master)) {
       return null;
     }
     if (isStale(replica)) {
@@ -90,7 +90,7 @@ final class ReplicaChoice {
     // While the master is up, the failover is not urgent. So in that case also reject a replica
     // that reports its own data as stale.
     return (!master.isDown && replica.report.following().age() == Following.Age.STALE)
-        || wasAwayTooLong(replica)
+        || wasDisconnectedTooLong(replica)
         || reportedLag(replica) > master.settings.downAfter * MAX_LINK_DOWN_PERIODS;
   }
 
@@ -107,7 +107,7 @@ final class ReplicaChoice {
         : 0;
   }
 
-  private boolean wasAwayTooLong(Replica replica) {
+  private boolean wasDisconnectedTooLong(Replica replica) {
     Master master = replica.master();
     long downTime = master.isDown ? clock.since(master.downSince) : 0;
     // If the master has itself become a replica, allow any disconnection time. That master will not
@@ -137,14 +137,14 @@ final class ReplicaChoice {
         !report.following().isLinkUp()
             && report.linkDownMillis() >= 0
             && !report.following().wasNeverLinked();
-    return switch (replica.past) {
+    return switch (replica.pastRole) {
       case FORMER_MASTER -> true;
       case FOLLOWED_MASTER -> false;
       case UNKNOWN -> master.lineage.isCurrentKnown() && !hasLostItsLink;
     };
   }
 
-  private boolean isFit(Replica replica, Master master) {
+  private boolean isHealthy(Replica replica, Master master) {
     long ping = clock.period(Period.PING) * MAX_MISSED_PINGS;
     // While the master is down its replicas report each second.
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
@@ -157,7 +157,7 @@ final class ReplicaChoice {
         // Rule out a replica that was disconnected for too long, unless it reports the age of its
         // data. If the age is known, an operator may accept the loss and force a failover to that
         // replica.
-        && (replica.report.following().age() != Following.Age.UNKNOWN || !wasAwayTooLong(replica));
+        && (replica.report.following().age() != Following.Age.UNKNOWN || !wasDisconnectedTooLong(replica));
   }
 
   /**

@@ -38,24 +38,24 @@ final class Reports {
     this.corrections = corrections;
   }
 
-  void take(Server server, InfoReport report) {
+  void process(Server server, InfoReport report) {
     InfoReport before = server.report;
     long reportedBefore = server.reportedAt;
     server.report = report;
     server.reportedAt = clock.now();
-    noticeRestart(server, before);
+    detectRestart(server, before);
     recognition.reported(server);
-    if (server instanceof Master master && master.kinship != Server.Kinship.UNRELATED) {
+    if (server instanceof Master master && master.membership != Server.Membership.UNRELATED) {
       report.replicas().forEach(listed -> add(master, listed));
-      master.left.removeIf(address -> !isListed(address, report));
+      master.movedFrom.removeIf(address -> !isListed(address, report));
       report.absent().forEach(listed -> noteLag(master, listed));
       report.replicas().forEach(listed -> noteLag(master, listed));
     }
-    noticeRole(server, before);
+    updateRole(server, before);
     duplicates.reported(server);
     if (server.isUnrelatedReplica()) {
       resolveAgain(server, reportedBefore);
-    } else if (!tilt.isOn() && server instanceof Replica replica && replica.isWatched()) {
+    } else if (!tilt.isOn() && server instanceof Replica replica && replica.isMonitored()) {
       failovers.reported(replica);
       corrections.reported(replica);
     }
@@ -74,7 +74,7 @@ final class Reports {
     }
   }
 
-  private void noticeRestart(Server server, InfoReport before) {
+  private void detectRestart(Server server, InfoReport before) {
     String runId = server.report.runId();
     if (runId.isEmpty() || runId.equals(server.runId)) {
       return;
@@ -82,10 +82,10 @@ final class Reports {
     boolean isRestarted = !server.runId.isEmpty();
     server.runId = runId;
     if (isRestarted) {
-      events.tell(Level.NOTICE, "+reboot", server);
+      events.emit(Level.NOTICE, "+reboot", server);
       if (server instanceof Master master) {
-        Restart open = master.restart;
-        History held = open == null ? before.history() : open.before();
+        Restart pending = master.restart;
+        History held = pending == null ? before.history() : pending.before();
         master.restart = new Restart(held, clock.now(), false);
         boolean isLimited = master.settings.rebootDownAfter != 0;
         master.rebootingSince = isLimited ? clock.now() : Clock.NEVER;
@@ -93,7 +93,7 @@ final class Reports {
     }
   }
 
-  private void noticeRole(Server server, InfoReport before) {
+  private void updateRole(Server server, InfoReport before) {
     Role role = server.report.role();
     Following now = server.report.following();
     Following then = before.following();
@@ -107,13 +107,13 @@ final class Reports {
       server.role = role;
       server.roleSince = clock.now();
       String type = role == server.expectedRole() ? "+role-change" : "-role-change";
-      events.tell(Level.VERBOSE, type, server, "new reported role is " + role.word());
+      events.emit(Level.VERBOSE, type, server, "new reported role is " + role.label());
     }
   }
 
   private void add(Master master, Listed listed) {
     Address address = names.find(listed.host(), listed.port());
-    if (address == null || master.left.stream().anyMatch(address::isSameAs)) {
+    if (address == null || master.movedFrom.stream().anyMatch(address::isSameAs)) {
       return;
     }
     Replica replica = master.replicaAt(address);
@@ -122,7 +122,7 @@ final class Reports {
       if (replica == null) {
         return;
       }
-      events.tell(Level.NOTICE, "+slave", replica);
+      events.emit(Level.NOTICE, "+slave", replica);
       stateFile.changed();
     }
     replica.listedAt = clock.now();

@@ -5,13 +5,13 @@ enum Role {
   MASTER("master"),
   REPLICA("slave");
 
-  private final String word;
+  private final String label;
 
-  Role(String word) {
-    this.word = word;
+  Role(String label) {
+    this.label = label;
   }
 
-  String word() {
-    return word;
+  String label() {
+    return label;
   }
 }

@@ -147,9 +147,9 @@ final class Roster {
     if (members.size() < LIMIT) {
       return false;
     }
-    if (clock.since(master.fullToldAt) > clock.period(Period.INFO)) {
-      master.fullToldAt = clock.now();
-      events.tell(Level.WARNING, type, master, "#only " + LIMIT + " are watched");
+    if (clock.since(master.limitWarnedAt) > clock.period(Period.INFO)) {
+      master.limitWarnedAt = clock.now();
+      events.emit(Level.WARNING, type, master, "#only " + LIMIT + " are watched");
     }
     return true;
   }

@@ -35,7 +35,7 @@ final class Rounds {
         // Inquiry.tick discards the other Sentinels' stale replies, so it must run before the
         // quorum is counted.
         inquiry.tick(master);
-        judgement.count(master);
+        judgement.checkQuorum(master);
         failovers.tick(master);
       }
       master.replicas.forEach(this::tick);
@@ -43,14 +43,14 @@ final class Rounds {
     }
   }
 
-  private void tick(Instance one) {
-    if (one.link.isReleased()) {
+  private void tick(Instance instance) {
+    if (instance.link.isReleased()) {
       return;
     }
-    contact.tick(one);
-    questions.tick(one);
+    contact.tick(instance);
+    questions.tick(instance);
     if (!tilt.isOn()) {
-      judgement.tick(one);
+      judgement.tick(instance);
     }
   }
 }

@@ -18,21 +18,21 @@ final class Scripts {
 
   /** A queued or running script. */
   static final class Call {
-    private final List<String> words;
+    private final List<String> args;
     private boolean isRunning;
     private boolean isKilled;
     private int tries;
-    private long process;
+    private long pid;
 
     /** The start time if running, otherwise the earliest time to start. */
     private long at = Clock.NEVER;
 
-    Call(List<String> words) {
-      this.words = words;
+    Call(List<String> args) {
+      this.args = args;
     }
 
-    List<String> words() {
-      return words;
+    List<String> args() {
+      return args;
     }
 
     boolean isRunning() {
@@ -43,8 +43,8 @@ final class Scripts {
       return tries;
     }
 
-    long process() {
-      return process;
+    long pid() {
+      return pid;
     }
 
     long at() {
@@ -62,8 +62,8 @@ final class Scripts {
   }
 
   /** Queues a script, dropping the oldest waiting one if the queue is full. */
-  void call(List<String> words) {
-    calls.add(new Call(words));
+  void call(List<String> args) {
+    calls.add(new Call(args));
     if (calls.size() > MAX_WAITING) {
       calls.stream().filter(call -> !call.isRunning).findFirst().ifPresent(calls::remove);
     }
@@ -96,39 +96,39 @@ final class Scripts {
     call.isKilled = false;
     call.at = clock.now();
     call.tries++;
-    long process = world.start(call.words, (exitCode, signal) -> ended(call, exitCode, signal));
-    if (process < 0) {
+    long pid = world.start(call.args, (exitCode, signal) -> ended(call, exitCode, signal));
+    if (pid < 0) {
       ended(call, 0, NOT_STARTED);
     } else if (call.isRunning) {
-      call.process = process;
-      world.event(World.Level.DEBUG, "+script-child", Long.toString(process));
+      call.pid = pid;
+      world.event(World.Level.DEBUG, "+script-child", Long.toString(pid));
     }
   }
 
   private void ended(Call call, int exitCode, int signal) {
     if (signal != NOT_STARTED) {
-      String how = call.process + " " + exitCode + " " + signal;
-      world.event(World.Level.DEBUG, "-script-child", how);
+      String detail = call.pid + " " + exitCode + " " + signal;
+      world.event(World.Level.DEBUG, "-script-child", detail);
     }
     call.isRunning = false;
-    call.process = 0;
+    call.pid = 0;
     if ((signal != 0 || exitCode == EXIT_TRY_AGAIN) && call.tries < MAX_TRIES) {
       call.at = clock.now() + (clock.period(Period.SCRIPT_RETRY) << call.tries - 1);
       return;
     }
     calls.remove(call);
     if (signal != 0 || exitCode != 0) {
-      String how = call.words.getFirst() + " " + signal + " " + exitCode;
-      world.event(World.Level.WARNING, "-script-error", how);
+      String detail = call.args.getFirst() + " " + signal + " " + exitCode;
+      world.event(World.Level.WARNING, "-script-error", detail);
     }
   }
 
   private void killIfTimedOut(Call call) {
     if (!call.isKilled && clock.since(call.at) > clock.period(Period.SCRIPT_RUN)) {
       call.isKilled = true;
-      String which = call.words.getFirst() + " " + call.process;
-      world.event(World.Level.WARNING, "-script-timeout", which);
-      world.kill(call.process);
+      String detail = call.args.getFirst() + " " + call.pid;
+      world.event(World.Level.WARNING, "-script-timeout", detail);
+      world.kill(call.pid);
     }
   }
 }

@@ -56,17 +56,17 @@ final class SelfOptions {
   /**
    * Sets all options or none.
    *
-   * @param words each option followed by its value
+   * @param args each option followed by its value
    * @throws Refusal when one cannot be set
    */
-  void set(List<String> words) {
+  void set(List<String> args) {
     Map<String, Runnable> changes = new LinkedHashMap<>();
-    for (int i = 0; i < words.size(); i += 2) {
-      String option = words.get(i);
-      if (i + 1 == words.size()) {
+    for (int i = 0; i < args.size(); i += 2) {
+      String option = args.get(i);
+      if (i + 1 == args.size()) {
         throw new Refusal("Missing argument '" + option + "' value");
       }
-      if (changes.put(option.toLowerCase(Locale.ROOT), change(option, words.get(i + 1))) != null) {
+      if (changes.put(option.toLowerCase(Locale.ROOT), change(option, args.get(i + 1))) != null) {
         throw new Refusal("Duplicate argument '" + option + "' to SENTINEL CONFIG SET");
       }
     }
@@ -77,16 +77,16 @@ final class SelfOptions {
   private Runnable change(String option, String value) {
     return switch (option.toLowerCase(Locale.ROOT)) {
       case "resolve-hostnames" -> {
-        boolean yes = yes(option, value);
+        boolean yes = parseYesNo(option, value);
         yield () -> names.areResolved = yes;
       }
       case "announce-hostnames" -> {
-        boolean yes = yes(option, value);
+        boolean yes = parseYesNo(option, value);
         yield () -> names.areAnnounced = yes;
       }
       case "announce-ip" -> () -> self.announcedIp = value;
       case "announce-port" -> {
-        Long port = Numbers.whole(value);
+        Long port = Numbers.parseStrict(value);
         if (port == null || port < 0 || port > MAX_PORT) {
           throw invalid(option, value);
         }
@@ -115,7 +115,7 @@ final class SelfOptions {
     };
   }
 
-  private static boolean yes(String option, String value) {
+  private static boolean parseYesNo(String option, String value) {
     Boolean yes = YesOrNo.read(value);
     if (yes == null) {
       throw invalid(option, value);

@@ -68,8 +68,8 @@ public final class Sentinel {
     new Changes(world, clock, self, names, roster, events, stateFile, succession)
         .declare(answers, failovers);
     DownQuestion downQuestion = new DownQuestion(names, roster, tilt, votes, stateFile);
-    answers.addLater("is-master-down-by-addr", 5, downQuestion::answer);
-    answers.addLater("is-primary-down-by-addr", 5, downQuestion::answer);
+    answers.addAsync("is-master-down-by-addr", 5, downQuestion::answer);
+    answers.addAsync("is-primary-down-by-addr", 5, downQuestion::answer);
   }
 
   /**
@@ -100,7 +100,7 @@ public final class Sentinel {
     roster.restartClocks();
     world.log(Level.WARNING, "Sentinel ID is " + self.id);
     for (Master master : roster.masters()) {
-      events.tell(Level.WARNING, "+monitor", master, "quorum " + master.settings.quorum);
+      events.emit(Level.WARNING, "+monitor", master, "quorum " + master.settings.quorum);
     }
     tilt.restart();
   }
@@ -115,15 +115,15 @@ public final class Sentinel {
   /**
    * Runs a SENTINEL command. The reply is deferred if the config file must be saved first.
    *
-   * @param words the arguments after SENTINEL
+   * @param args the arguments after SENTINEL
    */
-  public void answer(List<String> words, Consumer<Reply> answered) {
-    answers.answer(words, answered);
+  public void handle(List<String> args, Consumer<Reply> onReply) {
+    answers.handle(args, onReply);
   }
 
   /** Processes another Sentinel's hello message. */
   public void hello(String message) {
-    hellos.take(message);
+    hellos.process(message);
   }
 
   /** The names of the monitored masters. */
@@ -155,7 +155,7 @@ public final class Sentinel {
         "name=%s,status=%s,address=%s:%d,slaves=%d,sentinels=%d",
         master.name(),
         status,
-        names.told(address),
+        names.announced(address),
         address.port(),
         master.replicas.size(),
         master.peers.size() + 1);

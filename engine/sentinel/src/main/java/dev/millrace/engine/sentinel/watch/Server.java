@@ -6,7 +6,7 @@ abstract sealed class Server extends Instance permits Master, Replica {
    * Whether the process at this address is really the master or one of its replicas; see {@link
    * Recognition}.
    */
-  enum Kinship {
+  enum Membership {
     /**
      * The server is not identified yet. Either it has not replied to INFO on this connection, or
      * this Sentinel does not know the master's replication IDs.
@@ -18,7 +18,7 @@ abstract sealed class Server extends Instance permits Master, Replica {
 
   InfoReport report = InfoReport.NONE;
 
-  Kinship kinship = Kinship.UNKNOWN;
+  Membership membership = Membership.UNKNOWN;
 
   /**
    * The last INFO report in which {@link Recognition} identified this server as the master or one
@@ -30,7 +30,7 @@ abstract sealed class Server extends Instance permits Master, Replica {
   long reportedAt = Clock.NEVER;
 
   /** The time of the last INFO request. */
-  long askedAt = Clock.NEVER;
+  long infoRequestedAt = Clock.NEVER;
 
   /** The role that the server reports; {@link #roleSince} is when it last changed. */
   Role role;
@@ -45,9 +45,9 @@ abstract sealed class Server extends Instance permits Master, Replica {
 
   /** Resets the identity check, because a new connection may reach a different process. */
   final void reconnected() {
-    askedAt = Clock.NEVER;
-    if (kinship == Kinship.OURS) {
-      kinship = Kinship.UNKNOWN;
+    infoRequestedAt = Clock.NEVER;
+    if (membership == Membership.OURS) {
+      membership = Membership.UNKNOWN;
     }
   }
 

@@ -30,17 +30,17 @@ final class Succession {
   }
 
   /** Switches the master's address, and registers the old master as a replica. */
-  void change(Master master, Address next) {
+  void switchMaster(Master master, Address next) {
     Address old = master.address;
-    String places =
+    String addresses =
         String.join(
             " ",
             master.name(),
-            names.told(old),
+            names.announced(old),
             Integer.toString(old.port()),
-            names.told(next),
+            names.announced(next),
             Integer.toString(next.port()));
-    events.tellOnly(Level.WARNING, "+switch-master", master, places);
+    events.emitText(Level.WARNING, "+switch-master", master, addresses);
     String oldRunId = master.runId;
     InfoReport oldReport = master.lastRecognized;
     Replica promoted = master.replicaAt(next);
@@ -49,7 +49,7 @@ final class Succession {
     master.address = next;
     master.lastRecognized = promoted == null ? InfoReport.NONE : promoted.lastRecognized;
     for (Replica replica : before) {
-      Past past = replica.past == Past.FORMER_MASTER ? Past.FORMER_MASTER : Past.UNKNOWN;
+      Past past = replica.pastRole == Past.FORMER_MASTER ? Past.FORMER_MASTER : Past.UNKNOWN;
       addReplica(master, replica.address, replica.runId, replica.lastRecognized, past);
     }
     addReplica(master, old, oldRunId, oldReport, Past.FORMER_MASTER);
@@ -73,8 +73,8 @@ final class Succession {
     if (replica != null) {
       replica.runId = runId;
       replica.lastRecognized = lastRecognized;
-      replica.past = past;
-      events.tell(Level.NOTICE, "+slave", replica);
+      replica.pastRole = past;
+      events.emit(Level.NOTICE, "+slave", replica);
     }
   }
 
@@ -88,15 +88,15 @@ final class Succession {
     master.downSince = Clock.NEVER;
     master.isObjectivelyDown = false;
     master.objectivelyDownSince = Clock.NEVER;
-    master.wasFreed = false;
+    master.scriptKillSent = false;
     master.vote = new Vote("", master.vote.epoch());
     master.failover = null;
     master.failoverAt = Clock.NEVER;
     master.rebootingSince = Clock.NEVER;
     master.restart = null;
-    master.left.clear();
+    master.movedFrom.clear();
     master.lineage.masterChanged();
-    master.kinship = Server.Kinship.UNKNOWN;
+    master.membership = Server.Membership.UNKNOWN;
     master.runId = "";
     master.report = InfoReport.NONE;
     master.reportedAt = Clock.NEVER;
@@ -106,7 +106,7 @@ final class Succession {
   }
 
   /** Runs the client-reconfig script, if one is set. */
-  void tellClients(Master master, boolean isLeader, Address old, Address next) {
+  void runReconfigScript(Master master, boolean isLeader, Address old, Address next) {
     String script = master.settings.reconfigurationScript;
     if (!script.isEmpty()) {
       scripts.call(
@@ -115,9 +115,9 @@ final class Succession {
               master.name(),
               isLeader ? "leader" : "observer",
               "start",
-              names.told(old),
+              names.announced(old),
               Integer.toString(old.port()),
-              names.told(next),
+              names.announced(next),
               Integer.toString(next.port())));
     }
   }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.sentinel.watch;
 
 import dev.millrace.engine.sentinel.watch.Failover.State;
-import dev.millrace.engine.sentinel.watch.Replica.Turn;
+import dev.millrace.engine.sentinel.watch.Replica.Reconf;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
@@ -25,16 +25,16 @@ final class Turns {
     long busy = 0;
     for (Replica replica : master.replicas) {
       skipIfTimedOut(replica);
-      busy += replica.turn == Turn.SENT || replica.turn == Turn.IN_PROGRESS ? 1 : 0;
+      busy += replica.reconf == Reconf.SENT || replica.reconf == Reconf.IN_PROGRESS ? 1 : 0;
     }
     for (Replica replica : master.replicas) {
       if (busy < master.settings.parallelSyncs
-          && replica.turn == Turn.NOT_YET
+          && replica.reconf == Reconf.NOT_YET
           && !replica.isPromoted()
           && orders.follow(replica, failover.chosen().address)) {
-        replica.turn = Turn.SENT;
-        replica.turnSentAt = clock.now();
-        events.tell(Level.NOTICE, "+slave-reconf-sent", replica);
+        replica.reconf = Reconf.SENT;
+        replica.reconfSentAt = clock.now();
+        events.emit(Level.NOTICE, "+slave-reconf-sent", replica);
         busy++;
       }
     }
@@ -44,9 +44,9 @@ final class Turns {
   /** Skips a replica that does not switch in time. {@link Corrections} reconfigures it later. */
   private void skipIfTimedOut(Replica replica) {
     long limit = clock.period(Period.RECONFIGURATION);
-    if (replica.turn == Turn.SENT && clock.since(replica.turnSentAt) > limit) {
-      events.tell(Level.NOTICE, "-slave-reconf-sent-timeout", replica);
-      replica.turn = Turn.DONE;
+    if (replica.reconf == Reconf.SENT && clock.since(replica.reconfSentAt) > limit) {
+      events.emit(Level.NOTICE, "-slave-reconf-sent-timeout", replica);
+      replica.reconf = Reconf.DONE;
     }
   }
 
@@ -56,31 +56,31 @@ final class Turns {
         clock.since(failover.stateSince) > master.settings.failoverTimeout
             || failover.chosen().isDown;
     if (isLate) {
-      events.tell(Level.WARNING, "+failover-end-for-timeout", master);
-    } else if (master.replicas.stream().anyMatch(Turns::isMissing)) {
+      events.emit(Level.WARNING, "+failover-end-for-timeout", master);
+    } else if (master.replicas.stream().anyMatch(Turns::isPending)) {
       return;
     }
-    events.tell(Level.WARNING, "+failover-end", master);
+    events.emit(Level.WARNING, "+failover-end", master);
     failover.enter(State.UPDATE_CONFIG, clock.now());
     if (isLate) {
       reconfigureRemaining(master, failover.chosen().address);
     }
   }
 
-  private static boolean isMissing(Replica replica) {
+  private static boolean isPending(Replica replica) {
     // Do not wait for an unverified replica that is still loading. It cannot be reconfigured until
     // loading ends, which may take a long time.
-    boolean isUndecided = replica.report.isLoading() && replica.kinship != Server.Kinship.OURS;
-    return !replica.isPromoted() && !replica.isDown && !isUndecided && replica.turn != Turn.DONE;
+    boolean isUndecided = replica.report.isLoading() && replica.membership != Server.Membership.OURS;
+    return !replica.isPromoted() && !replica.isDown && !isUndecided && replica.reconf != Reconf.DONE;
   }
 
   private void reconfigureRemaining(Master master, Address next) {
     for (Replica replica : master.replicas) {
       if (!replica.isPromoted()
-          && (replica.turn == Turn.NOT_YET || replica.turn == Turn.IN_PROGRESS)
+          && (replica.reconf == Reconf.NOT_YET || replica.reconf == Reconf.IN_PROGRESS)
           && orders.follow(replica, next)) {
-        events.tell(Level.NOTICE, "+slave-reconf-sent-be", replica);
-        replica.turn = Turn.SENT;
+        events.emit(Level.NOTICE, "+slave-reconf-sent-be", replica);
+        replica.reconf = Reconf.SENT;
       }
     }
   }
@@ -93,17 +93,17 @@ final class Turns {
     }
     Address next = failover.promoted.address;
     Following following = replica.report.following();
-    if (replica.turn == Turn.SENT && names.isAt(next, following.host(), following.port())) {
-      replica.turn = Turn.IN_PROGRESS;
-      events.tell(Level.NOTICE, "+slave-reconf-inprog", replica);
+    if (replica.reconf == Reconf.SENT && names.isAt(next, following.host(), following.port())) {
+      replica.reconf = Reconf.IN_PROGRESS;
+      events.emit(Level.NOTICE, "+slave-reconf-inprog", replica);
     }
     // Also count a replica as done if it is stuck at a command that it cannot execute. Its link
     // will never come up, and clients should not wait for it.
-    if (replica.turn == Turn.IN_PROGRESS
+    if (replica.reconf == Reconf.IN_PROGRESS
         && ((following.isLinkUp() && following.age() != Following.Age.STALE)
             || following.isStuck())) {
-      replica.turn = Turn.DONE;
-      events.tell(Level.NOTICE, "+slave-reconf-done", replica);
+      replica.reconf = Reconf.DONE;
+      events.emit(Level.NOTICE, "+slave-reconf-done", replica);
     }
   }
 }

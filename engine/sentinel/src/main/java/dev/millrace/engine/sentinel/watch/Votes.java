@@ -33,17 +33,17 @@ final class Votes {
   }
 
   /** Advances the current epoch if the given one is greater. */
-  void reach(long epoch, Master master) {
+  void advanceEpoch(long epoch, Master master) {
     if (epoch > self.epoch) {
       self.epoch = epoch;
       self.epochChange = stateFile.changed();
-      events.tellOnly(Level.WARNING, "+new-epoch", master, Long.toString(epoch));
+      events.emitText(Level.WARNING, "+new-epoch", master, Long.toString(epoch));
     }
   }
 
   /** Votes, unless the epoch is stale or this Sentinel has already voted in it. */
   void cast(Master master, long epoch, String leader) {
-    reach(epoch, master);
+    advanceEpoch(epoch, master);
     if (epoch < self.epoch || epoch <= master.vote.epoch()) {
       return;
     }
@@ -56,7 +56,7 @@ final class Votes {
         master.voteChange,
         failure -> {
           if (failure == null) {
-            events.tellOnly(Level.WARNING, "+vote-for-leader", master, leader + " " + epoch);
+            events.emitText(Level.WARNING, "+vote-for-leader", master, leader + " " + epoch);
           }
         });
   }
@@ -72,10 +72,10 @@ final class Votes {
    */
   String leader(Master master, long epoch) {
     Map<String, Integer> others = count(master, epoch);
-    cast(master, epoch, others.isEmpty() ? self.id : first(others));
+    cast(master, epoch, others.isEmpty() ? self.id : frontRunner(others));
     Map<String, Integer> votes = count(master, epoch);
-    String first = votes.isEmpty() ? "" : first(votes);
-    return votes.getOrDefault(first, 0) >= votesNeeded(master) ? first : "";
+    String frontRunner = votes.isEmpty() ? "" : frontRunner(votes);
+    return votes.getOrDefault(frontRunner, 0) >= votesNeeded(master) ? frontRunner : "";
   }
 
   /**
@@ -85,13 +85,13 @@ final class Votes {
   boolean areSplit(Master master, long epoch) {
     Map<String, Integer> votes = count(master, epoch);
     int given = votes.values().stream().mapToInt(Integer::intValue).sum();
-    int voters = 1 + (int) master.peers.stream().filter(Votes::isThere).count();
-    int most = votes.values().stream().mapToInt(Integer::intValue).max().orElse(0);
+    int voters = 1 + (int) master.peers.stream().filter(Votes::isReachable).count();
+    int maxVotes = votes.values().stream().mapToInt(Integer::intValue).max().orElse(0);
     return voters >= votesNeeded(master)
-        && most + Math.max(0, voters - given) < votesNeeded(master);
+        && maxVotes + Math.max(0, voters - given) < votesNeeded(master);
   }
 
-  private static boolean isThere(Peer peer) {
+  private static boolean isReachable(Peer peer) {
     return !peer.isDown && !peer.link.isBroken();
   }
 
@@ -108,7 +108,7 @@ final class Votes {
         .collect(Collectors.toMap(Vote::leader, vote -> 1, Integer::sum));
   }
 
-  private static String first(Map<String, Integer> votes) {
+  private static String frontRunner(Map<String, Integer> votes) {
     return Collections.max(votes.entrySet(), Map.Entry.comparingByValue()).getKey();
   }
 }

@@ -66,7 +66,7 @@ public interface World {
    * @param ended called when it exits
    * @return its process ID, or -1 if it cannot be started
    */
-  long start(List<String> words, ProgramEnd ended);
+  long start(List<String> args, ProgramEnd ended);
 
   /** Kills a program that has timed out. */
   void kill(long process);

@@ -22,9 +22,9 @@ class AnswersTest {
 
   @Test
   void shouldReportTheReplicationStateOfReplicas() {
-    replica.more = "master_link_down_since_seconds:5\r\nslave_priority:7\r\n";
+    replica.extraInfo = "master_link_down_since_seconds:5\r\nslave_priority:7\r\n";
     replica.isLinkUp = false;
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.field("master-link-down-time", "replicas", "m")).isEqualTo("5000");
     assertThat(world.field("master-link-status", "replicas", "m")).isEqualTo("err");
     assertThat(world.field("master-host", "replicas", "m")).isEqualTo("10.0.0.1");
@@ -36,19 +36,19 @@ class AnswersTest {
 
   @Test
   void ckquorumShouldReportWhetherTheQuorumIsReachable() {
-    assertThat(world.ask("ckquorum", "m"))
+    assertThat(world.call("ckquorum", "m"))
         .isEqualTo(
             error(
                 "NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the specified"
                     + " quorum for this master"));
     FakeServer peer = world.peer("10.0.1.1", "m");
-    assertThat(world.ask("ckquorum", "m"))
+    assertThat(world.call("ckquorum", "m"))
         .isEqualTo(
             new Reply.Status(
                 "OK 2 usable Sentinels. Quorum and failover authorization can be reached"));
     peer.stop();
-    world.pass(32_000);
-    assertThat(world.ask("ckquorum", "m"))
+    world.advance(32_000);
+    assertThat(world.call("ckquorum", "m"))
         .isEqualTo(
             error(
                 "NOQUORUM 1 usable Sentinels. Not enough available Sentinels to reach the specified"
@@ -58,19 +58,19 @@ class AnswersTest {
 
   @Test
   void shouldReturnTheCachedInfoOfAMasterAndItsReplicas() {
-    world.pass(2_000);
-    assertThat(String.valueOf(world.ask("info-cache", "m")))
+    world.advance(2_000);
+    assertThat(String.valueOf(world.call("info-cache", "m")))
         .contains("Text[text=m]", "run_id:" + master.runId, "run_id:" + replica.runId);
   }
 
   @Test
   void shouldMonitorAMasterUntilItIsRemoved() {
-    assertThat(world.ask("monitor", "n", "10.0.0.5", "6379", "1")).isEqualTo(Answers.OK);
+    assertThat(world.call("monitor", "n", "10.0.0.5", "6379", "1")).isEqualTo(Answers.OK);
     assertThat(world.disk).contains(List.of("monitor", "n", "10.0.0.5", "6379", "1"));
     assertThat(world.sentinel.masterNames()).containsExactly("m", "n");
     FakeServer other = world.server("10.0.0.5", 6379);
-    world.pass(500);
-    assertThat(world.ask("remove", "n")).isEqualTo(Answers.OK);
+    world.advance(500);
+    assertThat(world.call("remove", "n")).isEqualTo(Answers.OK);
     assertThat(other.connections).hasSize(2).noneMatch(FakeConnection::isOpen);
     assertThat(world.disk).doesNotContain(List.of("monitor", "n", "10.0.0.5", "6379", "1"));
     assertThat(world.events)
@@ -80,31 +80,31 @@ class AnswersTest {
   @Test
   void shouldReturnAnErrorWhenTheConfigCannotBeSaved() {
     world.diskFailure = "No space left on device";
-    assertThat(world.ask("set", "m", "quorum", "3"))
+    assertThat(world.call("set", "m", "quorum", "3"))
         .isEqualTo(error("ERR Failed to save config file. Check server logs."));
-    assertThat(world.ask("reset", "m"))
+    assertThat(world.call("reset", "m"))
         .isEqualTo(error("ERR Failed to save config file. Check server logs."));
-    assertThat(world.ask("flushconfig"))
+    assertThat(world.call("flushconfig"))
         .isEqualTo(error("ERR Failed to save config file. Check server logs."));
   }
 
   @Test
   void resetShouldForgetDiscoveredReplicasAndSentinels() {
     world.peer("10.0.1.1", "m");
-    world.pass(2_000);
+    world.advance(2_000);
     world.events.clear();
-    assertThat(world.ask("reset", "[a-m]*")).isEqualTo(new Reply.Number(1));
+    assertThat(world.call("reset", "[a-m]*")).isEqualTo(new Reply.Number(1));
     assertThat(world.field("num-slaves", "master", "m")).isEqualTo("0");
     assertThat(world.field("num-other-sentinels", "master", "m")).isEqualTo("0");
     assertThat(world.events).containsExactly("+reset-master master m 10.0.0.1 6379");
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.field("num-slaves", "master", "m")).isEqualTo("1");
   }
 
   @Test
   void shouldEmitSetEventsWithPasswordsMasked() {
     world.events.clear();
-    world.ask("set", "m", "auth-pass", "secret", "quorum", "1", "rename-command", "A", "B");
+    world.call("set", "m", "auth-pass", "secret", "quorum", "1", "rename-command", "A", "B");
     assertThat(world.events)
         .containsExactly(
             "+set master m 10.0.0.1 6379 auth-pass ******",
@@ -114,36 +114,36 @@ class AnswersTest {
 
   @Test
   void sentinelSetShouldApplyTheOptionsThatPrecedeAnInvalidOne() {
-    assertThat(world.ask("set", "m", "quorum", "1", "parallel-syncs", "x"))
+    assertThat(world.call("set", "m", "quorum", "1", "parallel-syncs", "x"))
         .isEqualTo(error("ERR Invalid argument 'x' for SENTINEL SET 'parallel-syncs'"));
-    world.pass(100);
+    world.advance(100);
     assertThat(world.disk).contains(List.of("monitor", "m", "10.0.0.1", "6379", "1"));
   }
 
   @Test
   void shouldHonorDenyScriptsReconfig() {
-    assertThat(String.valueOf(world.ask("set", "m", "notification-script", "/notify")))
+    assertThat(String.valueOf(world.call("set", "m", "notification-script", "/notify")))
         .contains("Reconfiguration of scripts path is denied for security reasons");
     FakeWorld open = FakeWorld.watching("monitor m 10.0.0.1 6379 2", "deny-scripts-reconfig no");
-    assertThat(open.ask("set", "m", "notification-script", "/notify")).isEqualTo(Answers.OK);
-    open.pass(100);
-    assertThat(open.programs.getFirst().words())
+    assertThat(open.call("set", "m", "notification-script", "/notify")).isEqualTo(Answers.OK);
+    open.advance(100);
+    assertThat(open.programs.getFirst().arguments())
         .containsExactly("/notify", "+set", "master m 10.0.0.1 6379 notification-script /notify");
-    assertThat(open.ask("set", "m", "client-reconfig-script", "/missing"))
+    assertThat(open.call("set", "m", "client-reconfig-script", "/missing"))
         .isEqualTo(error("ERR Client reconfiguration script seems non existing or non executable"));
-    assertThat(open.ask("set", "m", "notification-script", "")).isEqualTo(Answers.OK);
+    assertThat(open.call("set", "m", "notification-script", "")).isEqualTo(Answers.OK);
     assertThat(open.field("notification-script", "master", "m")).startsWith("no field");
   }
 
   @Test
   void shouldSendAuthFirstOnEachConnection() {
-    world.pass(500);
-    master.heard.clear();
-    world.ask("set", "m", "auth-pass", "secret");
-    world.pass(1_100);
-    world.ask("set", "m", "auth-user", "watcher", "rename-command", "AUTH", "LOGIN");
-    world.pass(1_100);
-    assertThat(master.heard)
+    world.advance(500);
+    master.received.clear();
+    world.call("set", "m", "auth-pass", "secret");
+    world.advance(1_100);
+    world.call("set", "m", "auth-user", "watcher", "rename-command", "AUTH", "LOGIN");
+    world.advance(1_100);
+    assertThat(master.received)
         .containsSubsequence(
             "AUTH secret",
             "CLIENT SETNAME sentinel-00000000-cmd",
@@ -157,35 +157,35 @@ class AnswersTest {
   void shouldPreferSentinelPassForPeerAuthentication() {
     world.password = "shared";
     FakeServer peer = world.peer("10.0.1.1", "m");
-    world.pass(500);
-    assertThat(peer.takeHeard("AUTH")).containsExactly("AUTH shared");
-    world.ask("config", "set", "sentinel-pass", "theirs");
-    world.ask("config", "set", "sentinel-user", "others");
-    world.pass(1_100);
-    assertThat(peer.takeHeard("AUTH")).containsExactly("AUTH others theirs");
+    world.advance(500);
+    assertThat(peer.takeReceived("AUTH")).containsExactly("AUTH shared");
+    world.call("config", "set", "sentinel-pass", "theirs");
+    world.call("config", "set", "sentinel-user", "others");
+    world.advance(1_100);
+    assertThat(peer.takeReceived("AUTH")).containsExactly("AUTH others theirs");
   }
 
   @Test
   void shouldCrashAtThePointSetBySimulateFailure() {
-    world.ask("simulate-failure", "crash-after-election");
+    world.call("simulate-failure", "crash-after-election");
     assertThat(world.sentinel.info()).containsEntry("sentinel_simulate_failure_flags", "1");
-    world.pass(2_000);
-    world.ask("failover", "m");
-    world.pass(300);
+    world.advance(2_000);
+    world.call("failover", "m");
+    world.advance(300);
     assertThat(world.hasCrashed).isTrue();
     world.hasCrashed = false;
-    world.ask("simulate-failure", "crash-after-promotion");
+    world.call("simulate-failure", "crash-after-promotion");
     assertThat(world.sentinel.info()).containsEntry("sentinel_simulate_failure_flags", "2");
-    world.pass(1_500);
+    world.advance(1_500);
     assertThat(world.hasCrashed).isFalse();
-    replica.lead();
-    world.pass(500);
+    replica.promote();
+    world.advance(500);
     assertThat(world.hasCrashed).isTrue();
   }
 
   @Test
   void shouldSummarizeMastersInInfo() {
-    world.pass(1_000);
+    world.advance(1_000);
     assertThat(world.sentinel.info())
         .containsExactly(
             java.util.Map.entry("sentinel_masters", "1"),
@@ -200,11 +200,11 @@ class AnswersTest {
 
   @Test
   void shouldUseThePeriodsSetBySentinelDebug() {
-    world.pass(1_000);
-    world.ask("debug", "publish-period", "200");
-    master.heard.clear();
-    world.pass(1_000);
-    assertThat(master.takeHeard("PUBLISH")).hasSizeBetween(3, 5);
+    world.advance(1_000);
+    world.call("debug", "publish-period", "200");
+    master.received.clear();
+    world.advance(1_000);
+    assertThat(master.takeReceived("PUBLISH")).hasSizeBetween(3, 5);
   }
 
   @ParameterizedTest

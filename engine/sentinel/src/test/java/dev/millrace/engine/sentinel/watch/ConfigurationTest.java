@@ -119,11 +119,11 @@ class ConfigurationTest {
     FakeServer replica = world.server("10.0.0.2", 6379).follow(master);
     world.server("10.0.0.3", 6379).follow(master);
     replica.offset = 2_000;
-    world.pass(2_000);
+    world.advance(2_000);
     master.stop();
-    world.pass(2_500);
-    replica.lead();
-    world.pass(500);
+    world.advance(2_500);
+    replica.promote();
+    world.advance(500);
     assertThat(world.field("failover-state", "master", "m")).isEqualTo("reconf_slaves");
     assertThat(world.disk)
         .contains(
@@ -142,7 +142,7 @@ class ConfigurationTest {
     world.hosts.put("redis-1", "10.0.0.2");
     world.hosts.put("redis-2", "10.0.0.2");
     world.sentinel.start();
-    world.pass(500);
+    world.advance(500);
     assertThat(world.sentinel.lines())
         .filteredOn(line -> line.getFirst().equals("known-replica"))
         .hasSize(1);

@@ -13,29 +13,29 @@ final class FakeConnection implements Connection {
   boolean isSubscribed;
   private final @Nullable FakeServer server;
   private final Listener listener;
-  private final Queue<Runnable> soon;
+  private final Queue<Runnable> pending;
   private boolean isOpen = true;
 
-  FakeConnection(@Nullable FakeServer server, Listener listener, Queue<Runnable> soon) {
+  FakeConnection(@Nullable FakeServer server, Listener listener, Queue<Runnable> pending) {
     this.server = server;
     this.listener = listener;
-    this.soon = soon;
+    this.pending = pending;
   }
 
   boolean isOpen() {
     return isOpen;
   }
 
-  void lose(String why) {
+  void disconnect(String reason) {
     if (isOpen) {
       isOpen = false;
-      listener.lost(why);
+      listener.lost(reason);
     }
   }
 
   void push(String... parts) {
     List<Reply> texts = List.of(parts).stream().<Reply>map(Reply.Text::new).toList();
-    soon.add(() -> {
+    pending.add(() -> {
       if (isOpen) {
         listener.pushed(new Reply.Items(texts));
       }
@@ -43,11 +43,11 @@ final class FakeConnection implements Connection {
   }
 
   @Override
-  public void send(List<String> words, Consumer<Reply> answered) {
-    soon.add(() -> {
-      Reply reply = isOpen && server != null ? server.answer(this, words) : null;
+  public void send(List<String> command, Consumer<Reply> onReply) {
+    pending.add(() -> {
+      Reply reply = isOpen && server != null ? server.reply(this, command) : null;
       if (reply != null) {
-        answered.accept(reply);
+        onReply.accept(reply);
       }
     });
   }

@@ -15,10 +15,10 @@ final class FakeServer {
   final List<FakeConnection> connections = new ArrayList<>();
 
   /** All commands received, except PING and INFO. */
-  final List<String> heard = new ArrayList<>();
+  final List<String> received = new ArrayList<>();
 
   /** Reply overrides, by command name. */
-  final Map<String, Function<List<String>, Reply>> answers = new HashMap<>();
+  final Map<String, Function<List<String>, Reply>> replyOverrides = new HashMap<>();
 
   boolean isUp = true;
   boolean isSilent;
@@ -27,8 +27,8 @@ final class FakeServer {
   int masterPort;
   boolean isLinkUp = true;
   long offset = 1_000;
-  String history = "a".repeat(40);
-  String more = "";
+  String replicationId = "a".repeat(40);
+  String extraInfo = "";
   final List<FakeServer> replicas = new ArrayList<>();
 
   FakeServer(String ip, int port) {
@@ -45,29 +45,29 @@ final class FakeServer {
     return this;
   }
 
-  void lead() {
+  void promote() {
     masterHost = "";
   }
 
   /** Makes the server always send this reply to the named command. */
-  void answer(String word, Reply reply) {
-    answers.put(word, words -> reply);
+  void reply(String name, Reply reply) {
+    replyOverrides.put(name, arguments -> reply);
   }
 
   /** Makes this server act as a Sentinel that votes for the first candidate in each epoch. */
-  FakeServer watch(boolean seesMasterDown) {
+  FakeServer actAsSentinel(boolean seesMasterDown) {
     Map<String, String> votes = new HashMap<>();
-    answers.put(
+    replyOverrides.put(
         "SENTINEL",
-        words -> {
-          String candidate = words.get(5);
-          boolean isAsked = !candidate.equals("*");
-          String vote = isAsked ? votes.computeIfAbsent(words.get(4), epoch -> candidate) : "*";
+        arguments -> {
+          String candidate = arguments.get(5);
+          boolean isVoteRequest = !candidate.equals("*");
+          String vote = isVoteRequest ? votes.computeIfAbsent(arguments.get(4), epoch -> candidate) : "*";
           return new Reply.Items(
               List.of(
                   new Reply.Number(seesMasterDown ? 1 : 0),
                   new Reply.Text(vote),
-                  new Reply.Number(isAsked ? Long.parseLong(words.get(4)) : 0)));
+                  new Reply.Number(isVoteRequest ? Long.parseLong(arguments.get(4)) : 0)));
         });
     return this;
   }
@@ -75,7 +75,7 @@ final class FakeServer {
   /** Simulates the exit of the process. */
   void stop() {
     isUp = false;
-    connections.forEach(connection -> connection.lose("Connection closed"));
+    connections.forEach(connection -> connection.disconnect("Connection closed"));
     connections.clear();
   }
 
@@ -88,25 +88,25 @@ final class FakeServer {
   }
 
   /** Returns the received commands with this prefix, and clears all recorded commands. */
-  List<String> takeHeard(String start) {
-    List<String> taken = heard.stream().filter(one -> one.startsWith(start)).toList();
-    heard.clear();
+  List<String> takeReceived(String start) {
+    List<String> taken = received.stream().filter(one -> one.startsWith(start)).toList();
+    received.clear();
     return taken;
   }
 
-  @Nullable Reply answer(FakeConnection from, List<String> words) {
-    String command = String.join(" ", words);
-    String word = words.getFirst();
+  @Nullable Reply reply(FakeConnection from, List<String> arguments) {
+    String command = String.join(" ", arguments);
+    String name = arguments.getFirst();
     if (!isUp || isSilent) {
       return null;
     }
-    if (!word.equals("PING") && !word.equals("INFO")) {
-      heard.add(command);
+    if (!name.equals("PING") && !name.equals("INFO")) {
+      received.add(command);
     }
-    if (answers.containsKey(word)) {
-      return answers.get(word).apply(words);
+    if (replyOverrides.containsKey(name)) {
+      return replyOverrides.get(name).apply(arguments);
     }
-    switch (word) {
+    switch (name) {
       case "PING" -> {
         return new Reply.Status("PONG");
       }
@@ -115,10 +115,10 @@ final class FakeServer {
       }
       case "SUBSCRIBE" -> {
         from.isSubscribed = true;
-        from.push("subscribe", words.get(1), "1");
+        from.push("subscribe", arguments.get(1), "1");
         return null;
       }
-      case "PUBLISH" -> publish(words.get(2));
+      case "PUBLISH" -> publish(arguments.get(2));
       default -> {}
     }
     return new Reply.Status("OK");
@@ -130,8 +130,8 @@ final class FakeServer {
       info.append("role:master\r\n");
       for (int i = 0; i < replicas.size(); i++) {
         FakeServer replica = replicas.get(i);
-        String place = "ip=" + replica.ip + ",port=" + replica.port;
-        info.append("slave" + i + ":" + place + ",state=online,offset=1,lag=0\r\n");
+        String address = "ip=" + replica.ip + ",port=" + replica.port;
+        info.append("slave" + i + ":" + address + ",state=online,offset=1,lag=0\r\n");
       }
     } else {
       info.append("role:slave\r\nmaster_host:" + masterHost + "\r\n");
@@ -139,7 +139,7 @@ final class FakeServer {
       info.append("master_link_status:" + (isLinkUp ? "up" : "down") + "\r\n");
       info.append("slave_repl_offset:" + offset + "\r\n");
     }
-    info.append("master_replid:" + history + "\r\nmaster_repl_offset:" + offset + "\r\n");
-    return info.append(more).toString();
+    info.append("master_replid:" + replicationId + "\r\nmaster_repl_offset:" + offset + "\r\n");
+    return info.append(extraInfo).toString();
   }
 }

@@ -21,7 +21,7 @@ final class FakeWorld implements World {
   private static final long TICK = 100;
 
   /** Records a script that the Sentinel started. */
-  record Program(List<String> words, ProgramEnd end) {}
+  record Program(List<String> arguments, ProgramEnd end) {}
 
   final Sentinel sentinel;
   long now = 1_700_000_000_000L;
@@ -49,7 +49,7 @@ final class FakeWorld implements World {
   @Nullable String diskFailure;
 
   private final Map<String, FakeServer> servers = new HashMap<>();
-  private final Queue<Runnable> soon = new ArrayDeque<>();
+  private final Queue<Runnable> pending = new ArrayDeque<>();
   private final Queue<Runnable> saving = new ArrayDeque<>();
 
   FakeWorld() {
@@ -86,7 +86,7 @@ final class FakeWorld implements World {
   }
 
   /** Advances the clock, ticking the Sentinel as the real server does. */
-  void pass(long millis) {
+  void advance(long millis) {
     long end = now + millis;
     while (now < end) {
       now += TICK;
@@ -97,22 +97,22 @@ final class FakeWorld implements World {
 
   /** Delivers all pending messages and callbacks. */
   void settle() {
-    while (!soon.isEmpty()) {
-      soon.remove().run();
+    while (!pending.isEmpty()) {
+      pending.remove().run();
     }
   }
 
   /** Runs a SENTINEL subcommand and returns the reply. */
-  Reply ask(String... words) {
-    List<Reply> answers = new ArrayList<>();
-    sentinel.answer(List.of(words), answers::add);
+  Reply call(String... arguments) {
+    List<Reply> replies = new ArrayList<>();
+    sentinel.handle(List.of(arguments), replies::add);
     settle();
-    return answers.getFirst();
+    return replies.getFirst();
   }
 
   /** Runs a SENTINEL subcommand and returns one field of the reply. */
-  String field(String name, String... words) {
-    Reply reply = ask(words);
+  String field(String name, String... arguments) {
+    Reply reply = call(arguments);
     if (reply instanceof Reply.Items(List<Reply> all)) {
       reply = all.getFirst();
     }
@@ -133,8 +133,8 @@ final class FakeWorld implements World {
   }
 
   void finishSaving() {
-    int under = saving.size();
-    for (int i = 0; i < under; i++) {
+    int count = saving.size();
+    for (int i = 0; i < count; i++) {
       saving.remove().run();
     }
     settle();
@@ -158,9 +158,9 @@ final class FakeWorld implements World {
   @Override
   public Connection connect(String ip, int port, Connection.Listener listener) {
     FakeServer server = servers.get(ip + ":" + port);
-    FakeConnection connection = new FakeConnection(server, listener, soon);
+    FakeConnection connection = new FakeConnection(server, listener, pending);
     if (server == null || !server.isUp) {
-      soon.add(() -> connection.lose("Connection refused"));
+      pending.add(() -> connection.disconnect("Connection refused"));
     } else {
       server.connections.add(connection);
     }
@@ -174,7 +174,7 @@ final class FakeWorld implements World {
 
   @Override
   public void lookUp(String host, Consumer<String> then) {
-    soon.add(() -> then.accept(hosts.getOrDefault(host, "")));
+    pending.add(() -> then.accept(hosts.getOrDefault(host, "")));
   }
 
   @Override
@@ -192,7 +192,7 @@ final class FakeWorld implements World {
     if (isDiskSlow) {
       saving.add(end);
     } else {
-      soon.add(end);
+      pending.add(end);
     }
   }
 
@@ -219,11 +219,11 @@ final class FakeWorld implements World {
   }
 
   @Override
-  public long start(List<String> words, ProgramEnd ended) {
+  public long start(List<String> arguments, ProgramEnd ended) {
     if (!canStart) {
       return -1;
     }
-    programs.add(new Program(words, ended));
+    programs.add(new Program(arguments, ended));
     return programs.size();
   }
 

@@ -21,19 +21,19 @@ class HandoverTest {
 
   @BeforeEach
   void discover() {
-    world.pass(3_000);
+    world.advance(3_000);
     world.events.clear();
-    replica.heard.clear();
+    replica.received.clear();
   }
 
   @Test
   void aManualFailoverShouldSendTheFailoverCommandToTheMaster() {
-    assertThat(world.ask("failover", "m")).isEqualTo(Answers.OK);
-    assertThat(world.ask("failover", "m"))
+    assertThat(world.call("failover", "m")).isEqualTo(Answers.OK);
+    assertThat(world.call("failover", "m"))
         .isEqualTo(new Reply.Failure("INPROG Failover already in progress"));
-    world.pass(1_500);
-    assertThat(master.takeHeard("FAILOVER")).containsExactly(FAILOVER_COMMAND);
-    assertThat(replica.takeHeard("MULTI")).isEmpty();
+    world.advance(1_500);
+    assertThat(master.takeReceived("FAILOVER")).containsExactly(FAILOVER_COMMAND);
+    assertThat(replica.takeReceived("MULTI")).isEmpty();
     assertThat(world.field("failover-state", "master", "m")).isEqualTo("wait_promotion");
     assertThat(world.field("flags", "master", "m"))
         .isEqualTo("master,failover_in_progress,force_failover");
@@ -41,50 +41,50 @@ class HandoverTest {
 
     master.replicas.clear();
     master.follow(replica);
-    replica.lead();
-    world.pass(500);
-    assertThat(master.heard)
+    replica.promote();
+    world.advance(500);
+    assertThat(master.received)
         .as("its clients ask again, and it follows already")
         .containsSubsequence(
             "MULTI", "CONFIG REWRITE", "CLIENT KILL TYPE normal", "CLIENT KILL TYPE pubsub", "EXEC")
         .noneMatch(command -> command.startsWith("SLAVEOF"));
-    assertThat(replica.heard).contains("CLIENT KILL TYPE normal");
-    world.pass(30_000);
+    assertThat(replica.received).contains("CLIENT KILL TYPE normal");
+    world.advance(30_000);
     assertThat(world.events)
         .contains("+switch-master m 10.0.0.1 6379 10.0.0.2 6379")
         .noneMatch(event -> event.startsWith("+convert-to-slave"));
-    assertThat(master.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
+    assertThat(master.received).noneMatch(command -> command.startsWith("SLAVEOF"));
   }
 
   @Test
   void shouldPromoteTheReplicaDirectlyIfTheMasterRejectsFailover() {
-    master.answer("FAILOVER", new Reply.Failure("ERR unknown command 'FAILOVER'"));
-    world.ask("failover", "m");
-    world.pass(1_500);
-    assertThat(replica.heard).contains("SLAVEOF NO ONE");
+    master.reply("FAILOVER", new Reply.Failure("ERR unknown command 'FAILOVER'"));
+    world.call("failover", "m");
+    world.advance(1_500);
+    assertThat(replica.received).contains("SLAVEOF NO ONE");
     assertThat(world.events)
         .contains("-handover " + AT_MASTER + " #ERR unknown command 'FAILOVER'");
-    replica.lead();
-    world.pass(300);
-    assertThat(master.heard).as("it still takes writes").contains("SLAVEOF 10.0.0.2 6379");
+    replica.promote();
+    world.advance(300);
+    assertThat(master.received).as("it still takes writes").contains("SLAVEOF 10.0.0.2 6379");
     assertThat(world.events).contains("+convert-to-slave " + AT_MASTER);
   }
 
   @Test
   void shouldPromoteTheReplicaDirectlyIfTheMasterDoesNotReply() {
-    master.answers.put("FAILOVER", words -> null);
-    world.ask("failover", "m");
-    world.pass(5_000);
-    assertThat(replica.heard).contains("SLAVEOF NO ONE");
+    master.replyOverrides.put("FAILOVER", words -> null);
+    world.call("failover", "m");
+    world.advance(5_000);
+    assertThat(replica.received).contains("SLAVEOF NO ONE");
     assertThat(world.events).contains("-handover " + AT_MASTER + " #no answer");
   }
 
   @Test
   void shouldAbortIfTheHandoverTimesOut() {
-    world.ask("failover", "m");
-    world.pass(12_000);
-    assertThat(master.takeHeard("FAILOVER")).containsExactly(FAILOVER_COMMAND, "FAILOVER ABORT");
-    assertThat(replica.heard).doesNotContain("SLAVEOF NO ONE");
+    world.call("failover", "m");
+    world.advance(12_000);
+    assertThat(master.takeReceived("FAILOVER")).containsExactly(FAILOVER_COMMAND, "FAILOVER ABORT");
+    assertThat(replica.received).doesNotContain("SLAVEOF NO ONE");
     assertThat(world.events)
         .containsSubsequence(
             "-handover " + AT_MASTER + " #the replica did not become the master in time",
@@ -94,28 +94,28 @@ class HandoverTest {
 
   @Test
   void shouldPromoteTheReplicaDirectlyIfTheMasterDiesDuringTheHandover() {
-    world.ask("failover", "m");
-    world.pass(1_500);
+    world.call("failover", "m");
+    world.advance(1_500);
     master.stop();
-    world.pass(5_000);
-    assertThat(replica.heard).contains("SLAVEOF NO ONE");
+    world.advance(5_000);
+    assertThat(replica.received).contains("SLAVEOF NO ONE");
   }
 
   @Test
   void shouldNotSendFailoverToAMasterThatIsDown() {
     master.stop();
-    world.pass(5_000);
-    world.ask("failover", "m");
-    world.pass(1_500);
-    assertThat(master.heard).doesNotContain(FAILOVER_COMMAND);
-    assertThat(replica.heard).contains("SLAVEOF NO ONE");
+    world.advance(5_000);
+    world.call("failover", "m");
+    world.advance(1_500);
+    assertThat(master.received).doesNotContain(FAILOVER_COMMAND);
+    assertThat(replica.received).contains("SLAVEOF NO ONE");
   }
 
   @Test
   void shouldRefuseFailoverWithoutAPromotableReplica() {
     replica.stop();
-    world.pass(500);
-    assertThat(world.ask("failover", "m"))
+    world.advance(500);
+    assertThat(world.call("failover", "m"))
         .isEqualTo(new Reply.Failure("NOGOODSLAVE No suitable replica to promote"));
   }
 }

@@ -25,25 +25,25 @@ class HellosTest {
   @Test
   void shouldExchangeHellosThroughTheMaster() {
     FakeServer master = world.server("10.0.0.1", 6379);
-    world.pass(2_500);
+    world.advance(2_500);
     String own = FakeConnection.LOCAL + ",26379," + MY_ID + ",0,m,10.0.0.1,6379,0";
-    assertThat(master.takeHeard("PUBLISH")).containsExactly("PUBLISH __sentinel__:hello " + own);
+    assertThat(master.takeReceived("PUBLISH")).containsExactly("PUBLISH __sentinel__:hello " + own);
     master.publish("10.0.1.1,26379," + ID + ",0,m,10.0.0.1,6379,0");
     world.settle();
     assertThat(world.events)
         .contains("+sentinel sentinel " + ID + " 10.0.1.1 26379 @ m 10.0.0.1 6379");
     assertThat(world.field("num-other-sentinels", "master", "m")).isEqualTo("1");
-    world.pass(200);
+    world.advance(200);
     assertThat(world.disk).contains(List.of("known-sentinel", "m", "10.0.1.1", "26379", ID));
   }
 
   @Test
   void shouldUseAnnounceIpAndPortInHellos() {
     FakeServer master = world.server("10.0.0.1", 6379);
-    world.ask("config", "set", "announce-ip", "1.2.3.4");
-    world.ask("config", "set", "announce-port", "99");
-    world.pass(2_500);
-    assertThat(master.takeHeard("PUBLISH"))
+    world.call("config", "set", "announce-ip", "1.2.3.4");
+    world.call("config", "set", "announce-port", "99");
+    world.advance(2_500);
+    assertThat(master.takeReceived("PUBLISH"))
         .containsExactly("PUBLISH __sentinel__:hello 1.2.3.4,99," + MY_ID + ",0,m,10.0.0.1,6379,0");
   }
 
@@ -80,7 +80,7 @@ class HellosTest {
   @Test
   void shouldSwitchToAMasterWithAHigherConfigEpoch() {
     hello("10.0.1.1,26379," + ID, 4, "m,10.0.0.2,6379", 0);
-    assertThat(world.ask("get-master-addr-by-name", "m").toString()).contains("10.0.0.1");
+    assertThat(world.call("get-master-addr-by-name", "m").toString()).contains("10.0.0.1");
     world.events.clear();
     hello("10.0.1.1,26379," + ID, 5, "m,10.0.0.2,6380", 5);
     assertThat(world.events)
@@ -89,8 +89,8 @@ class HellosTest {
             "+config-update-from sentinel " + ID + " 10.0.1.1 26379 @ m 10.0.0.1 6379",
             "+switch-master m 10.0.0.1 6379 10.0.0.2 6380",
             "+slave slave 10.0.0.1:6379 10.0.0.1 6379 @ m 10.0.0.2 6380");
-    world.pass(100);
-    assertThat(world.programs.getFirst().words())
+    world.advance(100);
+    assertThat(world.programs.getFirst().arguments())
         .containsExactly(
             "/reconfigure", "m", "observer", "start", "10.0.0.1", "6379", "10.0.0.2", "6380");
     hello("10.0.1.1,26379," + ID, 5, "m,10.0.0.3,6380", 4);
@@ -125,9 +125,9 @@ class HellosTest {
   void aHigherConfigEpochShouldAbortAFailover() {
     FakeServer master = world.server("10.0.0.1", 6379);
     world.server("10.0.0.2", 6379).follow(master);
-    world.pass(1_500);
-    world.ask("failover", "m");
-    world.pass(500);
+    world.advance(1_500);
+    world.call("failover", "m");
+    world.advance(500);
     hello("10.0.1.1,26379," + ID, 7, "m,10.0.0.1,6379", 7);
     assertThat(world.field("flags", "master", "m")).isEqualTo("master");
     assertThat(world.field("config-epoch", "master", "m")).isEqualTo("7");

@@ -20,7 +20,7 @@ class HostNamesTest {
     return world;
   }
 
-  private static Reply place(String host, String port) {
+  private static Reply address(String host, String port) {
     return new Reply.Items(List.of(new Reply.Text(host), new Reply.Text(port)));
   }
 
@@ -28,14 +28,14 @@ class HostNamesTest {
   void shouldResolveTheHostNameOnEveryConnect() {
     FakeWorld world = watching();
     FakeServer first = world.server("10.0.0.1", 6379);
-    world.pass(1_000);
+    world.advance(1_000);
     assertThat(first.connections).hasSize(2);
     first.stop();
     world.hosts.put("redis-0", "10.0.0.77");
     FakeServer moved = world.server("10.0.0.77", 6379);
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(moved.connections).hasSize(2);
-    assertThat(world.ask("get-master-addr-by-name", "m")).isEqualTo(place("10.0.0.77", "6379"));
+    assertThat(world.call("get-master-addr-by-name", "m")).isEqualTo(address("10.0.0.77", "6379"));
     assertThat(world.sentinel.lines()).contains(List.of("monitor", "m", "redis-0", "6379", "1"));
   }
 
@@ -43,11 +43,11 @@ class HostNamesTest {
   void shouldKeepTheOldAddressWhileResolutionFails() {
     FakeWorld world = watching();
     FakeServer master = world.server("10.0.0.1", 6379);
-    world.pass(1_000);
+    world.advance(1_000);
     world.hosts.clear();
     master.stop();
     master.isUp = true;
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(master.connections).hasSize(2);
   }
 
@@ -56,16 +56,16 @@ class HostNamesTest {
     FakeWorld world = watching("announce-hostnames yes");
     FakeServer master = world.server("10.0.0.1", 6379);
     FakeServer replica = world.server("10.0.0.2", 6379);
-    master.more = "slave0:ip=redis-1,port=6379,state=online\r\n";
+    master.extraInfo = "slave0:ip=redis-1,port=6379,state=online\r\n";
     replica.masterHost = "redis-0";
     replica.masterPort = 6379;
-    world.pass(3_000);
-    assertThat(world.ask("get-master-addr-by-name", "m")).isEqualTo(place("redis-0", "6379"));
+    world.advance(3_000);
+    assertThat(world.call("get-master-addr-by-name", "m")).isEqualTo(address("redis-0", "6379"));
     assertThat(world.events).contains("+slave slave redis-1:6379 redis-1 6379 @ m redis-0 6379");
     master.stop();
-    world.pass(32_000);
-    replica.lead();
-    world.pass(2_000);
+    world.advance(32_000);
+    replica.promote();
+    world.advance(2_000);
     assertThat(world.events).contains("+switch-master m redis-0 6379 redis-1 6379");
   }
 
@@ -73,7 +73,7 @@ class HostNamesTest {
   void shouldTreatAHostNameAndItsIpAsTheSameServer() {
     FakeWorld world = watching();
     world.hosts.put("also-redis-0", "10.0.0.1");
-    world.pass(1_000);
+    world.advance(1_000);
     String peer = "10.0.1.1,26379," + "1".repeat(40);
     world.sentinel.hello(peer + ",3,m,also-redis-0,6379,3");
     world.sentinel.hello(peer + ",4,m,10.0.0.1,6379,4");
@@ -85,9 +85,9 @@ class HostNamesTest {
   void shouldRejectUnresolvableHostNames() {
     FakeWorld world = watching();
     Reply refusal = new Reply.Failure("ERR Invalid IP address or hostname specified");
-    assertThat(world.ask("monitor", "x", "nowhere", "6379", "1")).isEqualTo(refusal);
-    assertThat(world.ask("monitor", "x", "redis-1", "6379", "1")).isEqualTo(Answers.OK);
-    assertThat(FakeWorld.watching().ask("monitor", "x", "redis-1", "6379", "1")).isEqualTo(refusal);
+    assertThat(world.call("monitor", "x", "nowhere", "6379", "1")).isEqualTo(refusal);
+    assertThat(world.call("monitor", "x", "redis-1", "6379", "1")).isEqualTo(Answers.OK);
+    assertThat(FakeWorld.watching().call("monitor", "x", "redis-1", "6379", "1")).isEqualTo(refusal);
   }
 
   @ParameterizedTest

@@ -17,90 +17,90 @@ class JudgementTest {
 
   @BeforeEach
   void connect() {
-    world.pass(1_000);
+    world.advance(1_000);
     world.events.clear();
   }
 
   @Test
   void shouldMarkAnUnresponsiveServerSdown() {
     master.isSilent = true;
-    world.pass(2_900);
+    world.advance(2_900);
     assertThat(world.events).isEmpty();
-    world.pass(1_400);
+    world.advance(1_400);
     assertThat(world.events).containsExactly(SDOWN);
     assertThat(world.field("flags", "master", "m")).startsWith("s_down,master");
     master.isSilent = false;
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.events).containsExactly(SDOWN, UP_AGAIN);
   }
 
   @Test
   void shouldMarkAnUnreachableServerSdown() {
     master.stop();
-    world.pass(4_300);
+    world.advance(4_300);
     assertThat(world.events).containsExactly(SDOWN);
     master.isUp = true;
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.events).containsExactly(SDOWN, UP_AGAIN);
   }
 
   @Test
   void shouldAcceptLoadingAndMasterdownAsValidPingReplies() {
-    master.answer("PING", new Reply.Failure("LOADING Redis is loading the dataset in memory"));
-    world.pass(10_000);
-    master.answer("PING", new Reply.Failure("MASTERDOWN Link with MASTER is down"));
-    world.pass(10_000);
+    master.reply("PING", new Reply.Failure("LOADING Redis is loading the dataset in memory"));
+    world.advance(10_000);
+    master.reply("PING", new Reply.Failure("MASTERDOWN Link with MASTER is down"));
+    world.advance(10_000);
     assertThat(world.events).isEmpty();
   }
 
   @Test
   void shouldSendScriptKillToABusyServer() {
-    master.answer("PING", new Reply.Failure("BUSY Redis is busy running a script."));
-    world.pass(10_000);
+    master.reply("PING", new Reply.Failure("BUSY Redis is busy running a script."));
+    world.advance(10_000);
     assertThat(world.events).contains(SDOWN);
-    assertThat(master.takeHeard("SCRIPT")).containsExactly("SCRIPT KILL");
+    assertThat(master.takeReceived("SCRIPT")).containsExactly("SCRIPT KILL");
     assertThat(world.field("flags", "master", "m")).contains("script_kill_sent");
   }
 
   @Test
   void shouldMarkAMasterSdownIfItReportsTheReplicaRole() {
     master.masterHost = "10.0.0.7";
-    world.pass(20_000);
+    world.advance(20_000);
     assertThat(world.events).noneMatch(event -> event.startsWith("+sdown"));
-    world.pass(15_000);
+    world.advance(15_000);
     assertThat(world.events)
         .containsExactly("-role-change master m 10.0.0.1 6379 new reported role is slave", SDOWN);
   }
 
   @Test
   void shouldMarkAMasterSdownIfItsRestartTakesTooLong() {
-    world.ask("set", "m", "master-reboot-down-after-period", "4000");
+    world.call("set", "m", "master-reboot-down-after-period", "4000");
     master.stop();
     master.isUp = true;
     master.runId = "b".repeat(40);
-    master.answer("PING", new Reply.Failure("LOADING Redis is loading the dataset in memory"));
+    master.reply("PING", new Reply.Failure("LOADING Redis is loading the dataset in memory"));
     world.events.clear();
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).containsExactly("+reboot master m 10.0.0.1 6379");
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).contains(SDOWN);
-    master.answer("PING", new Reply.Status("PONG"));
-    world.pass(2_000);
+    master.reply("PING", new Reply.Status("PONG"));
+    world.advance(2_000);
     assertThat(world.events).contains(UP_AGAIN);
   }
 
   @Test
   void shouldMarkAMasterOdownWhenTheQuorumAgrees() {
-    FakeServer peer = world.peer("10.0.1.1", "m").watch(false);
+    FakeServer peer = world.peer("10.0.1.1", "m").actAsSentinel(false);
     master.stop();
-    world.pass(6_000);
+    world.advance(6_000);
     assertThat(world.events).contains(SDOWN).noneMatch(event -> event.startsWith("+odown"));
-    peer.watch(true);
-    world.pass(2_000);
+    peer.actAsSentinel(true);
+    world.advance(2_000);
     assertThat(world.events).contains("+odown master m 10.0.0.1 6379 #quorum 2/2");
     assertThat(world.field("flags", "sentinels", "m")).isEqualTo("sentinel,master_down");
     peer.isSilent = true;
-    world.pass(6_000);
+    world.advance(6_000);
     assertThat(world.events)
         .as("an old answer says nothing")
         .contains("-odown master m 10.0.0.1 6379");
@@ -108,15 +108,15 @@ class JudgementTest {
 
   @Test
   void shouldReconnectWhenAConnectionIsUnresponsive() {
-    world.pass(20_000);
+    world.advance(20_000);
     FakeConnection commands = master.connections.get(0);
     FakeConnection channel = master.connections.get(1);
-    master.answers.put("PUBLISH", words -> new Reply.Number(0));
-    world.pass(7_000);
+    master.replyOverrides.put("PUBLISH", words -> new Reply.Number(0));
+    world.advance(7_000);
     assertThat(commands.isOpen()).isTrue();
     assertThat(channel.isOpen()).as("it hears not even its own hello").isFalse();
     master.isSilent = true;
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(commands.isOpen()).isFalse();
   }
 
@@ -127,15 +127,15 @@ class JudgementTest {
     late.server("10.0.0.1", 6379);
     late.now += 5_000;
     late.sentinel.start();
-    late.pass(1_000);
+    late.advance(1_000);
     assertThat(late.events).noneMatch(event -> event.startsWith("+sdown"));
   }
 
   @Test
   void shouldMarkAServerDisconnectedIfItRejectsSubscribe() {
-    master.answer("SUBSCRIBE", new Reply.Failure("NOPERM this user has no permissions"));
-    world.ask("set", "m", "auth-user", "nobody");
-    world.pass(5_000);
+    master.reply("SUBSCRIBE", new Reply.Failure("NOPERM this user has no permissions"));
+    world.call("set", "m", "auth-user", "nobody");
+    world.advance(5_000);
     assertThat(world.field("flags", "master", "m")).isEqualTo("master,disconnected");
   }
 }

@@ -12,9 +12,9 @@ class LaterVocabularyTest {
   private final FakeWorld world = new FakeWorld();
   private final Sentinel sentinel = world.sentinel;
 
-  private Reply ask(String command) {
+  private Reply call(String command) {
     List<Reply> replies = new ArrayList<>();
-    sentinel.answer(List.of(command.split(" ")), replies::add);
+    sentinel.handle(List.of(command.split(" ")), replies::add);
     return replies.getFirst();
   }
 
@@ -25,20 +25,20 @@ class LaterVocabularyTest {
             List.of("monitor", "m", "10.0.0.1", "6379", "2"),
             List.of("primary-reboot-down-after-period", "m", "7")));
     assertThat(sentinel.lines()).contains(List.of("master-reboot-down-after-period", "m", "7"));
-    assertThat(ask("primaries")).isEqualTo(ask("masters"));
-    assertThat(ask("primary m")).isEqualTo(ask("master m"));
-    assertThat(ask("get-primary-addr-by-name m")).isEqualTo(ask("get-master-addr-by-name m"));
-    assertThat(ask("failover m coordinated").toString()).contains("NOGOODPRIMARY");
+    assertThat(call("primaries")).isEqualTo(call("masters"));
+    assertThat(call("primary m")).isEqualTo(call("master m"));
+    assertThat(call("get-primary-addr-by-name m")).isEqualTo(call("get-master-addr-by-name m"));
+    assertThat(call("failover m coordinated").toString()).contains("NOGOODPRIMARY");
   }
 
   @Test
   void configSetShouldBeAtomic() {
-    Reply before = ask("config get announce-* loglevel");
-    assertThat(ask("config set announce-port 9 loglevel loud")).isInstanceOf(Reply.Failure.class);
-    assertThat(ask("config set announce-port 9 announce-port 8")).isInstanceOf(Reply.Failure.class);
-    assertThat(ask("config set announce-port 9 loglevel")).isInstanceOf(Reply.Failure.class);
-    assertThat(ask("config get announce-* loglevel")).isEqualTo(before);
-    sentinel.answer(List.of("config", "set", "announce-port", "9", "loglevel", "debug"), _ -> {});
+    Reply before = call("config get announce-* loglevel");
+    assertThat(call("config set announce-port 9 loglevel loud")).isInstanceOf(Reply.Failure.class);
+    assertThat(call("config set announce-port 9 announce-port 8")).isInstanceOf(Reply.Failure.class);
+    assertThat(call("config set announce-port 9 loglevel")).isInstanceOf(Reply.Failure.class);
+    assertThat(call("config get announce-* loglevel")).isEqualTo(before);
+    sentinel.handle(List.of("config", "set", "announce-port", "9", "loglevel", "debug"), _ -> {});
     assertThat(sentinel.lines()).contains(List.of("announce-port", "9"));
     assertThat(world.logLevel()).isEqualTo(World.Level.DEBUG);
   }

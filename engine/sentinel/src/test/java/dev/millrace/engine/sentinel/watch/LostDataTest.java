@@ -24,30 +24,30 @@ class LostDataTest {
 
   @BeforeEach
   void discover() {
-    world.pass(3_000);
+    world.advance(3_000);
     world.events.clear();
   }
 
   /** Restarts the master with a new replication ID. */
-  private void restartMaster(String history, long offset) {
+  private void restartMaster(String replicationId, long offset) {
     master.stop();
     master.isUp = true;
     master.runId = "b".repeat(40);
-    master.history = history;
+    master.replicationId = replicationId;
     master.offset = offset;
   }
 
   @Test
   void shouldPromoteAnIntactReplicaIfTheMasterRestartsEmpty() {
-    emptied.history = "b".repeat(40);
+    emptied.replicationId = "b".repeat(40);
     emptied.offset = 5_000;
     restartMaster("b".repeat(40), 0);
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.events)
         .containsSubsequence(LOST, SDOWN, "+odown master m 10.0.0.1 6379 #quorum 1/1");
-    assertThat(full.heard).contains("SLAVEOF NO ONE");
+    assertThat(full.received).contains("SLAVEOF NO ONE");
     assertThat(world.programs)
-        .anyMatch(program -> program.words().get(1).equals("+master-lost-data"));
+        .anyMatch(program -> program.arguments().get(1).equals("+master-lost-data"));
   }
 
   /**
@@ -58,25 +58,25 @@ class LostDataTest {
    */
   private boolean rejoinsAfterAFailover(long millisLater, String fields) {
     emptied.stop();
-    full.answers.put(
+    full.replyOverrides.put(
         "SLAVEOF",
         _ -> {
-          full.lead();
+          full.promote();
           return new Reply.Status("OK");
         });
     master.stop();
-    world.pass(millisLater);
+    world.advance(millisLater);
     restartMaster("b".repeat(40), 50);
     master.replicas.clear();
     String lines = "millrace_version:1 aof_enabled:1 rdb_last_load_keys_loaded:0 " + fields + " ";
     for (int second = 0; second < 90; second++) {
-      master.more =
+      master.extraInfo =
           (lines + "uptime_in_seconds:" + second + " ").replace(" ", "\r\n")
               + "# Keyspace\r\ndb0:keys=1,expires=0\r\n";
-      world.pass(1_000);
+      world.advance(1_000);
     }
     assertThat(world.field("ip", "master", "m")).isEqualTo(full.ip);
-    return master.heard.stream().anyMatch(command -> command.startsWith("SLAVEOF 10."));
+    return master.received.stream().anyMatch(command -> command.startsWith("SLAVEOF 10."));
   }
 
   @Test
@@ -91,22 +91,22 @@ class LostDataTest {
 
   @Test
   void shouldFailOverWhenTheMasterHasUnrelatedData() {
-    full.more = "# Keyspace\r\ndb0:keys=100,expires=0\r\n";
-    full.answers.put(
+    full.extraInfo = "# Keyspace\r\ndb0:keys=100,expires=0\r\n";
+    full.replyOverrides.put(
         "SLAVEOF",
         _ -> {
-          full.lead();
+          full.promote();
           return new Reply.Status("OK");
         });
     emptied.stop();
-    world.pass(10_000);
-    master.more = "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n# Keyspace\r\ndb0:keys=500\r\n";
+    world.advance(10_000);
+    master.extraInfo = "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n# Keyspace\r\ndb0:keys=500\r\n";
     restartMaster("b".repeat(40), 5_000);
     master.replicas.clear();
-    world.pass(90_000);
+    world.advance(90_000);
 
     assertThat(world.field("ip", "master", "m")).isEqualTo(full.ip);
-    assertThat(master.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
+    assertThat(master.received).noneMatch(command -> command.startsWith("SLAVEOF"));
     assertThat(world.takeEvents("+unrelated-server")).hasSize(1);
   }
 
@@ -122,87 +122,87 @@ class LostDataTest {
 
   @Test
   void shouldKeepARestartedMasterThatContinuesItsReplicationHistory() {
-    master.more = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1001\r\n";
+    master.extraInfo = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1001\r\n";
     restartMaster("b".repeat(40), 1_000);
-    world.pass(20_000);
+    world.advance(20_000);
     assertThat(world.events).containsExactly("+reboot master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldKeepARestartedMasterWithASimilarKeyCount() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0,avg_ttl=0\r\ndb3:keys=200,expires=0\r\n";
-    full.more = keys;
-    emptied.more = keys;
-    world.pass(10_000);
-    master.more = "# Keyspace\r\ndb0:keys=890,expires=0,avg_ttl=0\r\n";
+    full.extraInfo = keys;
+    emptied.extraInfo = keys;
+    world.advance(10_000);
+    master.extraInfo = "# Keyspace\r\ndb0:keys=890,expires=0,avg_ttl=0\r\n";
     restartMaster("b".repeat(40), 0);
-    world.pass(20_000);
+    world.advance(20_000);
     assertThat(world.events).containsExactly("+reboot master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldWaitUntilTheMasterHasLoadedItsData() {
-    master.more = "loading:1\r\n";
+    master.extraInfo = "loading:1\r\n";
     restartMaster("b".repeat(40), 0);
-    world.pass(5_000);
+    world.advance(5_000);
     assertThat(world.events).doesNotContain(LOST);
-    master.more = "loading:0\r\n";
-    world.pass(2_000);
+    master.extraInfo = "loading:0\r\n";
+    world.advance(2_000);
     assertThat(world.events).contains(LOST);
   }
 
   @Test
   void shouldKeepAnEmptyMasterWhenAllowEmptyMasterIsSet() {
-    assertThat(world.ask("set", "m", "allow-empty-master", "yes")).isEqualTo(Answers.OK);
+    assertThat(world.call("set", "m", "allow-empty-master", "yes")).isEqualTo(Answers.OK);
     world.events.clear();
     restartMaster("b".repeat(40), 0);
-    world.pass(20_000);
+    world.advance(20_000);
     assertThat(world.events).containsExactly("+reboot master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldAcceptTheEmptyMasterOnceNoReplicaHasTheOldData() {
-    world.ask("set", "m", "quorum", "2");
+    world.call("set", "m", "quorum", "2");
     restartMaster("b".repeat(40), 0);
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.events).contains(LOST, SDOWN);
-    emptied.history = "b".repeat(40);
-    full.history = "b".repeat(40);
-    world.pass(3_000);
+    emptied.replicationId = "b".repeat(40);
+    full.replicationId = "b".repeat(40);
+    world.advance(3_000);
     assertThat(world.events).contains("-sdown master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldAcceptTheEmptyMasterIfNoQuorumAgreesInTime() {
-    world.ask("set", "m", "quorum", "2");
+    world.call("set", "m", "quorum", "2");
     restartMaster("b".repeat(40), 0);
-    world.pass(19_000);
+    world.advance(19_000);
     assertThat(world.events).contains(SDOWN).doesNotContain("-sdown master m 10.0.0.1 6379");
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).contains("-sdown master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldSendTheGuardCommandOnlyToMillraceReplicas() {
-    full.more = "millrace_version:0.1.0\r\n";
-    world.pass(10_000);
-    assertThat(full.heard).contains("MILLRACE GUARD 20000");
-    assertThat(emptied.heard).noneMatch(command -> command.startsWith("MILLRACE"));
+    full.extraInfo = "millrace_version:0.1.0\r\n";
+    world.advance(10_000);
+    assertThat(full.received).contains("MILLRACE GUARD 20000");
+    assertThat(emptied.received).noneMatch(command -> command.startsWith("MILLRACE"));
 
-    world.ask("set", "m", "allow-empty-master", "yes");
-    world.pass(10_000);
-    assertThat(full.heard).contains("MILLRACE GUARD 0");
+    world.call("set", "m", "allow-empty-master", "yes");
+    world.advance(10_000);
+    assertThat(full.received).contains("MILLRACE GUARD 0");
   }
 
   @Test
   void shouldKeepAMasterMigratedFromRedisToMillrace() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0\r\n";
-    full.more = keys;
-    emptied.more = keys;
-    world.pass(10_000);
-    master.more = "millrace_version:1\r\naof_enabled:1\r\nrdb_last_load_keys_loaded:0\r\n" + keys;
+    full.extraInfo = keys;
+    emptied.extraInfo = keys;
+    world.advance(10_000);
+    master.extraInfo = "millrace_version:1\r\naof_enabled:1\r\nrdb_last_load_keys_loaded:0\r\n" + keys;
     restartMaster("b".repeat(40), 0);
-    world.pass(20_000);
+    world.advance(20_000);
 
     assertThat(world.events).doesNotContain(LOST);
   }

@@ -16,7 +16,7 @@ class RecognitionTest {
 
   private final FakeWorld world = new FakeWorld();
   private final FakeServer master = world.server("10.0.0.1", 6379);
-  private final FakeServer there = world.server("10.0.0.2", 6379).follow(master);
+  private final FakeServer replaced = world.server("10.0.0.2", 6379).follow(master);
 
   private static String keys(int count) {
     return "# Keyspace\r\n" + (count == 0 ? "" : "db0:keys=" + count + ",expires=0\r\n");
@@ -30,36 +30,36 @@ class RecognitionTest {
    * @param after extra INFO fields of the new process
    */
   private void replace(String before, String after) {
-    world.hosts.put("b.example", there.ip);
+    world.hosts.put("b.example", replaced.ip);
     world.configure(
         "resolve-hostnames yes",
         "monitor m 10.0.0.1 6379 2",
         "failover-timeout m 30000",
         "known-replica m b.example 6379");
     world.sentinel.start();
-    master.more = keys(100);
-    there.more = before + keys(100);
-    world.pass(12_000);
-    there.stop();
+    master.extraInfo = keys(100);
+    replaced.extraInfo = before + keys(100);
+    world.advance(12_000);
+    replaced.stop();
     master.replicas.clear();
-    there.lead();
-    there.runId = "e".repeat(40);
-    there.history = "f".repeat(40);
-    there.more = after;
-    there.isUp = true;
-    there.heard.clear();
+    replaced.promote();
+    replaced.runId = "e".repeat(40);
+    replaced.replicationId = "f".repeat(40);
+    replaced.extraInfo = after;
+    replaced.isUp = true;
+    replaced.received.clear();
   }
 
   private boolean isReconfigured() {
-    world.pass(60_000);
-    return there.heard.contains("SLAVEOF 10.0.0.1 6379");
+    world.advance(60_000);
+    return replaced.received.contains("SLAVEOF 10.0.0.1 6379");
   }
 
   @Test
   void shouldTreatAnUnrelatedServerAsDown() {
     replace(MILLRACE, MILLRACE + keys(100));
     assertThat(isReconfigured()).isFalse();
-    assertThat(there.heard).allMatch(command -> command.matches("(CLIENT SETNAME|SUBSCRIBE) .*"));
+    assertThat(replaced.received).allMatch(command -> command.matches("(CLIENT SETNAME|SUBSCRIBE) .*"));
     assertThat(world.field("flags", "replicas", "m")).contains("s_down");
     assertThat(world.takeEvents("+unrelated-server")).hasSize(1);
   }
@@ -67,29 +67,29 @@ class RecognitionTest {
   @Test
   void shouldIgnoreHelloMessagesPublishedOnAnUnrelatedServer() {
     replace(MILLRACE, MILLRACE + keys(100));
-    world.pass(3_000);
-    there.publish("10.0.1.1,26379," + "1".repeat(40) + ",9,m,10.0.0.2,6379,9");
-    world.pass(1_000);
+    world.advance(3_000);
+    replaced.publish("10.0.1.1,26379," + "1".repeat(40) + ",9,m,10.0.0.2,6379,9");
+    world.advance(1_000);
     assertThat(world.field("ip", "master", "m")).isEqualTo("10.0.0.1");
   }
 
   @Test
   void shouldAcceptAnUnrelatedServerOnceAnOperatorMakesItAReplica() {
     replace(MILLRACE, MILLRACE + keys(100));
-    world.pass(12_000);
-    there.follow(master);
-    world.pass(12_000);
+    world.advance(12_000);
+    replaced.follow(master);
+    world.advance(12_000);
     assertThat(world.field("flags", "replicas", "m")).isEqualTo("slave");
   }
 
   @Test
   void shouldFindAReplicaAfterADnsChange() {
     replace(MILLRACE, MILLRACE + keys(100));
-    world.pass(12_000);
+    world.advance(12_000);
     FakeServer moved = world.server("10.0.0.9", 6379);
     world.hosts.put("b.example", moved.ip);
-    world.pass(60_000);
-    assertThat(moved.heard).contains("SLAVEOF 10.0.0.1 6379");
+    world.advance(60_000);
+    assertThat(moved.received).contains("SLAVEOF 10.0.0.1 6379");
   }
 
   @Test
@@ -101,22 +101,22 @@ class RecognitionTest {
   @Test
   void shouldNotReconfigureAServerThatStartsEmptyButThenReceivesWrites() {
     replace(MILLRACE, MILLRACE + keys(0));
-    world.pass(3_000);
-    there.more = MILLRACE + keys(1);
+    world.advance(3_000);
+    replaced.extraInfo = MILLRACE + keys(1);
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
   void shouldNotReconfigureAnEmptyServerThatHasItsOwnReplicas() {
     replace(MILLRACE, MILLRACE + keys(0));
-    world.server("10.0.7.7", 6379).follow(there);
+    world.server("10.0.7.7", 6379).follow(replaced);
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
   void shouldNotReconfigureAReplicaOfAnotherMaster() {
     replace("", keys(100));
-    there.follow(world.server("10.0.7.7", 6379));
+    replaced.follow(world.server("10.0.7.7", 6379));
     assertThat(isReconfigured()).isFalse();
   }
 
@@ -129,7 +129,7 @@ class RecognitionTest {
   @Test
   void shouldRecognizeAServerByAnOlderReplicationId() {
     replace(MILLRACE, MILLRACE + "master_replids_known:3\r\n" + keys(100));
-    there.answer("MILLRACE", new Reply.Items(List.of(new Reply.Text(OURS), new Reply.Number(7))));
+    replaced.reply("MILLRACE", new Reply.Items(List.of(new Reply.Text(OURS), new Reply.Number(7))));
     assertThat(isReconfigured()).isTrue();
   }
 

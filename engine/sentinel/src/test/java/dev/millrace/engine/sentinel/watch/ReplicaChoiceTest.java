@@ -16,10 +16,10 @@ class ReplicaChoiceTest {
 
   /** Starts a failover and returns the selected replica, or null. */
   private @Nullable FakeServer chosen() {
-    world.pass(12_000);
+    world.advance(12_000);
     world.events.clear();
-    world.ask("failover", "m");
-    world.pass(1_500);
+    world.call("failover", "m");
+    world.advance(1_500);
     for (FakeServer replica : master.replicas) {
       if (world.events.stream()
           .anyMatch(e -> e.startsWith("+selected-slave slave " + replica.ip))) {
@@ -37,8 +37,8 @@ class ReplicaChoiceTest {
 
   @Test
   void shouldBreakOffsetTiesByDurableOffset() {
-    third.more = "log_durable_offset:990\r\n";
-    second.more = "log_durable_offset:980\r\n";
+    third.extraInfo = "log_durable_offset:990\r\n";
+    second.extraInfo = "log_durable_offset:980\r\n";
     assertThat(chosen()).isSameAs(third);
   }
 
@@ -51,35 +51,35 @@ class ReplicaChoiceTest {
   @Test
   void shouldRankByPriorityBeforeOffset() {
     second.offset = 1_001;
-    third.more = "slave_priority:10\r\n";
+    third.extraInfo = "slave_priority:10\r\n";
     assertThat(chosen()).isSameAs(third);
   }
 
   @Test
   void shouldExcludeReplicasThatAreDownOrHavePriorityZero() {
-    first.more = "slave_priority:0\r\n";
+    first.extraInfo = "slave_priority:0\r\n";
     second.stop();
-    third.more = "master_link_down_since_seconds:301\r\n";
-    world.pass(12_000);
-    assertThat(world.ask("failover", "m"))
+    third.extraInfo = "master_link_down_since_seconds:301\r\n";
+    world.advance(12_000);
+    assertThat(world.call("failover", "m"))
         .isEqualTo(new Reply.Failure("NOGOODSLAVE No suitable replica to promote"));
-    third.more = "master_link_down_since_seconds:299\r\n";
+    third.extraInfo = "master_link_down_since_seconds:299\r\n";
     assertThat(chosen()).isSameAs(third);
   }
 
   @Test
   void shouldNotSelectAReplicaWithAnUnrelatedReplicationId() {
-    second.history = "c".repeat(40);
+    second.replicationId = "c".repeat(40);
     second.offset = 9_000_000;
-    second.more = "slave_priority:1\r\n";
+    second.extraInfo = "slave_priority:1\r\n";
     third.offset = 1_001;
     assertThat(chosen()).isSameAs(third);
   }
 
   @Test
   void shouldFallBackToTheMostCommonReplicationId() {
-    master.history = "0".repeat(40);
-    second.history = "c".repeat(40);
+    master.replicationId = "0".repeat(40);
+    second.replicationId = "c".repeat(40);
     second.offset = 9_000_000;
     third.offset = 1_001;
     assertThat(chosen()).isSameAs(third);
@@ -87,9 +87,9 @@ class ReplicaChoiceTest {
 
   @Test
   void shouldRankADivergedReplicaByItsDivergencePoint() {
-    second.history = "c".repeat(40);
+    second.replicationId = "c".repeat(40);
     second.offset = 9_000_000;
-    second.more = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1101\r\n";
+    second.extraInfo = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1101\r\n";
     third.offset = 1_050;
     assertThat(chosen()).as("1100 are common").isSameAs(second);
     assertThat(new History("x", 5, "", 0).commonWith(new History("y", 9, "x", 4))).isEqualTo(3);

@@ -19,18 +19,18 @@ class ReplicasTest {
 
   @BeforeEach
   void discover() {
-    world.pass(3_000);
-    replica.heard.clear();
+    world.advance(3_000);
+    replica.received.clear();
     world.events.clear();
   }
 
   @Test
   void shouldDemoteAReplicaThatReportsTheMasterRole() {
-    replica.lead();
-    world.pass(15_000);
-    assertThat(replica.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
-    world.pass(10_000);
-    assertThat(replica.heard).contains("SLAVEOF 10.0.0.1 6379");
+    replica.promote();
+    world.advance(15_000);
+    assertThat(replica.received).noneMatch(command -> command.startsWith("SLAVEOF"));
+    world.advance(10_000);
+    assertThat(replica.received).contains("SLAVEOF 10.0.0.1 6379");
     assertThat(world.events)
         .containsExactly(
             "-role-change" + REPLICA + " new reported role is master",
@@ -40,19 +40,19 @@ class ReplicasTest {
   @Test
   void shouldReconfigureAReplicaWithTheWrongMaster() {
     replica.masterHost = "10.0.0.7";
-    world.pass(25_000);
+    world.advance(25_000);
     assertThat(world.events).isEmpty();
-    world.pass(20_000);
-    assertThat(replica.heard).contains("SLAVEOF 10.0.0.1 6379");
+    world.advance(20_000);
+    assertThat(replica.received).contains("SLAVEOF 10.0.0.1 6379");
     assertThat(world.events).contains("+fix-slave-config" + REPLICA);
   }
 
   @Test
   void shouldNotReconfigureReplicasWhileTheMasterIsUnhealthy() {
     master.isSilent = true;
-    replica.lead();
-    world.pass(60_000);
-    assertThat(replica.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
+    replica.promote();
+    world.advance(60_000);
+    assertThat(replica.received).noneMatch(command -> command.startsWith("SLAVEOF"));
   }
 
   @Test
@@ -60,19 +60,19 @@ class ReplicasTest {
     FakeServer moved = world.server("10.0.0.9", 6379).follow(master);
     moved.runId = replica.runId;
     replica.stop();
-    world.pass(12_000);
+    world.advance(12_000);
     assertThat(world.events).contains("-dup-slave" + REPLICA + " #same server as another address");
-    world.pass(30_000);
+    world.advance(30_000);
     assertThat(world.field("num-slaves", "master", "m"))
         .as("the master still lists the old address")
         .isEqualTo("1");
     assertThat(world.field("ip", "replicas", "m")).isEqualTo("10.0.0.9");
     master.replicas.remove(replica);
-    world.pass(12_000);
+    world.advance(12_000);
     replica.isUp = true;
     replica.runId = "c".repeat(40);
     replica.follow(master);
-    world.pass(12_000);
+    world.advance(12_000);
     assertThat(world.field("num-slaves", "master", "m")).as("another is there").isEqualTo("2");
   }
 
@@ -81,9 +81,9 @@ class ReplicasTest {
     FakeServer sameMaster = world.server("127.0.0.1", 6379);
     sameMaster.runId = master.runId;
     master.replicas.add(sameMaster);
-    world.pass(30_000);
+    world.advance(30_000);
     assertThat(world.field("num-slaves", "master", "m")).isEqualTo("1");
-    assertThat(sameMaster.heard).noneMatch(command -> command.startsWith("SLAVEOF"));
+    assertThat(sameMaster.received).noneMatch(command -> command.startsWith("SLAVEOF"));
   }
 
   @Test
@@ -91,21 +91,21 @@ class ReplicasTest {
     String peer = "1".repeat(40);
     world.sentinel.hello("10.0.1.1,26379," + peer + ",1,m,10.0.0.2,6379,1");
     master.stop();
-    replica.lead();
-    world.pass(2_000);
+    replica.promote();
+    world.advance(2_000);
     assertThat(world.field("ip", "replicas", "m")).isEqualTo("10.0.0.1");
     FakeServer moved = world.server("10.0.0.8", 6379).follow(replica);
     moved.runId = master.runId;
-    world.pass(12_000);
+    world.advance(12_000);
     assertThat(world.field("ip", "replicas", "m")).isEqualTo("10.0.0.8");
     assertThat(world.field("num-slaves", "master", "m")).isEqualTo("1");
   }
 
   @Test
   void shouldHideAReplicaFromClientsIfReplicaAnnouncedIsOff() {
-    replica.more = "replica_announced:0\r\n";
-    world.pass(12_000);
-    assertThat(world.ask("replicas", "m")).isEqualTo(new Reply.Items(List.of()));
+    replica.extraInfo = "replica_announced:0\r\n";
+    world.advance(12_000);
+    assertThat(world.call("replicas", "m")).isEqualTo(new Reply.Items(List.of()));
     assertThat(world.field("num-slaves", "master", "m")).isEqualTo("1");
   }
 

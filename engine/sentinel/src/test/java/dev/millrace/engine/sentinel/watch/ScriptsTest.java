@@ -25,7 +25,7 @@ class ScriptsTest {
   @Test
   void shouldDequeueAScriptThatSucceeded() {
     call("/a");
-    assertThat(world.programs.getFirst().words()).containsExactly("/a", "argument");
+    assertThat(world.programs.getFirst().arguments()).containsExactly("/a", "argument");
     assertThat(scripts.running()).isOne();
     end(0, 0, 0);
     assertThat(scripts.calls()).isEmpty();
@@ -91,9 +91,9 @@ class ScriptsTest {
     }
     assertThat(world.programs).hasSize(16);
     assertThat(scripts.calls()).hasSize(256);
-    assertThat(scripts.calls().get(16).words()).startsWith("/60");
+    assertThat(scripts.calls().get(16).args()).startsWith("/60");
     end(3, 0, 0);
     scripts.tick();
-    assertThat(world.programs.getLast().words()).startsWith("/60");
+    assertThat(world.programs.getLast().arguments()).startsWith("/60");
   }
 }

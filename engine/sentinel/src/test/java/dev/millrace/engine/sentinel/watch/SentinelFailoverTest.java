@@ -26,19 +26,19 @@ class SentinelFailoverTest {
   void discover() {
     second.offset = 2_000;
     second.runId = "f".repeat(40);
-    world.pass(3_000);
+    world.advance(3_000);
   }
 
   @Test
   void shouldEmitAnEventForEveryFailoverStep() {
-    String id = ((Reply.Text) world.ask("myid")).text();
+    String id = ((Reply.Text) world.call("myid")).text();
     assertThat(world.takeEvents("+slave"))
         .containsExactly(
             "+slave slave 10.0.0.2:6379 10.0.0.2 6379 @ m 10.0.0.1 6379",
             "+slave slave 10.0.0.3:6379 10.0.0.3 6379 @ m 10.0.0.1 6379");
     master.stop();
-    world.pass(2_500);
-    assertThat(second.takeHeard(""))
+    world.advance(2_500);
+    assertThat(second.takeReceived(""))
         .containsSequence(
             "MULTI",
             "SLAVEOF NO ONE",
@@ -46,11 +46,11 @@ class SentinelFailoverTest {
             "CLIENT KILL TYPE normal",
             "CLIENT KILL TYPE pubsub",
             "EXEC");
-    second.lead();
-    world.pass(1_000);
-    assertThat(first.takeHeard("SLAVEOF")).containsExactly("SLAVEOF 10.0.0.3 6379");
+    second.promote();
+    world.advance(1_000);
+    assertThat(first.takeReceived("SLAVEOF")).containsExactly("SLAVEOF 10.0.0.3 6379");
     first.follow(second);
-    world.pass(2_000);
+    world.advance(2_000);
     String replica = "slave 10.0.0.2:6379 10.0.0.2 6379 @ m 10.0.0.1 6379";
     String promoted = "slave 10.0.0.3:6379 10.0.0.3 6379 @ m 10.0.0.1 6379";
     assertThat(world.events)
@@ -75,7 +75,7 @@ class SentinelFailoverTest {
             "+switch-master m 10.0.0.1 6379 10.0.0.3 6379",
             "+slave slave 10.0.0.2:6379 10.0.0.2 6379 @ m 10.0.0.3 6379",
             "+slave slave 10.0.0.1:6379 10.0.0.1 6379 @ m 10.0.0.3 6379");
-    assertThat(world.programs.getFirst().words())
+    assertThat(world.programs.getFirst().arguments())
         .containsExactly(
             "/reconfigure", "m", "leader", "start", "10.0.0.1", "6379", "10.0.0.3", "6379");
     assertThat(world.disk)
@@ -89,18 +89,18 @@ class SentinelFailoverTest {
   private void replaceMaster() {
     world.events.clear();
     master.stop();
-    world.pass(2_500);
-    second.lead();
-    world.pass(500);
+    world.advance(2_500);
+    second.promote();
+    world.advance(500);
   }
 
   @Test
   void shouldAbortIfNoReplicaIsEligible() {
-    first.more = "slave_priority:0\r\n";
-    second.more = "slave_priority:0\r\n";
-    world.pass(11_000);
+    first.extraInfo = "slave_priority:0\r\n";
+    second.extraInfo = "slave_priority:0\r\n";
+    world.advance(11_000);
     master.stop();
-    world.pass(4_000);
+    world.advance(4_000);
     assertThat(world.events).contains("-failover-abort-no-good-slave master m 10.0.0.1 6379");
     assertThat(world.field("flags", "master", "m")).isEqualTo("s_down,o_down,master,disconnected");
   }
@@ -108,15 +108,15 @@ class SentinelFailoverTest {
   @Test
   void shouldAbortIfThePromotionTimesOut() {
     master.stop();
-    world.pass(20_000);
+    world.advance(20_000);
     assertThat(world.events)
         .noneMatch(event -> event.startsWith("-failover-abort"))
         .contains("+odown master m 10.0.0.1 6379 #quorum 1/1");
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).contains("-failover-abort-slave-timeout master m 10.0.0.1 6379");
     assertThat(world.field("flags", "replicas", "m")).isEqualTo("slave");
     world.events.clear();
-    world.pass(21_000);
+    world.advance(21_000);
     assertThat(world.events)
         .as("and tries again later")
         .contains("+try-failover master m 10.0.0.1 6379");
@@ -125,27 +125,27 @@ class SentinelFailoverTest {
   @Test
   void shouldHonorParallelSyncs() {
     FakeServer third = world.server("10.0.0.4", 6379).follow(master);
-    world.pass(11_000);
+    world.advance(11_000);
     replaceMaster();
-    assertThat(world.ask("get-master-addr-by-name", "m").toString()).contains("10.0.0.3");
+    assertThat(world.call("get-master-addr-by-name", "m").toString()).contains("10.0.0.3");
     first.isLinkUp = false;
     first.follow(second);
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events)
         .contains("+slave-reconf-inprog slave 10.0.0.2:6379 10.0.0.2 6379 @ m 10.0.0.1 6379");
-    assertThat(third.heard).doesNotContain("SLAVEOF 10.0.0.3 6379");
+    assertThat(third.received).doesNotContain("SLAVEOF 10.0.0.3 6379");
     assertThat(world.field("flags", "replicas", "m")).isEqualTo("slave,reconf_inprog");
     first.isLinkUp = true;
-    world.pass(1_500);
-    assertThat(third.heard).contains("SLAVEOF 10.0.0.3 6379");
+    world.advance(1_500);
+    assertThat(third.received).contains("SLAVEOF 10.0.0.3 6379");
   }
 
   @Test
   void shouldSkipAReplicaWhoseReconfigurationTimesOut() {
     replaceMaster();
-    world.pass(9_000);
+    world.advance(9_000);
     assertThat(world.events).doesNotContain("+failover-end master m 10.0.0.1 6379");
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.events)
         .contains(
             "-slave-reconf-sent-timeout slave 10.0.0.2:6379 10.0.0.2 6379 @ m 10.0.0.1 6379",
@@ -155,12 +155,12 @@ class SentinelFailoverTest {
   @Test
   void shouldStopWaitingForReplicasAtTheFailoverTimeout() {
     FakeServer third = world.server("10.0.0.4", 6379).follow(master);
-    world.pass(11_000);
+    world.advance(11_000);
     replaceMaster();
     first.isLinkUp = false;
     first.follow(second);
-    world.pass(21_000);
-    assertThat(third.heard).contains("SLAVEOF 10.0.0.3 6379");
+    world.advance(21_000);
+    assertThat(third.received).contains("SLAVEOF 10.0.0.3 6379");
     assertThat(world.events)
         .containsSubsequence(
             "+failover-end-for-timeout master m 10.0.0.1 6379",
@@ -173,10 +173,10 @@ class SentinelFailoverTest {
   void shouldFailOverAgainIfTheNewMasterDiesDuringReconfiguration() {
     replaceMaster();
     second.stop();
-    world.pass(4_500);
+    world.advance(4_500);
     assertThat(world.events).contains("+switch-master m 10.0.0.1 6379 10.0.0.3 6379");
-    first.lead();
-    world.pass(2_000);
+    first.promote();
+    world.advance(2_000);
     assertThat(world.events).contains("+switch-master m 10.0.0.3 6379 10.0.0.2 6379");
   }
 
@@ -192,31 +192,31 @@ class SentinelFailoverTest {
     }
     many.sentinel.start();
     for (int i = 0; i < 20; i++) {
-      many.peer("10.0.1.1", "m" + i).watch(true);
+      many.peer("10.0.1.1", "m" + i).actAsSentinel(true);
     }
-    many.pass(3_000);
+    many.advance(3_000);
     for (int i = 0; i < 20; i++) {
       many.server("10.1.0." + i, 6379).stop();
     }
-    many.pass(4_000);
+    many.advance(4_000);
     for (int i = 0; i < 20; i++) {
-      many.server("10.2.0." + i, 6379).lead();
+      many.server("10.2.0." + i, 6379).promote();
     }
-    many.pass(2_000);
+    many.advance(2_000);
     assertThat(many.takeEvents("+switch-master")).hasSize(20);
   }
 
   @Test
   void aFailoverShouldSkipAStuckReplica() {
-    second.more = "repl_stuck:1\r\nslave_priority:0\r\n";
+    second.extraInfo = "repl_stuck:1\r\nslave_priority:0\r\n";
     second.isLinkUp = false;
     master.stop();
-    world.pass(3_000);
-    assertThat(first.takeHeard("SLAVEOF")).containsExactly("SLAVEOF NO ONE");
-    first.lead();
-    world.pass(1_000);
+    world.advance(3_000);
+    assertThat(first.takeReceived("SLAVEOF")).containsExactly("SLAVEOF NO ONE");
+    first.promote();
+    world.advance(1_000);
     second.follow(first).isLinkUp = false;
-    world.pass(2_000);
+    world.advance(2_000);
     assertThat(world.events).contains("+switch-master m 10.0.0.1 6379 10.0.0.2 6379");
   }
 }

@@ -22,7 +22,7 @@ class StaleReplicasTest {
   }
 
   private void reportAge(int seconds) {
-    replica.more =
+    replica.extraInfo =
         fields(
             "master_data_stale:1 master_data_age_ms:"
                 + seconds * 1000
@@ -31,28 +31,28 @@ class StaleReplicasTest {
   }
 
   private void masterReports(String line) {
-    world.pass(3_000);
+    world.advance(3_000);
     master.replicas.clear();
     master.offset = 9_000;
-    master.more = line + "\r\n";
+    master.extraInfo = line + "\r\n";
   }
 
   private void loseMaster() {
-    world.pass(12_000);
+    world.advance(12_000);
     master.stop();
-    world.pass(8_000);
+    world.advance(8_000);
   }
 
-  private void assertRefusedUntilAnOperatorAsks(String age) {
-    assertThat(replica.heard).doesNotContain(PROMOTION);
+  private void assertOnlyManualFailoverPromotes(String age) {
+    assertThat(replica.received).doesNotContain(PROMOTION);
     assertThat(world.takeEvents("-stale-slave"))
         .singleElement()
         .asString()
         .contains(age, "SENTINEL FAILOVER");
 
-    assertThat(world.ask("failover", "m")).isEqualTo(Answers.OK);
-    world.pass(2_000);
-    assertThat(replica.heard).contains(PROMOTION);
+    assertThat(world.call("failover", "m")).isEqualTo(Answers.OK);
+    world.advance(2_000);
+    assertThat(replica.received).contains(PROMOTION);
   }
 
   @Test
@@ -60,7 +60,7 @@ class StaleReplicasTest {
     reportAge(53);
     loseMaster();
 
-    assertRefusedUntilAnOperatorAsks("53 s old");
+    assertOnlyManualFailoverPromotes("53 s old");
   }
 
   @Test
@@ -68,7 +68,7 @@ class StaleReplicasTest {
     reportAge(25);
     loseMaster();
 
-    assertThat(replica.heard).contains(PROMOTION);
+    assertThat(replica.received).contains(PROMOTION);
   }
 
   @Test
@@ -76,7 +76,7 @@ class StaleReplicasTest {
     masterReports("slave0:ip=10.0.0.2,port=6379,state=online,offset=1000,lag=0,lag_seconds=53");
     loseMaster();
 
-    assertRefusedUntilAnOperatorAsks("53 s old");
+    assertOnlyManualFailoverPromotes("53 s old");
   }
 
   @Test
@@ -84,7 +84,7 @@ class StaleReplicasTest {
     masterReports("absent_replica0:ip=10.0.0.2,port=6379,offset=1000,absent_seconds=47");
     loseMaster();
 
-    assertRefusedUntilAnOperatorAsks("47 s old");
+    assertOnlyManualFailoverPromotes("47 s old");
   }
 
   @Test
@@ -93,37 +93,37 @@ class StaleReplicasTest {
     replica.offset = 9_000;
     loseMaster();
 
-    assertThat(replica.heard).contains(PROMOTION);
+    assertThat(replica.received).contains(PROMOTION);
   }
 
   @Test
   void aManualFailoverShouldSkipStaleReplicas() {
     reportAge(25);
-    world.pass(12_000);
+    world.advance(12_000);
 
-    assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);
+    assertThat(world.call("failover", "m")).isInstanceOf(Reply.Failure.class);
     assertThat(world.takeEvents("-stale-slave")).singleElement().asString().contains("25 s old");
   }
 
   @Test
   void shouldPromoteAnUnwritableReplicaOnlyIfTheMasterIsDown() {
-    replica.more = fields("replica_write_obstacle:maxmemory");
-    world.pass(12_000);
-    assertThat(world.ask("failover", "m")).isInstanceOf(Reply.Failure.class);
+    replica.extraInfo = fields("replica_write_obstacle:maxmemory");
+    world.advance(12_000);
+    assertThat(world.call("failover", "m")).isInstanceOf(Reply.Failure.class);
 
     loseMaster();
-    assertThat(replica.heard).contains(PROMOTION);
+    assertThat(replica.received).contains(PROMOTION);
   }
 
   @Test
   void shouldAbortAFailoverIfTheMasterSaysTheReplicaIsNotReady() {
-    master.answer("FAILOVER", new Reply.Failure("ERR FAILOVER target replica is not ready: …"));
-    world.pass(3_000);
+    master.reply("FAILOVER", new Reply.Failure("ERR FAILOVER target replica is not ready: …"));
+    world.advance(3_000);
 
-    world.ask("failover", "m");
-    world.pass(5_000);
+    world.call("failover", "m");
+    world.advance(5_000);
 
-    assertThat(replica.heard).doesNotContain(PROMOTION);
+    assertThat(replica.received).doesNotContain(PROMOTION);
     assertThat(world.takeEvents("-failover-abort-no-handover")).hasSize(1);
   }
 }

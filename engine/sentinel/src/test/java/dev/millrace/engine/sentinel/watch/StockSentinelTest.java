@@ -69,7 +69,7 @@ class StockSentinelTest {
   /** Waits until both Sentinels have finished the notification scripts triggered at startup. */
   @BeforeAll
   static void settle() {
-    OURS.pass(100);
+    OURS.advance(100);
     OURS.programs.forEach(program -> program.end().ended(0, 0));
     while (!stock("pending-scripts").equals("[]")) {
       Thread.onSpinWait();
@@ -87,7 +87,7 @@ class StockSentinelTest {
   }
 
   private static String ours(String command) {
-    return show(OURS.ask(words(command).toArray(String[]::new)));
+    return show(OURS.call(words(command).toArray(String[]::new)));
   }
 
   private static Stream<String> words(String command) {

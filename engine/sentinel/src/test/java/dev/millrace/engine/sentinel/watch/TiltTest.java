@@ -15,7 +15,7 @@ class TiltTest {
 
   @BeforeEach
   void connect() {
-    world.pass(1_000);
+    world.advance(1_000);
     world.events.clear();
   }
 
@@ -23,36 +23,36 @@ class TiltTest {
   void shouldTakeNoActionUntilTiltModeEnds() {
     world.now += 2_500;
     master.stop();
-    world.pass(29_000);
+    world.advance(29_000);
     assertThat(world.events).containsExactly("+tilt #tilt mode entered");
     assertThat(world.sentinel.info())
         .containsEntry("sentinel_tilt", "1")
         .containsEntry("sentinel_tilt_since_seconds", "28");
-    world.pass(1_500);
+    world.advance(1_500);
     assertThat(world.events).contains("-tilt #tilt mode exited", "+sdown master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldNotReportAMasterAsDownInTiltMode() {
     master.stop();
-    world.pass(3_000);
-    String[] question = {"is-master-down-by-addr", "10.0.0.1", "6379", "0", "*"};
-    assertThat(String.valueOf(world.ask(question))).contains("Number[value=1]");
+    world.advance(3_000);
+    String[] request = {"is-master-down-by-addr", "10.0.0.1", "6379", "0", "*"};
+    assertThat(String.valueOf(world.call(request))).contains("Number[value=1]");
     world.now -= 5_000;
-    world.pass(100);
-    assertThat(String.valueOf(world.ask(question))).doesNotContain("Number[value=1]");
+    world.advance(100);
+    assertThat(String.valueOf(world.call(request))).doesNotContain("Number[value=1]");
   }
 
   @Test
   void shouldResumeAfterALargeBackwardClockJump() {
     world.now -= 3_600_000;
-    world.pass(31_000);
+    world.advance(31_000);
     world.events.clear();
     master.stop();
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).contains("+sdown master m 10.0.0.1 6379");
     master.isUp = true;
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).contains("-sdown master m 10.0.0.1 6379");
   }
 }

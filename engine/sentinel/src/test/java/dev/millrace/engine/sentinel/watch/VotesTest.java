@@ -27,17 +27,17 @@ class VotesTest {
         List.of(new Reply.Number(isDown), new Reply.Text(leader), new Reply.Number(epoch)));
   }
 
-  private Reply ask(FakeWorld of, long epoch, String candidate) {
-    return of.ask("is-master-down-by-addr", "10.0.0.1", "6379", Long.toString(epoch), candidate);
+  private Reply requestVote(FakeWorld of, long epoch, String candidate) {
+    return of.call("is-master-down-by-addr", "10.0.0.1", "6379", Long.toString(epoch), candidate);
   }
 
   @Test
   void shouldVoteForTheFirstCandidateInEachEpoch() {
-    assertThat(ask(world, 3, ONE)).isEqualTo(vote(0, ONE, 3));
-    assertThat(ask(world, 3, OTHER)).isEqualTo(vote(0, ONE, 3));
-    assertThat(ask(world, 2, OTHER)).isEqualTo(vote(0, ONE, 3));
-    assertThat(ask(world, 4, OTHER)).isEqualTo(vote(0, OTHER, 4));
-    assertThat(ask(world, 9, "*")).isEqualTo(vote(0, "*", 0));
+    assertThat(requestVote(world, 3, ONE)).isEqualTo(vote(0, ONE, 3));
+    assertThat(requestVote(world, 3, OTHER)).isEqualTo(vote(0, ONE, 3));
+    assertThat(requestVote(world, 2, OTHER)).isEqualTo(vote(0, ONE, 3));
+    assertThat(requestVote(world, 4, OTHER)).isEqualTo(vote(0, OTHER, 4));
+    assertThat(requestVote(world, 9, "*")).isEqualTo(vote(0, "*", 0));
     assertThat(world.events)
         .containsSubsequence(
             "+new-epoch 3", "+vote-for-leader " + ONE + " 3", "+vote-for-leader " + OTHER + " 4");
@@ -45,23 +45,23 @@ class VotesTest {
 
   @Test
   void shouldIgnoreOutOfRangeEpochs() {
-    assertThat(ask(world, Long.MAX_VALUE, ONE)).isEqualTo(vote(0, "*", 0));
-    assertThat(ask(world, -5, ONE)).isEqualTo(vote(0, "*", 0));
+    assertThat(requestVote(world, Long.MAX_VALUE, ONE)).isEqualTo(vote(0, "*", 0));
+    assertThat(requestVote(world, -5, ONE)).isEqualTo(vote(0, "*", 0));
     world.sentinel.hello("10.0.1.1,1," + ONE + ",18446744073709551611,m,10.0.0.1,6379,0");
-    assertThat(ask(world, 1, ONE)).isEqualTo(vote(0, ONE, 1));
+    assertThat(requestVote(world, 1, ONE)).isEqualTo(vote(0, ONE, 1));
   }
 
   @Test
   void shouldPersistAVoteBeforeReplying() {
     world.isDiskSlow = true;
-    List<Reply> answers = new ArrayList<>();
-    List<String> question = List.of("is-master-down-by-addr", "10.0.0.1", "6379", "1", ONE);
-    world.sentinel.answer(question, answers::add);
+    List<Reply> replies = new ArrayList<>();
+    List<String> request = List.of("is-master-down-by-addr", "10.0.0.1", "6379", "1", ONE);
+    world.sentinel.handle(request, replies::add);
     world.settle();
-    assertThat(answers).isEmpty();
+    assertThat(replies).isEmpty();
     assertThat(world.events).doesNotContain("+vote-for-leader " + ONE + " 1");
     world.finishSaving();
-    assertThat(answers).containsExactly(vote(0, ONE, 1));
+    assertThat(replies).containsExactly(vote(0, ONE, 1));
     assertThat(world.disk)
         .contains(List.of("leader-epoch", "m", "1"), List.of("current-epoch", "1"));
   }
@@ -69,44 +69,44 @@ class VotesTest {
   @Test
   void shouldWithholdItsVoteIfTheConfigCannotBeSaved() {
     world.diskFailure = "No space left on device";
-    assertThat(ask(world, 1, ONE)).isEqualTo(vote(0, "*", 0));
+    assertThat(requestVote(world, 1, ONE)).isEqualTo(vote(0, "*", 0));
     world.diskFailure = null;
-    assertThat(ask(world, 1, OTHER)).as("it had decided").isEqualTo(vote(0, ONE, 1));
+    assertThat(requestVote(world, 1, OTHER)).as("it had decided").isEqualTo(vote(0, ONE, 1));
   }
 
   @Test
   void shouldNotVoteAgainInAnEpochAfterARestart() {
-    ask(world, 7, ONE);
+    requestVote(world, 7, ONE);
     FakeWorld again = new FakeWorld();
     again.sentinel.configure(world.disk);
     again.sentinel.start();
-    assertThat(ask(again, 7, OTHER)).isEqualTo(vote(0, "*", 7));
-    assertThat(ask(again, 8, OTHER)).isEqualTo(vote(0, OTHER, 8));
+    assertThat(requestVote(again, 7, OTHER)).isEqualTo(vote(0, "*", 7));
+    assertThat(requestVote(again, 8, OTHER)).isEqualTo(vote(0, OTHER, 8));
   }
 
   @Test
   void shouldPersistTheEpochBeforeRequestingVotes() {
-    FakeServer peer = world.peer("10.0.1.1", "m").watch(true);
-    world.pass(500);
+    FakeServer peer = world.peer("10.0.1.1", "m").actAsSentinel(true);
+    world.advance(500);
     world.isDiskSlow = true;
-    world.pass(2_500);
+    world.advance(2_500);
     assertThat(world.events).contains("+try-failover master m 10.0.0.1 6379");
-    assertThat(peer.takeHeard("SENTINEL"))
+    assertThat(peer.takeReceived("SENTINEL"))
         .isNotEmpty()
-        .allMatch(question -> question.endsWith(" *"));
+        .allMatch(request -> request.endsWith(" *"));
     world.finishSaving();
-    world.pass(200);
-    assertThat(peer.takeHeard("SENTINEL"))
+    world.advance(200);
+    assertThat(peer.takeReceived("SENTINEL"))
         .containsExactly("SENTINEL is-master-down-by-addr 10.0.0.1 6379 1 " + "0".repeat(40));
   }
 
   @Test
   void shouldRequireAMajorityOfAllKnownSentinels() {
-    world.peer("10.0.1.1", "m").watch(true);
+    world.peer("10.0.1.1", "m").actAsSentinel(true);
     for (int i = 2; i < 5; i++) {
       world.peer("10.0.1." + i, "m").stop();
     }
-    world.pass(15_000);
+    world.advance(15_000);
     assertThat(world.events)
         .contains("+odown master m 10.0.0.1 6379 #quorum 2/2")
         .contains("-failover-abort-not-elected master m 10.0.0.1 6379")
@@ -115,14 +115,14 @@ class VotesTest {
 
   @Test
   void shouldRetryTheElectionAfterASplitVote() {
-    FakeServer rival = world.peer("10.0.1.1", "m").watch(true);
-    rival.answers.put(
+    FakeServer rival = world.peer("10.0.1.1", "m").actAsSentinel(true);
+    rival.replyOverrides.put(
         "SENTINEL",
         words -> {
           long epoch = Long.parseLong(words.get(4));
           return vote(1, epoch == 1 ? rival.runId : words.get(5), epoch);
         });
-    world.pass(4_000);
+    world.advance(4_000);
     assertThat(world.events)
         .containsSubsequence(
             "+new-epoch 1", "+new-epoch 2", "+elected-leader master m 10.0.0.1 6379");
@@ -130,32 +130,32 @@ class VotesTest {
 
   @Test
   void shouldDelayItsOwnFailoverAfterVotingForAPeer() {
-    world.peer("10.0.1.1", "m").watch(true);
-    ask(world, 5, ONE);
-    world.pass(20_000);
+    world.peer("10.0.1.1", "m").actAsSentinel(true);
+    requestVote(world, 5, ONE);
+    world.advance(20_000);
     assertThat(world.events)
         .contains("+odown master m 10.0.0.1 6379 #quorum 2/2")
         .doesNotContain("+try-failover master m 10.0.0.1 6379");
     assertThat(world.log).anyMatch(line -> line.startsWith("Next failover delay: I will not"));
-    world.pass(45_000);
+    world.advance(45_000);
     assertThat(world.events).contains("+try-failover master m 10.0.0.1 6379");
   }
 
   @Test
   void shouldNotFailOverIfTheMasterRecoversDuringTheElection() {
     FakeServer master = world.server("10.0.0.1", 6379);
-    FakeServer peer = world.peer("10.0.1.1", "m").watch(true);
-    world.pass(1_000);
+    FakeServer peer = world.peer("10.0.1.1", "m").actAsSentinel(true);
+    world.advance(1_000);
     master.isSilent = true;
     world.isDiskSlow = true;
-    world.pass(3_000);
+    world.advance(3_000);
     assertThat(world.events).contains("+try-failover master m 10.0.0.1 6379");
     master.isSilent = false;
-    world.pass(1_000);
+    world.advance(1_000);
     world.finishSaving();
     world.isDiskSlow = false;
-    world.pass(15_000);
-    assertThat(peer.heard).anyMatch(question -> question.startsWith("SENTINEL"));
+    world.advance(15_000);
+    assertThat(peer.received).anyMatch(request -> request.startsWith("SENTINEL"));
     assertThat(world.events)
         .contains("-failover-abort-not-elected master m 10.0.0.1 6379")
         .noneMatch(event -> event.startsWith("+elected-leader"));

@@ -88,7 +88,7 @@ public final class ClientCommands implements CommandGroup {
             .subcommand(ClientDeclarations.clientReply().handledBy(ClientCommands::replies))
             .subcommand(ClientDeclarations.clientNoEvict().handledBy(ClientCommands::noEvict))
             .subcommand(ClientDeclarations.clientHelp().handledBy(help()));
-    if (table.mode().keepsData()) {
+    if (table.mode().hasDataset()) {
       // These subcommands are newer than Redis 7.0; Sentinel mode has only the 7.0 set.
       client
           .subcommand(ClientDeclarations.clientNoTouch().handledBy(ClientCommands::noTouch))
@@ -254,7 +254,7 @@ public final class ClientCommands implements CommandGroup {
     return closed;
   }
 
-  private static CommandError wrongUse(Call call) {
+  private static CommandError usageError(Call call) {
     return new CommandError(
         "ERR unknown subcommand or wrong number of arguments for '"
             + call.text(1)
@@ -264,7 +264,7 @@ public final class ClientCommands implements CommandGroup {
   private void pause(Call call) {
     boolean writesOnly = false;
     if (call.argc() > 4) {
-      throw wrongUse(call);
+      throw usageError(call);
     }
     if (call.argc() == 4) {
       writesOnly = call.is(3, WRITE);
@@ -297,7 +297,7 @@ public final class ClientCommands implements CommandGroup {
         throw BAD_REASON;
       }
     } else if (call.argc() > 4) {
-      throw wrongUse(call);
+      throw usageError(call);
     }
     Client client = clients.byId(call.longArgument(2));
     Client.Blocker blocker = client == null ? null : client.blocker();

@@ -284,14 +284,14 @@ final class ClientDeclarations {
   }
 
   static Command.Builder clientNoTouch() {
-    return ofConnection("no-touch", "7.2.0", 3)
+    return connectionCommand("no-touch", "7.2.0", 3)
         .summary("Sets whether this connection's commands update the LRU/LFU data of keys.")
         .arguments(
             Argument.oneOf("enabled", Argument.token("on", "ON"), Argument.token("off", "OFF")));
   }
 
   static Command.Builder clientSetinfo() {
-    return ofConnection("setinfo", "7.2.0", 4)
+    return connectionCommand("setinfo", "7.2.0", 4)
         .summary("Sets the name or version of this connection's client library.")
         .arguments(
             Argument.oneOf(
@@ -301,12 +301,12 @@ final class ClientDeclarations {
   }
 
   static Command.Builder clientCapa() {
-    return ofConnection("capa", "8.0.0", -3)
+    return connectionCommand("capa", "8.0.0", -3)
         .summary("Declares the client's capabilities.")
         .arguments(Argument.of("capability", "string").multiple());
   }
 
-  private static Command.Builder ofConnection(String name, String since, int arity) {
+  private static Command.Builder connectionCommand(String name, String since, int arity) {
     return Command.named(name)
         .since(since)
         .arity(arity)

@@ -24,16 +24,16 @@ final class ClientFilter {
     PUBSUB;
 
     static Kind parse(Call call, int argument) {
-      String word = call.text(argument);
-      if (word.equalsIgnoreCase("primary") && !call.repliesAsRedis70()) {
+      String name = call.text(argument);
+      if (name.equalsIgnoreCase("primary") && !call.repliesAsRedis70()) {
         return MASTER;
       }
-      return switch (word.toLowerCase(Locale.ROOT)) {
+      return switch (name.toLowerCase(Locale.ROOT)) {
         case "normal" -> NORMAL;
         case "master" -> MASTER;
         case "replica", "slave" -> REPLICA;
         case "pubsub" -> PUBSUB;
-        default -> throw new CommandError("ERR Unknown client type '" + word + "'");
+        default -> throw new CommandError("ERR Unknown client type '" + name + "'");
       };
     }
 
@@ -98,8 +98,8 @@ final class ClientFilter {
   /** Parses one filter option, and returns the argument index of the next option. */
   private int parseOption(int at, Predicate<String> isUser) {
     String option = call.text(at).toLowerCase(Locale.ROOT);
-    boolean isOfRedis70 = Set.of("id", "type", "addr", "laddr", "user", "skipme").contains(option);
-    if (at + 1 == call.argc() || !(isOfRedis70 || !call.repliesAsRedis70())) {
+    boolean inRedis70 = Set.of("id", "type", "addr", "laddr", "user", "skipme").contains(option);
+    if (at + 1 == call.argc() || !(inRedis70 || !call.repliesAsRedis70())) {
       throw CommandError.SYNTAX;
     }
     String value = call.text(at + 1);

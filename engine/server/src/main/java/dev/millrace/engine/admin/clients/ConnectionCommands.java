@@ -150,7 +150,7 @@ public final class ConnectionCommands implements CommandGroup {
   }
 
   private void writeHelloReply(ReplyWriter reply, Client client) {
-    reply.map(mode.keepsData() ? 7 : 6);
+    reply.map(mode.hasDataset() ? 7 : 6);
     reply.bulk("server");
     reply.bulk("redis");
     reply.bulk("version");
@@ -161,7 +161,7 @@ public final class ConnectionCommands implements CommandGroup {
     reply.integer(client.id());
     reply.bulk("mode");
     reply.bulk(mode.word());
-    if (mode.keepsData()) {
+    if (mode.hasDataset()) {
       reply.bulk("role");
       reply.bulk(isReplica.getAsBoolean() ? "replica" : "master");
     }
@@ -207,7 +207,7 @@ public final class ConnectionCommands implements CommandGroup {
    * Whether the text is a valid client name: visible ASCII characters only. The empty string is
    * valid and clears the name.
    */
-  static boolean isName(String text) {
+  static boolean isValidName(String text) {
     for (int i = 0; i < text.length(); i++) {
       if (text.charAt(i) < '!' || text.charAt(i) > '~') {
         return false;
@@ -224,15 +224,15 @@ public final class ConnectionCommands implements CommandGroup {
   /**
    * Validates an argument as a client or library name.
    *
-   * @param whyNot the error message for invalid characters
+   * @param errorMessage the error message for invalid characters
    */
-  static String name(Call call, int argument, String whyNot) {
+  static String name(Call call, int argument, String errorMessage) {
     if (call.length(argument) > NAME_BYTES_MAX) {
       throw new CommandError("ERR Client names cannot be longer than 4096 bytes.");
     }
     String name = call.text(argument);
-    if (!isName(name)) {
-      throw new CommandError("ERR " + whyNot);
+    if (!isValidName(name)) {
+      throw new CommandError("ERR " + errorMessage);
     }
     return name;
   }

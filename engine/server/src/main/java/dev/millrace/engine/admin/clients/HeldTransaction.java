@@ -23,7 +23,7 @@ final class HeldTransaction implements Client.Blocker {
   private static final class Gap {
     private final Waiting waiting;
     private final long position;
-    private @Nullable Consumer<Client> answer;
+    private @Nullable Consumer<Client> reply;
 
     Gap(Waiting waiting, long position) {
       this.waiting = waiting;
@@ -34,16 +34,16 @@ final class HeldTransaction implements Client.Blocker {
   private final Clients clients;
   private final Client client;
   private final List<Gap> gaps = new ArrayList<>();
-  private final List<Runnable> afterwards = new ArrayList<>();
+  private final List<Runnable> afterExec = new ArrayList<>();
   private boolean executed;
-  private int unanswered;
+  private int pendingReplies;
 
   // The reply buffers that were taken out of the client's output to delay the EXEC reply.
   // copyUpTo() copies them back. The two counters hold the bytes copied so far: in total, and from
   // the first remaining buffer.
   private @Nullable ReplyBuffer held;
   private long copied;
-  private int copiedOfFirst;
+  private int copiedFromFirst;
 
   private HeldTransaction(Clients clients, Client client) {
     this.clients = clients;
@@ -55,37 +55,37 @@ final class HeldTransaction implements Client.Blocker {
    * the client.
    */
   static HeldTransaction of(Clients clients, Client client) {
-    if (client.blocker() instanceof HeldTransaction begun) {
-      return begun;
+    if (client.blocker() instanceof HeldTransaction transaction) {
+      return transaction;
     }
-    HeldTransaction begun = new HeldTransaction(clients, client);
-    clients.block(client, begun, 0);
-    return begun;
+    HeldTransaction transaction = new HeldTransaction(clients, client);
+    clients.block(client, transaction, 0);
+    return transaction;
   }
 
   /** Defers the reply of the current command. */
   void add(Waiting waiting) {
     gaps.add(new Gap(waiting, client.reply().bytesPending()));
-    unanswered++;
+    pendingReplies++;
   }
 
   /** Schedules work to run after the transaction has executed. */
-  void afterwards(Runnable work) {
-    afterwards.add(work);
+  void afterExec(Runnable work) {
+    afterExec.add(work);
   }
 
   /**
    * Records the reply of a command whose background work has finished. After the last such reply,
    * the EXEC reply is sent.
    */
-  void answered(Waiting waiting, Consumer<Client> answer) {
+  void complete(Waiting waiting, Consumer<Client> reply) {
     for (Gap gap : gaps) {
       if (gap.waiting == waiting) {
-        gap.answer = answer;
-        unanswered--;
+        gap.reply = reply;
+        pendingReplies--;
       }
     }
-    endIfAnswered();
+    endIfComplete();
   }
 
   @Override
@@ -96,19 +96,19 @@ final class HeldTransaction implements Client.Blocker {
     held = client.reply().take();
     outstanding(held == null ? 0 : held.chainMemoryBytes());
     copyUpTo(replyStart);
-    afterwards.forEach(Runnable::run);
+    afterExec.forEach(Runnable::run);
     executed = true;
-    endIfAnswered();
+    endIfComplete();
   }
 
-  private void endIfAnswered() {
-    if (!executed || unanswered > 0) {
+  private void endIfComplete() {
+    if (!executed || pendingReplies > 0) {
       return;
     }
     long mark = client.reply().bytesPending();
     for (Gap gap : gaps) {
       copyUpTo(gap.position);
-      Objects.requireNonNull(gap.answer).accept(client);
+      Objects.requireNonNull(gap.reply).accept(client);
     }
     copyUpTo(Long.MAX_VALUE);
     clients.unblock(client, mark);
@@ -121,13 +121,13 @@ final class HeldTransaction implements Client.Blocker {
   private void copyUpTo(long position) {
     while (held != null && copied < position) {
       ReplyBuffer first = held;
-      long bytes = Math.min(first.length() - copiedOfFirst, position - copied);
-      client.reply().raw(first.address() + copiedOfFirst, bytes);
+      long bytes = Math.min(first.length() - copiedFromFirst, position - copied);
+      client.reply().raw(first.address() + copiedFromFirst, bytes);
       copied += bytes;
-      copiedOfFirst += (int) bytes;
-      if (copiedOfFirst == first.length()) {
+      copiedFromFirst += (int) bytes;
+      if (copiedFromFirst == first.length()) {
         held = first.detach();
-        copiedOfFirst = 0;
+        copiedFromFirst = 0;
         outstanding(-first.capacity());
         first.discardChain();
       }
@@ -138,7 +138,7 @@ final class HeldTransaction implements Client.Blocker {
   private void outstanding(long bytes) {
     Connection connection = client.connection();
     if (connection != null) {
-      connection.held(bytes);
+      connection.addHeldBytes(bytes);
     }
   }
 
@@ -153,13 +153,13 @@ final class HeldTransaction implements Client.Blocker {
   }
 
   @Override
-  public void timedOut(Client who) {
+  public void timedOut(Client blocked) {
     throw new IllegalStateException("a wait without a deadline");
   }
 
   @Override
-  public void abandoned(Client who) {
-    gaps.forEach(gap -> gap.waiting.abandoned(who));
+  public void abandoned(Client blocked) {
+    gaps.forEach(gap -> gap.waiting.abandoned(blocked));
     if (held != null) {
       held.discardChain();
       held = null;

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Waiting implements Client.Blocker {
-  private static final CommandError NOT_HERE =
+  private static final CommandError CANNOT_BLOCK =
       new CommandError("ERR this command is not allowed for a client that cannot block");
 
   private final Clients clients;
@@ -35,7 +35,7 @@ public final class Waiting implements Client.Blocker {
   public static Waiting begin(Clients clients, Call call) {
     Client client = call.client();
     if (client.connection() == null) {
-      throw NOT_HERE;
+      throw CANNOT_BLOCK;
     }
     if (client.isExecuting()) {
       HeldTransaction held = HeldTransaction.of(clients, client);
@@ -64,7 +64,7 @@ public final class Waiting implements Client.Blocker {
     if (transaction == null) {
       work.run();
     } else {
-      transaction.afterwards(work);
+      transaction.afterExec(work);
     }
   }
 
@@ -78,7 +78,7 @@ public final class Waiting implements Client.Blocker {
     }
     over = true;
     if (transaction != null) {
-      transaction.answered(this, reply);
+      transaction.complete(this, reply);
       return;
     }
     long mark = client.reply().bytesPending();
@@ -102,12 +102,12 @@ public final class Waiting implements Client.Blocker {
   }
 
   @Override
-  public void timedOut(Client who) {
+  public void timedOut(Client blocked) {
     throw new IllegalStateException("a wait without a deadline");
   }
 
   @Override
-  public void abandoned(Client who) {
+  public void abandoned(Client blocked) {
     over = true;
   }
 }

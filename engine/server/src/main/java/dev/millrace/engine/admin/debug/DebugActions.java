@@ -16,7 +16,7 @@ public interface DebugActions {
   void reload(boolean save, boolean flush, boolean merge, Consumer<@Nullable String> ended);
 
   /** Reloads the dataset from the AOF; {@code ended} is called as for {@link #reload}. */
-  void loadLog(Consumer<@Nullable String> ended);
+  void loadAof(Consumer<@Nullable String> ended);
 
   /** Signals that keys were created without being written to the replication stream. */
   void populated();
@@ -25,7 +25,7 @@ public interface DebugActions {
   void changeReplicationId();
 
   /** Pauses or resumes periodic tasks: expiry, idle client timeouts and scheduled saves. */
-  void clockwork(boolean on);
+  void cron(boolean on);
 
   /** Sets whether scripts may run the introspection commands that are normally denied to them. */
   void unrestrictedScripts(boolean on);

@@ -61,7 +61,7 @@ public final class DebugCommands implements CommandGroup {
   private final DebugReplicate replicate = new DebugReplicate();
   private final DatasetDigest digest;
   private final CommandHandler rewriteAll;
-  private final @Nullable CommandHandler ofCluster;
+  private final @Nullable CommandHandler clusterHandler;
   private final CommandHandler help =
       HelpText.of(
           "DEBUG",
@@ -119,7 +119,7 @@ public final class DebugCommands implements CommandGroup {
    *
    * @param payload used to measure a value's serialized size
    * @param rewriteAll runs CONFIG REWRITE for every directive
-   * @param ofCluster handles the cluster subcommands; null outside a cluster
+   * @param clusterHandler handles the cluster subcommands; null outside a cluster
    */
   public DebugCommands(
       Environment environment,
@@ -128,10 +128,10 @@ public final class DebugCommands implements CommandGroup {
       DebugActions actions,
       DumpPayload payload,
       CommandHandler rewriteAll,
-      @Nullable CommandHandler ofCluster) {
+      @Nullable CommandHandler clusterHandler) {
     this.environment = environment;
     this.rewriteAll = rewriteAll;
-    this.ofCluster = ofCluster;
+    this.clusterHandler = clusterHandler;
     this.config = config;
     this.clients = clients;
     this.actions = actions;
@@ -149,29 +149,29 @@ public final class DebugCommands implements CommandGroup {
     if (!Permissions.allows(config.server.enableDebugCommand, call.client())) {
       throw NOT_ALLOWED;
     }
-    String word = call.text(1).toLowerCase(Locale.ROOT);
+    String subcommand = call.text(1).toLowerCase(Locale.ROOT);
     int argc = call.argc();
-    if (word.equals("digest-value") && argc >= 2) {
+    if (subcommand.equals("digest-value") && argc >= 2) {
       digestValues(call);
-    } else if (word.equals("reload")) {
+    } else if (subcommand.equals("reload")) {
       reload(call);
-    } else if (word.equals("populate") && argc >= 3 && argc <= 5) {
+    } else if (subcommand.equals("populate") && argc >= 3 && argc <= 5) {
       populate(call);
       actions.populated();
-    } else if (word.equals("replicate") && argc >= 3) {
+    } else if (subcommand.equals("replicate") && argc >= 3) {
       replicate.run(call);
-    } else if (word.equals("replybuffer") && argc == 4) {
+    } else if (subcommand.equals("replybuffer") && argc == 4) {
       replyBuffer(call);
-    } else if ((word.equals("clusterlink") && argc == 5)
-        || (word.equals("drop-cluster-packet-filter") && argc == 3)) {
-      if (ofCluster == null) {
+    } else if ((subcommand.equals("clusterlink") && argc == 5)
+        || (subcommand.equals("drop-cluster-packet-filter") && argc == 3)) {
+      if (clusterHandler == null) {
         throw NO_CLUSTER;
       }
-      ofCluster.run(call);
+      clusterHandler.run(call);
     } else if (argc == 2) {
-      plain(call, word);
+      plain(call, subcommand);
     } else if (argc == 3) {
-      withArgument(call, word);
+      withArgument(call, subcommand);
     } else {
       throw unknown(call);
     }
@@ -202,8 +202,8 @@ public final class DebugCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  private void plain(Call call, String word) {
-    switch (word) {
+  private void plain(Call call, String subcommand) {
+    switch (subcommand) {
       case "help" -> help.run(call);
       case "digest" -> call.reply().simple(digest.of(call.keyspace()));
       case "change-repl-id" -> {
@@ -213,14 +213,14 @@ public final class DebugCommands implements CommandGroup {
       case "config-rewrite-force-all" -> rewriteAll.run(call);
       case "loadaof" -> {
         Waiting waiting = Waiting.begin(clients, call);
-        waiting.start(() -> actions.loadLog(answerTo(waiting)));
+        waiting.start(() -> actions.loadAof(replyTo(waiting)));
       }
       default -> throw unknown(call);
     }
   }
 
-  private void withArgument(Call call, String word) {
-    switch (word) {
+  private void withArgument(Call call, String subcommand) {
+    switch (subcommand) {
       case "sleep" -> sleep(call);
       case "object" -> object(call);
       case "protocol" -> protocol.reply(call.reply(), call.text(2).toLowerCase(Locale.ROOT));
@@ -234,7 +234,7 @@ public final class DebugCommands implements CommandGroup {
         call.reply().ok();
       }
       case "pause-cron" -> {
-        actions.clockwork(call.text(2).equals("0"));
+        actions.cron(call.text(2).equals("0"));
         call.reply().ok();
       }
       case "htstats" -> DebugInsides.database(call);
@@ -275,7 +275,7 @@ public final class DebugCommands implements CommandGroup {
 
   private void object(Call call) {
     long hash = call.keyHash(2);
-    long entry = call.database().present(call.address(2), call.length(2), hash);
+    long entry = call.database().findIncludingExpired(call.address(2), call.length(2), hash);
     if (entry == 0) {
       throw CommandError.NO_SUCH_KEY;
     }
@@ -320,10 +320,10 @@ public final class DebugCommands implements CommandGroup {
             !options.contains("nosave"),
             !options.contains("noflush"),
             options.contains("merge"),
-            answerTo(waiting)));
+            replyTo(waiting)));
   }
 
-  private static Consumer<@Nullable String> answerTo(Waiting waiting) {
+  private static Consumer<@Nullable String> replyTo(Waiting waiting) {
     return failure ->
         waiting.end(client -> {
           if (failure == null) {

@@ -35,7 +35,7 @@ final class DebugInsides {
       throw new CommandError("ERR Out of range database");
     }
     Database database = call.keyspace().database((int) index);
-    answer(
+    reply(
         call,
         "[Dictionary HT]\n"
             + table(database.size())
@@ -57,7 +57,7 @@ final class DebugInsides {
           case SortedSetType sorted -> sorted.size(entry);
           case null, default -> throw NO_TABLE;
         };
-    answer(call, table(elements));
+    reply(call, table(elements));
   }
 
   private static String table(long elements) {
@@ -67,7 +67,7 @@ final class DebugInsides {
             : " number of elements: " + elements + "\n");
   }
 
-  private static void answer(Call call, String text) {
+  private static void reply(Call call, String text) {
     call.reply().verbatim("txt", text.getBytes(StandardCharsets.US_ASCII));
   }
 

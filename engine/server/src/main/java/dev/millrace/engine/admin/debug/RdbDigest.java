@@ -90,18 +90,18 @@ public final class RdbDigest implements RdbVisitor {
   /** The digest of the whole dataset as 40 hex digits, as returned by DEBUG DIGEST. */
   public String all() {
     byte[] all = new byte[Sha1Mix.BYTES];
-    databases.forEach((database, ofKeys) -> {
+    databases.forEach((database, keysDigest) -> {
       sha1.mix(all, DatasetDigest.number(database));
-      Sha1Mix.combine(all, ofKeys);
+      Sha1Mix.combine(all, keysDigest);
     });
     return HexFormat.of().formatHex(all);
   }
 
   /** The digests of the non-empty partitions, in order. */
   public Map<Integer, String> parts() {
-    Map<Integer, String> told = new TreeMap<>();
-    parts.forEach((part, digest) -> told.put(part, HexFormat.of().formatHex(digest)));
-    return told;
+    Map<Integer, String> hex = new TreeMap<>();
+    parts.forEach((part, digest) -> hex.put(part, HexFormat.of().formatHex(digest)));
+    return hex;
   }
 
   /** The per-key digests of a requested partition, ordered by database and key. */
@@ -112,56 +112,56 @@ public final class RdbDigest implements RdbVisitor {
   @Override
   public void string(RdbEntry entry, long valueAddress, long valueLength) {
     byte[] key = entry.key();
-    byte[] one = begin(key, Entry.STRING);
-    sha1.mix(one, valueAddress, valueLength);
-    end(entry, key, one, NOTHING);
+    byte[] keyDigest = begin(key, Entry.STRING);
+    sha1.mix(keyDigest, valueAddress, valueLength);
+    end(entry, key, keyDigest, NOTHING);
   }
 
   @Override
   public void integer(RdbEntry entry, long value) {
     byte[] key = entry.key();
-    byte[] one = begin(key, Entry.STRING);
-    sha1.mix(one, Decimal.bytes(value));
-    end(entry, key, one, NOTHING);
+    byte[] keyDigest = begin(key, Entry.STRING);
+    sha1.mix(keyDigest, Decimal.bytes(value));
+    end(entry, key, keyDigest, NOTHING);
   }
 
   @Override
   public void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
     byte[] key = entry.key();
-    byte[] one = begin(key, ValueDigest.typeOf(rdbType));
-    values.value(one, rdbType, from);
-    end(entry, key, one, values.beside());
+    byte[] keyDigest = begin(key, ValueDigest.typeOf(rdbType));
+    values.value(keyDigest, rdbType, from);
+    end(entry, key, keyDigest, values.extraDigest());
   }
 
   private byte[] begin(byte[] key, int type) {
-    byte[] one = new byte[Sha1Mix.BYTES];
-    sha1.mix(one, key);
-    sha1.mix(one, DatasetDigest.number(type));
-    return one;
+    byte[] keyDigest = new byte[Sha1Mix.BYTES];
+    sha1.mix(keyDigest, key);
+    sha1.mix(keyDigest, DatasetDigest.number(type));
+    return keyDigest;
   }
 
-  private void end(RdbEntry entry, byte[] key, byte[] one, byte[] beside) {
+  private void end(RdbEntry entry, byte[] key, byte[] keyDigest, byte[] extra) {
     if (entry.expireAtMillis() != RdbEntry.NONE) {
-      sha1.xor(one, DatasetDigest.EXPIRE);
+      sha1.xor(keyDigest, DatasetDigest.EXPIRE);
     }
     keys++;
-    sha1.xor(databases.computeIfAbsent(entry.database(), RdbDigest::none), one);
+    sha1.xor(databases.computeIfAbsent(entry.database(), RdbDigest::emptyDigest), keyDigest);
     crc.reset();
     crc.update(key);
     int part = (int) (crc.getValue() % PARTS);
-    byte[] exact = one.clone();
-    sha1.mix(exact, beside);
+    byte[] exact = keyDigest.clone();
+    sha1.mix(exact, extra);
     sha1.mix(exact, Decimal.bytes(entry.expireAtMillis()));
     byte[] withDatabase = exact.clone();
     sha1.mix(withDatabase, DatasetDigest.number(entry.database()));
-    sha1.xor(parts.computeIfAbsent(part, RdbDigest::none), withDatabase);
+    sha1.xor(parts.computeIfAbsent(part, RdbDigest::emptyDigest), withDatabase);
     Map<Key, String> wanted = keysOf.get(part);
     if (wanted != null) {
       wanted.put(new Key(entry.database(), key), HexFormat.of().formatHex(exact));
     }
   }
 
-  private static byte[] none(int ofWhat) {
+  private static byte[] emptyDigest(int unused) {
     return new byte[Sha1Mix.BYTES];
   }
 }

@@ -17,8 +17,8 @@ final class Sha1Mix {
   Sha1Mix() {
     try {
       sha1 = MessageDigest.getInstance("SHA-1");
-    } catch (NoSuchAlgorithmException everyPlatformHasIt) {
-      throw new IllegalStateException(everyPlatformHasIt);
+    } catch (NoSuchAlgorithmException impossible) {
+      throw new IllegalStateException(impossible);
     }
   }
 
@@ -46,16 +46,16 @@ final class Sha1Mix {
   /** Adds data to the digest; the order of calls matters. */
   void mix(byte[] digest, byte[] with) {
     xor(digest, with);
-    mixed(digest);
+    rehash(digest);
   }
 
   /** Like {@link #mix(byte[], byte[])}, for off-heap data. */
   void mix(byte[] digest, long address, long bytes) {
     xor(digest, address, bytes);
-    mixed(digest);
+    rehash(digest);
   }
 
-  private void mixed(byte[] digest) {
+  private void rehash(byte[] digest) {
     byte[] mixed = sha1.digest(digest);
     System.arraycopy(mixed, 0, digest, 0, BYTES);
   }

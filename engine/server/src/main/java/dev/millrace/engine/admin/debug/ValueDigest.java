@@ -47,7 +47,7 @@ final class ValueDigest {
   private final Element element = new Element();
 
   // A second digest, for the data that DEBUG DIGEST ignores, such as consumer groups.
-  private final byte[] beside = new byte[Sha1Mix.BYTES];
+  private final byte[] extraDigest = new byte[Sha1Mix.BYTES];
 
   ValueDigest(Sha1Mix sha1) {
     this.sha1 = sha1;
@@ -58,13 +58,13 @@ final class ValueDigest {
    * what Redis's digest omits: field expiry times, consumer groups, consumers and pending entries.
    * The time at which each consumer was last seen is excluded, because it differs between servers.
    */
-  byte[] beside() {
-    return beside.clone();
+  byte[] extraDigest() {
+    return extraDigest.clone();
   }
 
   /** Adds a non-string value to the digest. */
   void value(byte[] digest, int rdbType, ValueSource from) throws IOException {
-    Arrays.fill(beside, (byte) 0);
+    Arrays.fill(extraDigest, (byte) 0);
     switch (rdbType) {
       case 1 -> plainList(digest, from);
       case 2 -> set(digest, from);
@@ -164,21 +164,21 @@ final class ValueDigest {
    */
   private void hash(byte[] digest, ValueSource from, long firstExpiry) throws IOException {
     for (long fields = from.length(); fields > 0; fields--) {
-      long later = firstExpiry == NO_EXPIRY ? 0 : from.length();
-      byte[] one = new byte[Sha1Mix.BYTES];
-      mix(one, from);
-      byte[] fieldAlone = one.clone();
-      mix(one, from);
-      endPair(digest, one, fieldAlone, later == 0 ? NO_EXPIRY : firstExpiry + later - 1);
+      long expiryDelta = firstExpiry == NO_EXPIRY ? 0 : from.length();
+      byte[] pairDigest = new byte[Sha1Mix.BYTES];
+      mix(pairDigest, from);
+      byte[] fieldDigest = pairDigest.clone();
+      mix(pairDigest, from);
+      endPair(digest, pairDigest, fieldDigest, expiryDelta == 0 ? NO_EXPIRY : firstExpiry + expiryDelta - 1);
     }
   }
 
   private void sortedSet(byte[] digest, ValueSource from) throws IOException {
     for (long members = from.length(); members > 0; members--) {
-      byte[] one = new byte[Sha1Mix.BYTES];
-      mix(one, from);
-      sha1.mix(one, score(Double.longBitsToDouble(from.eightBytes())));
-      sha1.xor(digest, one);
+      byte[] pairDigest = new byte[Sha1Mix.BYTES];
+      mix(pairDigest, from);
+      sha1.mix(pairDigest, score(Double.longBitsToDouble(from.eightBytes())));
+      sha1.xor(digest, pairDigest);
     }
   }
 
@@ -209,27 +209,27 @@ final class ValueDigest {
   }
 
   private void pair(byte[] digest, byte[] first, byte[] second, long expiry) {
-    byte[] one = new byte[Sha1Mix.BYTES];
-    sha1.mix(one, first);
-    byte[] firstAlone = one.clone();
-    sha1.mix(one, second);
-    endPair(digest, one, firstAlone, expiry);
+    byte[] pairDigest = new byte[Sha1Mix.BYTES];
+    sha1.mix(pairDigest, first);
+    byte[] firstDigest = pairDigest.clone();
+    sha1.mix(pairDigest, second);
+    endPair(digest, pairDigest, firstDigest, expiry);
   }
 
   /**
    * Adds a pair, such as a hash field and its value, to the digest. If the field expires, also adds
-   * the field and its expiry time to the second digest ({@link #beside}).
+   * the field and its expiry time to the second digest ({@link #extraDigest}).
    *
-   * @param one the digest of the whole pair; may be overwritten
-   * @param firstAlone the digest of the field without its value; may be overwritten
+   * @param pairDigest the digest of the whole pair; may be overwritten
+   * @param firstDigest the digest of the field without its value; may be overwritten
    */
-  private void endPair(byte[] digest, byte[] one, byte[] firstAlone, long expiry) {
+  private void endPair(byte[] digest, byte[] pairDigest, byte[] firstDigest, long expiry) {
     if (expiry != NO_EXPIRY) {
-      sha1.xor(one, FIELD_EXPIRES);
-      sha1.mix(firstAlone, Decimal.bytes(expiry));
-      sha1.xor(beside, firstAlone);
+      sha1.xor(pairDigest, FIELD_EXPIRES);
+      sha1.mix(firstDigest, Decimal.bytes(expiry));
+      sha1.xor(extraDigest, firstDigest);
     }
-    sha1.xor(digest, one);
+    sha1.xor(digest, pairDigest);
   }
 
   /** Hashes a stream's nodes. Each node is a big-endian master ID followed by a listpack. */
@@ -252,14 +252,14 @@ final class ValueDigest {
     // RDB type 15 has three numbers here: the stream's length and the two halves of its last ID.
     // Newer types have five more, for the first ID, the highest deleted ID and the count of entries
     // ever added.
-    mixNumbers(beside, from, rdbType == 15 ? 3 : 8);
+    mixNumbers(extraDigest, from, rdbType == 15 ? 3 : 8);
     byte[] all = new byte[Sha1Mix.BYTES];
     for (long groups = from.length(); groups > 0; groups--) {
       byte[] group = new byte[Sha1Mix.BYTES];
       mix(group, from);
       mixNumbers(group, from, rdbType == 15 ? 2 : 3);
       for (long pending = from.length(); pending > 0; pending--) {
-        mixEights(group, from, 3);
+        mixLongs(group, from, 3);
         mixNumbers(group, from, 1);
       }
       for (long consumers = from.length(); consumers > 0; consumers--) {
@@ -268,12 +268,12 @@ final class ValueDigest {
         for (int times = rdbType == 21 ? 2 : 1; times > 0; times--) {
           from.eightBytes();
         }
-        mixEights(consumer, from, 2 * from.length());
+        mixLongs(consumer, from, 2 * from.length());
         sha1.xor(group, consumer);
       }
       sha1.xor(all, group);
     }
-    sha1.mix(beside, all);
+    sha1.mix(extraDigest, all);
   }
 
   private void mixNumbers(byte[] digest, ValueSource from, int count) throws IOException {
@@ -282,7 +282,7 @@ final class ValueDigest {
     }
   }
 
-  private void mixEights(byte[] digest, ValueSource from, long count) throws IOException {
+  private void mixLongs(byte[] digest, ValueSource from, long count) throws IOException {
     for (long i = 0; i < count; i++) {
       sha1.mix(digest, Decimal.bytes(from.eightBytes()));
     }

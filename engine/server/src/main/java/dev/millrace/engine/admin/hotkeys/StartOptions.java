@@ -109,7 +109,7 @@ record StartOptions(
     BitSet slots = new BitSet();
     for (int i = countAt + 1; i <= last; i++) {
       int slot = number(call, i, 0, SlotHashing.SLOTS - 1, "Invalid or out of range slot");
-      if (!cluster.isOfThisShard(slot)) {
+      if (!cluster.isOwnedByShard(slot)) {
         throw new CommandError("ERR slot " + slot + " not handled by this node");
       }
       if (slots.get(slot)) {
@@ -120,8 +120,8 @@ record StartOptions(
     return slots;
   }
 
-  private static int number(Call call, int argument, int min, int max, String otherwise) {
-    CommandError error = new CommandError("ERR " + otherwise);
+  private static int number(Call call, int argument, int min, int max, String errorMessage) {
+    CommandError error = new CommandError("ERR " + errorMessage);
     long value = call.longArgument(argument, error);
     if (value < min || value > max) {
       throw error;

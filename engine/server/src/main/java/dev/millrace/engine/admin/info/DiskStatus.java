@@ -8,7 +8,7 @@ package dev.millrace.engine.admin.info;
  * @param durableLagMillis age of the oldest unsynced byte
  * @param badFiles number of files found missing or corrupt
  * @param needsRepair whether a file needed for a restart is missing or corrupt
- * @param doubts number of loaded commands that a power failure may have corrupted
+ * @param doubtfulCommands number of loaded commands that a power failure may have corrupted
  */
 public record DiskStatus(
     long unwrittenBytes,
@@ -18,7 +18,7 @@ public record DiskStatus(
     Stalls stalls,
     long badFiles,
     boolean needsRepair,
-    int doubts) {
+    int doubtfulCommands) {
   /**
    * Segment fsync statistics.
    *

@@ -31,15 +31,15 @@ public final class InfoCommand implements CommandGroup {
   }
 
   private void info(Call call) {
-    Set<String> asked = new HashSet<>();
+    Set<String> requested = new HashSet<>();
     for (int i = 1; i < call.argc(); i++) {
-      asked.add(call.text(i).toLowerCase(Locale.ROOT));
+      requested.add(call.text(i).toLowerCase(Locale.ROOT));
     }
-    boolean all = asked.contains("all") || asked.contains("everything");
-    boolean defaults = asked.isEmpty() || asked.contains("default");
+    boolean all = requested.contains("all") || requested.contains("everything");
+    boolean defaults = requested.isEmpty() || requested.contains("default");
     out.clear();
     for (InfoSection section : sections.get()) {
-      if (all || (defaults && section.isDefault()) || asked.contains(section.name())) {
+      if (all || (defaults && section.isDefault()) || requested.contains(section.name())) {
         out.section(section);
       }
     }

@@ -37,8 +37,8 @@ public final class InfoSections {
    * sections to those given.
    */
   public static List<InfoSection> inOrder(
-      Config config, List<RedisModuleName> modules, List<InfoSection> brought) {
-    List<InfoSection> all = new ArrayList<>(brought);
+      Config config, List<RedisModuleName> modules, List<InfoSection> supplied) {
+    List<InfoSection> all = new ArrayList<>(supplied);
     all.add(CpuInfo.section());
     all.add(
         InfoSection.of(
@@ -46,7 +46,7 @@ public final class InfoSections {
     all.add(
         InfoSection.of(
             "Cluster", out -> out.field("cluster_enabled", config.cluster.enabled.value())));
-    List<String> order = config.mode().keepsData() ? WITH_DATA : WITHOUT_DATA;
+    List<String> order = config.mode().hasDataset() ? WITH_DATA : WITHOUT_DATA;
     all.removeIf(section -> !order.contains(section.name()));
     all.sort(Comparator.comparingInt(section -> order.indexOf(section.name())));
     return List.copyOf(all);

@@ -17,7 +17,7 @@ public record KeyspaceInfo(Keyspace keyspace, RedisVersion version) {
   private void write(InfoWriter out) {
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(i);
-      long keys = keyspace.shown(database);
+      long keys = keyspace.visibleSize(database);
       if (keys > 0) {
         out.field(
             "db" + i,

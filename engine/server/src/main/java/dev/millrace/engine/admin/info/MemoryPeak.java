@@ -3,7 +3,7 @@ package dev.millrace.engine.admin.info;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks used memory and its sampled peak. Call {@link #look} periodically. The Java heap is not
+ * Tracks used memory and its sampled peak. Call {@link #sample} periodically. The Java heap is not
  * included, but reported separately. It is runtime overhead, and its usage depends more on the last
  * GC than on the data.
  *
@@ -31,7 +31,7 @@ public final class MemoryPeak {
   }
 
   /** Samples used memory and updates the peak. */
-  public void look() {
+  public void sample() {
     long used = usedBytes();
     if (used > peakBytes) {
       peakBytes = used;
@@ -41,7 +41,7 @@ public final class MemoryPeak {
 
   /** The highest usage sampled, including the current usage. */
   public long peakBytes() {
-    look();
+    sample();
     return peakBytes;
   }
 

@@ -52,7 +52,7 @@ public record PersistenceInfo(
     out.field("rdb_last_cow_size", 0);
     out.field("rdb_last_load_keys_expired", status.lastLoadKeysExpired());
     out.field("rdb_last_load_keys_loaded", status.lastLoadKeys());
-    out.field("aof_enabled", status.isLogOn());
+    out.field("aof_enabled", status.isAofEnabled());
     out.field("aof_rewrite_in_progress", status.isTakingBase());
     out.field("aof_rewrite_scheduled", status.isBaseScheduled());
     out.field("aof_last_rewrite_time_sec", seconds(status.lastBaseDurationMillis()));
@@ -62,13 +62,13 @@ public record PersistenceInfo(
     out.field("aof_last_bgrewrite_status", status.lastBaseOk() ? "ok" : "err");
     out.field("aof_rewrites", status.bases());
     out.field("aof_rewrites_consecutive_failures", status.baseFailuresInARow());
-    out.field("aof_last_write_status", status.lastLogWriteOk() ? "ok" : "err");
+    out.field("aof_last_write_status", status.lastAofWriteOk() ? "ok" : "err");
     out.field("aof_last_cow_size", 0);
     out.field("module_fork_in_progress", 0);
     out.field("module_fork_last_cow_size", 0);
     DiskStatus disk = status.disk();
-    if (status.isLogOn()) {
-      out.field("aof_current_size", status.logBytes());
+    if (status.isAofEnabled()) {
+      out.field("aof_current_size", status.aofBytes());
       out.field("aof_base_size", status.baseBytes());
       out.field("aof_pending_rewrite", 0);
       out.field("aof_buffer_length", disk.unwrittenBytes());
@@ -80,13 +80,13 @@ public record PersistenceInfo(
       out.field("aof_durable_lag_milliseconds", disk.durableLagMillis());
       out.field("aof_bad_files", disk.badFiles());
       out.field("aof_needs_repair", disk.needsRepair());
-      out.field("aof_doubtful_commands", disk.doubts());
+      out.field("aof_doubtful_commands", disk.doubtfulCommands());
     }
     out.field("write_stalls", disk.stalls().count());
     out.field("write_stall_current_microseconds", disk.stalls().currentNanos() / 1000);
     out.field("write_stall_total_microseconds", disk.stalls().totalNanos() / 1000);
     if (keyspace.jsonDialect() != JsonDialect.MILLRACE) {
-      out.field("json_source_dialect", keyspace.jsonDialect().word());
+      out.field("json_source_dialect", keyspace.jsonDialect().configName());
     }
     if (keyspace.skipped().isAllowed() || !keyspace.skipped().isEmpty()) {
       skipped(out, keyspace.skipped());

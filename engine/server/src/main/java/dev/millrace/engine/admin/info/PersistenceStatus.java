@@ -46,7 +46,7 @@ public interface PersistenceStatus {
   long saves();
 
   /** Whether the AOF is enabled. */
-  boolean isLogOn();
+  boolean isAofEnabled();
 
   /** Whether an AOF base snapshot is being written. */
   boolean isTakingBase();
@@ -67,12 +67,12 @@ public interface PersistenceStatus {
   long bases();
 
   /** Whether the AOF is accepting writes. */
-  boolean lastLogWriteOk();
+  boolean lastAofWriteOk();
 
   /**
    * The AOF bytes that a restart would read: the newest base snapshot and the segments after it.
    */
-  long logBytes();
+  long aofBytes();
 
   /** The size of the newest AOF base snapshot. */
   long baseBytes();

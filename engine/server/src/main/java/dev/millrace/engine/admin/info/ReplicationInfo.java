@@ -35,6 +35,6 @@ public record ReplicationInfo(ReplicationStatus replication, ReplicationSettings
     out.field("repl_backlog_first_byte_offset", replication.backlogFirstByte());
     out.field("repl_backlog_histlen", replication.backlogBytes());
     out.field("repl_keep_replaced_datasets", settings.replKeepReplacedDatasets.value());
-    replication.writeLog(out);
+    replication.writeAofFields(out);
   }
 }

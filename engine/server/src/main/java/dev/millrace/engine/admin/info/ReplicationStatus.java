@@ -50,5 +50,5 @@ public interface ReplicationStatus {
    * Writes the Millrace-specific fields about serving replicas from the AOF. They come after the
    * standard Redis fields.
    */
-  void writeLog(InfoWriter out);
+  void writeAofFields(InfoWriter out);
 }

@@ -70,10 +70,10 @@ public interface ServerStatus {
   long partialSyncsRefused();
 
   /** Number of snapshots started since startup or CONFIG RESETSTAT. */
-  long cuts();
+  long snapshotsStarted();
 
   /** How long the executor was blocked while starting the last snapshot, in nanoseconds. */
-  long lastCutNanos();
+  long lastSnapshotPauseNanos();
 
   /** Number of cluster bus connections. */
   default int nodeConnections() {

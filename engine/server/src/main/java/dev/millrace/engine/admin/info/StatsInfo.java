@@ -117,10 +117,10 @@ public final class StatsInfo {
     out.field("pubsubshard_channels", messaging.pubSub().shardChannels());
     // Millrace does not fork. The fork fields instead report how long the last snapshot took to
     // start, and how many snapshots were started.
-    out.field("latest_fork_usec", TimeUnit.NANOSECONDS.toMicros(server.lastCutNanos()));
-    out.field("total_forks", server.cuts());
+    out.field("latest_fork_usec", TimeUnit.NANOSECONDS.toMicros(server.lastSnapshotPauseNanos()));
+    out.field("total_forks", server.snapshotsStarted());
     out.field("migrate_cached_sockets", statistics.migrateSockets().get());
-    out.field("slave_expires_tracked_keys", keyspace.ownExpiring());
+    out.field("slave_expires_tracked_keys", keyspace.locallyExpiring());
     out.field("active_defrag_hits", keys.defragHits());
     out.field("active_defrag_misses", keys.defragMisses());
     out.field("active_defrag_key_hits", keys.defragKeyHits());

@@ -32,9 +32,9 @@ final class CommandLog {
     this.maxLength = maxLength;
   }
 
-  boolean takes(long value) {
-    long least = threshold.value();
-    return value >= least && least >= 0;
+  boolean reachesThreshold(long value) {
+    long min = threshold.value();
+    return value >= min && min >= 0;
   }
 
   void add(long unixSeconds, long value, List<byte[]> arguments, String address, String name) {

@@ -86,11 +86,11 @@ public final class LatencyCommands implements CommandGroup {
       monitor.events().clear();
       return;
     }
-    int forgotten = 0;
+    int cleared = 0;
     for (int i = 2; i < call.argc(); i++) {
-      forgotten += monitor.forget(call.text(i)) ? 1 : 0;
+      cleared += monitor.clearEvent(call.text(i)) ? 1 : 0;
     }
-    call.reply().integer(forgotten);
+    call.reply().integer(cleared);
   }
 
   private void graph(Call call) {
@@ -133,29 +133,29 @@ public final class LatencyCommands implements CommandGroup {
   }
 
   private void histogram(Call call) {
-    List<Command> asked = new ArrayList<>();
+    List<Command> requested = new ArrayList<>();
     if (call.argc() == 2) {
       for (Command command : commands.all()) {
-        addWithChildren(command, asked);
+        addWithChildren(command, requested);
       }
     }
     for (int i = 2; i < call.argc(); i++) {
       Command command = commands.find(call.text(i));
       if (command != null) {
-        addWithChildren(command, asked);
+        addWithChildren(command, requested);
       }
     }
-    int told = 0;
+    int entries = 0;
     call.reply().begin();
-    for (Command command : asked) {
+    for (Command command : requested) {
       LatencyHistogram histogram = monitor.histogram(command);
       if (histogram != null) {
         call.reply().bulk(command.fullName());
         describe(call.reply(), histogram);
-        told++;
+        entries++;
       }
     }
-    call.reply().endMap(told);
+    call.reply().endMap(entries);
   }
 
   private static void addWithChildren(Command command, List<Command> to) {
@@ -169,11 +169,11 @@ public final class LatencyCommands implements CommandGroup {
     reply.integer(histogram.total());
     reply.bulk("histogram_usec");
     reply.begin();
-    int told =
+    int entries =
         histogram.powers((micros, cumulative) -> {
           reply.integer(micros);
           reply.integer(cumulative);
         });
-    reply.endMap(told);
+    reply.endMap(entries);
   }
 }

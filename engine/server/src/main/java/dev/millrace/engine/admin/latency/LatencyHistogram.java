@@ -76,7 +76,7 @@ public final class LatencyHistogram {
    * ranges.
    */
   int powers(PowerVisitor visitor) {
-    int told = 0;
+    int ranges = 0;
     long cumulative = 0;
     for (int row = 0; row <= POWERS; row++) {
       long inRow = 0;
@@ -85,13 +85,13 @@ public final class LatencyHistogram {
       }
       if (inRow > 0) {
         cumulative += inRow;
-        told++;
+        ranges++;
         // Report the same upper bound as Redis, which is the power of two plus 1/128 of it.
         // Monitoring tools identify a bucket by this number.
         long power = 1L << (UNIT_BITS + row);
         visitor.count((power + power / 128 - 1) / 1000, cumulative);
       }
     }
-    return told;
+    return ranges;
   }
 }

@@ -85,7 +85,7 @@ public final class LatencyMonitor implements CallObserver {
       histogram.record(nanos);
     }
     if (settings.latencyMonitorThreshold.value() != 0) {
-      took(command.has(CommandFlag.FAST) ? "fast-command" : "command", nanos);
+      recordEvent(command.has(CommandFlag.FAST) ? "fast-command" : "command", nanos);
     }
   }
 
@@ -99,7 +99,7 @@ public final class LatencyMonitor implements CallObserver {
    *
    * @param event a constant name, such as {@code expire-cycle}
    */
-  public void took(String event, long nanos) {
+  public void recordEvent(String event, long nanos) {
     long threshold = settings.latencyMonitorThreshold.value();
     long millis = nanos / 1_000_000;
     if (threshold == 0 || millis < threshold) {
@@ -118,7 +118,7 @@ public final class LatencyMonitor implements CallObserver {
   }
 
   /** Clears an event's samples; returns false if there were none. */
-  boolean forget(String event) {
+  boolean clearEvent(String event) {
     return events.remove(event) != null;
   }
 

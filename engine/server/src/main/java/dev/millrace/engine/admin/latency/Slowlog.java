@@ -53,10 +53,10 @@ public final class Slowlog implements CallObserver {
   public void ran(Client client, Request request, Command command, long nanos) {
     logIfSlow(client, request, command, nanos);
     long requestBytes = request.sentBytes();
-    if (largeRequests.takes(requestBytes) && isLogged(command)) {
+    if (largeRequests.reachesThreshold(requestBytes) && isLogged(command)) {
       add(largeRequests, requestBytes, client, request, command);
     }
-    if (largeReplies.takes(call.replyBytes()) && isLogged(command)) {
+    if (largeReplies.reachesThreshold(call.replyBytes()) && isLogged(command)) {
       add(largeReplies, call.replyBytes(), client, request, command);
     }
   }
@@ -71,7 +71,7 @@ public final class Slowlog implements CallObserver {
   }
 
   private void logIfSlow(Client client, Request request, Command command, long nanos) {
-    if (slow.takes(nanos / 1000) && isLogged(command)) {
+    if (slow.reachesThreshold(nanos / 1000) && isLogged(command)) {
       allSlowCalls.add(nanos);
       command.statistics().slowCalls().add(nanos);
       add(slow, nanos / 1000, client, request, command);
@@ -92,12 +92,12 @@ public final class Slowlog implements CallObserver {
   }
 
   private List<byte[]> arguments(Request request, Command command) {
-    int most = (int) config.server.slowlogEntryMaxArgc.value();
-    int kept = Math.min(request.argc(), most);
+    int maxArgs = (int) config.server.slowlogEntryMaxArgc.value();
+    int kept = Math.min(request.argc(), maxArgs);
     List<byte[]> arguments = new ArrayList<>(kept);
     for (int i = 0; i < kept; i++) {
-      if (i == most - 1 && request.argc() > most) {
-        arguments.add(ascii("... (" + (request.argc() - most + 1) + " more arguments)"));
+      if (i == maxArgs - 1 && request.argc() > maxArgs) {
+        arguments.add(ascii("... (" + (request.argc() - maxArgs + 1) + " more arguments)"));
       } else if (isSecret(request, command, i)) {
         arguments.add(REDACTED);
       } else {
@@ -108,15 +108,15 @@ public final class Slowlog implements CallObserver {
   }
 
   private byte[] shortened(Request request, int argument) {
-    int mostBytes = (int) config.server.slowlogEntryMaxStringLen.value();
+    int maxBytes = (int) config.server.slowlogEntryMaxStringLen.value();
     int length = request.length(argument);
-    if (length <= mostBytes) {
+    if (length <= maxBytes) {
       return request.bytes(argument);
     }
-    byte[] more = ascii("... (" + (length - mostBytes) + " more bytes)");
-    byte[] shown = new byte[mostBytes + more.length];
-    dev.millrace.engine.memory.Memory.get(request.address(argument), shown, 0, mostBytes);
-    System.arraycopy(more, 0, shown, mostBytes, more.length);
+    byte[] more = ascii("... (" + (length - maxBytes) + " more bytes)");
+    byte[] shown = new byte[maxBytes + more.length];
+    dev.millrace.engine.memory.Memory.get(request.address(argument), shown, 0, maxBytes);
+    System.arraycopy(more, 0, shown, maxBytes, more.length);
     return shown;
   }
 

@@ -52,17 +52,17 @@ public final class MigrateCommand implements CommandGroup {
   private record Running(
       Waiting caller, KeyWaiters waiters, int database, List<byte[]> toDelete, long demotions) {}
 
-  private static final byte[] COPY = word("copy");
-  private static final byte[] REPLACE = word("replace");
-  private static final byte[] AUTH = word("auth");
-  private static final byte[] AUTH2 = word("auth2");
-  private static final byte[] KEYS = word("keys");
+  private static final byte[] COPY = ascii("copy");
+  private static final byte[] REPLACE = ascii("replace");
+  private static final byte[] AUTH = ascii("auth");
+  private static final byte[] AUTH2 = ascii("auth2");
+  private static final byte[] KEYS = ascii("keys");
   private static final long DEFAULT_TIMEOUT_MILLIS = 1000;
 
   private static final CommandError TWO_KEYS =
       new CommandError(
           "ERR When using MIGRATE KEYS option, the key argument must be set to the empty string");
-  private static final CommandError NOT_HERE =
+  private static final CommandError CANNOT_BLOCK =
       new CommandError("ERR MIGRATE is not allowed inside a transaction or a script");
   private static final CommandError TOO_LARGE =
       new CommandError("ERR MIGRATE cannot send a value larger than 2 GiB");
@@ -76,7 +76,7 @@ public final class MigrateCommand implements CommandGroup {
   private final OffExecutor network;
   private final MigrateConnections connections;
   private final Deletion deletion;
-  private final boolean toNode;
+  private final boolean clusterMode;
 
   // Options of the current command.
   private boolean copies;
@@ -89,7 +89,7 @@ public final class MigrateCommand implements CommandGroup {
    * Creates the command.
    *
    * @param network runs the blocking network I/O
-   * @param toNode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
+   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
    *     accepts them while it is still importing their hash slot
    */
   public MigrateCommand(
@@ -99,17 +99,17 @@ public final class MigrateCommand implements CommandGroup {
       OffExecutor network,
       MigrateConnections connections,
       Deletion deletion,
-      boolean toNode) {
+      boolean clusterMode) {
     this.clients = clients;
     this.payload = payload;
     this.compresses = compresses;
     this.network = network;
     this.connections = connections;
     this.deletion = deletion;
-    this.toNode = toNode;
+    this.clusterMode = clusterMode;
   }
 
-  private static byte[] word(String text) {
+  private static byte[] ascii(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
   }
 
@@ -167,12 +167,12 @@ public final class MigrateCommand implements CommandGroup {
     long timeout = call.longArgument(5);
     long database = call.longArgument(4);
     if (call.client().mayNotBlock()) {
-      throw NOT_HERE;
+      throw CANNOT_BLOCK;
     }
     int timeoutMillis =
         (int) Math.min(timeout <= 0 ? DEFAULT_TIMEOUT_MILLIS : timeout, Integer.MAX_VALUE);
     Target target = new Target(call.text(1), call.text(2), timeoutMillis, credentials, database);
-    MigrateExchange exchange = new MigrateExchange(connections, target, toNode);
+    MigrateExchange exchange = new MigrateExchange(connections, target, clusterMode);
     List<byte[]> sent = new ArrayList<>();
     try {
       for (int i = firstKey; i <= lastKey; i++) {
@@ -258,18 +258,18 @@ public final class MigrateCommand implements CommandGroup {
   }
 
   private void finish(Running running, @Nullable Outcome outcome) {
-    String refusal =
-        outcome == null ? MigrateExchange.NOT_CONNECTED : deleteArrived(running, outcome);
+    String error =
+        outcome == null ? MigrateExchange.NOT_CONNECTED : deleteAcknowledged(running, outcome);
     // Unlock the keys before replying. The clients that waited for them then run before the caller
     // can start another MIGRATE.
     clients.pauses().migratingKeys().unlock(clients, running.waiters());
     running
         .caller()
         .end(client -> {
-          if (refusal == null) {
+          if (error == null) {
             client.reply().ok();
           } else {
-            client.reply().error(refusal);
+            client.reply().error(error);
           }
         });
   }
@@ -278,15 +278,15 @@ public final class MigrateCommand implements CommandGroup {
    * Deletes the keys that the target acknowledged. Returns the error reply for the client, or null
    * on success.
    */
-  private @Nullable String deleteArrived(Running running, Outcome outcome) {
-    if (running.toDelete().isEmpty() || outcome.arrived().isEmpty()) {
-      return outcome.refusal();
+  private @Nullable String deleteAcknowledged(Running running, Outcome outcome) {
+    if (running.toDelete().isEmpty() || outcome.acknowledged().isEmpty()) {
+      return outcome.error();
     }
     if (clients.demotions() != running.demotions()) {
       return DEMOTED;
     }
     deletion.delete(
-        running.database(), outcome.arrived().stream().mapToObj(running.toDelete()::get).toList());
-    return outcome.refusal();
+        running.database(), outcome.acknowledged().stream().mapToObj(running.toDelete()::get).toList());
+    return outcome.error();
   }
 }

@@ -49,11 +49,11 @@ final class MigrateConnection implements AutoCloseable {
 
   /** Restarts the watchdog's timeout. Call after each successful read or write. */
   void progressed() {
-    allow(timeoutMillis);
+    setDeadline(timeoutMillis);
   }
 
   void idle() {
-    allow(IDLE_MILLIS);
+    setDeadline(IDLE_MILLIS);
   }
 
   /** Reactivates an idle connection; returns false if it has been closed. */
@@ -66,7 +66,7 @@ final class MigrateConnection implements AutoCloseable {
     return state == State.TIMED_OUT;
   }
 
-  private synchronized void allow(long millis) {
+  private synchronized void setDeadline(long millis) {
     deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
   }
 

@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches up to {@value #KEPT_MAX} MIGRATE connections between calls.
+ * Caches up to {@value #CACHED_MAX} MIGRATE connections between calls.
  *
  * <p>Owned by: the thread that does MIGRATE's network I/O.
  */
 public final class MigrateConnections {
-  private static final int KEPT_MAX = 64;
+  private static final int CACHED_MAX = 64;
   private static final int BUFFER_BYTES = 64 * 1024;
 
   /**
@@ -31,7 +31,7 @@ public final class MigrateConnections {
 
   private final SocketLayer layer;
   private final AtomicInteger open;
-  private final SequencedMap<Target, MigrateConnection> kept = new LinkedHashMap<>();
+  private final SequencedMap<Target, MigrateConnection> cached = new LinkedHashMap<>();
 
   /**
    * Creates an empty connection cache.
@@ -46,7 +46,7 @@ public final class MigrateConnections {
 
   /** Removes and returns the cached connection to a target; null if there is none. */
   @Nullable MigrateConnection reuse(Target target) {
-    MigrateConnection connection = kept.remove(target);
+    MigrateConnection connection = cached.remove(target);
     return connection != null && connection.resume() ? connection : null;
   }
 
@@ -65,11 +65,11 @@ public final class MigrateConnections {
   }
 
   /** Caches a connection, which must have no outstanding replies. */
-  void keep(Target target, MigrateConnection connection) {
+  void cache(Target target, MigrateConnection connection) {
     connection.idle();
-    kept.put(target, connection);
-    if (kept.size() > KEPT_MAX) {
-      kept.pollFirstEntry().getValue().close();
+    cached.put(target, connection);
+    if (cached.size() > CACHED_MAX) {
+      cached.pollFirstEntry().getValue().close();
     }
   }
 }

@@ -35,10 +35,10 @@ final class MigrateExchange implements AutoCloseable {
   /**
    * The result of the exchange.
    *
-   * @param refusal the error for the caller, or null
-   * @param arrived indexes of the keys that the target acknowledged
+   * @param error the error for the caller, or null
+   * @param acknowledged indexes of the keys that the target acknowledged
    */
-  record Outcome(@Nullable String refusal, BitSet arrived) {}
+  record Outcome(@Nullable String error, BitSet acknowledged) {}
 
   private interface Request {
     void writeTo(MigrateConnection connection) throws IOException;
@@ -49,22 +49,22 @@ final class MigrateExchange implements AutoCloseable {
   private final byte[] restore;
   private final List<Region> values = new ArrayList<>();
   private final List<Request> restores = new ArrayList<>();
-  private final BitSet arrived = new BitSet();
+  private final BitSet acknowledged = new BitSet();
   private byte[] chunk = {};
-  private @Nullable String refusal;
+  private @Nullable String error;
   private String ioError = NOT_WRITTEN;
   private int replies;
 
   /**
    * Creates an exchange that has no keys yet.
    *
-   * @param toNode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
+   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
    *     accepts them while it is still importing their hash slot
    */
-  MigrateExchange(MigrateConnections connections, Target target, boolean toNode) {
+  MigrateExchange(MigrateConnections connections, Target target, boolean clusterMode) {
     this.connections = connections;
     this.target = target;
-    this.restore = ascii(toNode ? "RESTORE-ASKING" : "RESTORE");
+    this.restore = ascii(clusterMode ? "RESTORE-ASKING" : "RESTORE");
   }
 
   /** Adds a key to be restored on the target. */
@@ -113,11 +113,11 @@ final class MigrateExchange implements AutoCloseable {
   /** Sends all keys and reads the replies; closes the exchange. */
   Outcome run() {
     try (this) {
-      MigrateConnection kept = connections.reuse(target);
-      if (kept == null || !sendOnKept(kept)) {
+      MigrateConnection cached = connections.reuse(target);
+      if (cached == null || !sendOnCached(cached)) {
         sendOnNew();
       }
-      return new Outcome(refusal, arrived);
+      return new Outcome(error, acknowledged);
     }
   }
 
@@ -125,7 +125,7 @@ final class MigrateExchange implements AutoCloseable {
    * Sends the keys over a cached connection. Returns false if the target had already closed it; the
    * caller should then reconnect.
    */
-  private boolean sendOnKept(MigrateConnection connection) {
+  private boolean sendOnCached(MigrateConnection connection) {
     try {
       sendKeys(connection);
       return true;
@@ -133,7 +133,7 @@ final class MigrateExchange implements AutoCloseable {
       boolean timedOut = connection.hasTimedOut() || e instanceof SocketTimeoutException;
       connection.close();
       boolean stale = replies == 0 && !timedOut;
-      refusal = stale ? null : ioError;
+      error = stale ? null : ioError;
       return !stale;
     }
   }
@@ -143,27 +143,27 @@ final class MigrateExchange implements AutoCloseable {
     try {
       connection = connections.connect(target);
     } catch (IOException | IllegalArgumentException e) {
-      refusal = e instanceof ConnectException ? NOT_WRITTEN : NOT_CONNECTED;
+      error = e instanceof ConnectException ? NOT_WRITTEN : NOT_CONNECTED;
       return;
     }
     try {
-      send(connection, opening(), new BitSet());
-      if (refusal == null) {
+      send(connection, handshake(), new BitSet());
+      if (error == null) {
         sendKeys(connection);
       } else {
         connection.close();
       }
     } catch (IOException e) {
       connection.close();
-      refusal = ioError;
+      error = ioError;
     }
   }
 
-  private List<Request> opening() {
+  private List<Request> handshake() {
     List<List<byte[]>> commands = new ArrayList<>();
     if (!target.credentials().isEmpty()) {
       List<byte[]> auth = new ArrayList<>(List.of(ascii("AUTH")));
-      target.credentials().forEach(word -> auth.add(word.getBytes(StandardCharsets.ISO_8859_1)));
+      target.credentials().forEach(credential -> auth.add(credential.getBytes(StandardCharsets.ISO_8859_1)));
       commands.add(auth);
     }
     commands.add(List.of(ascii("SELECT"), ascii(Long.toString(target.database()))));
@@ -173,8 +173,8 @@ final class MigrateExchange implements AutoCloseable {
   }
 
   private void sendKeys(MigrateConnection connection) throws IOException {
-    send(connection, restores, arrived);
-    connections.keep(target, connection);
+    send(connection, restores, acknowledged);
+    connections.cache(target, connection);
   }
 
   private void send(MigrateConnection connection, List<Request> requests, BitSet succeeded)
@@ -193,8 +193,8 @@ final class MigrateExchange implements AutoCloseable {
         replies++;
         if (!reply.startsWith("-")) {
           succeeded.set(i);
-        } else if (refusal == null) {
-          refusal = "ERR Target instance replied with error: " + reply.substring(1);
+        } else if (error == null) {
+          error = "ERR Target instance replied with error: " + reply.substring(1);
         }
       }
     }

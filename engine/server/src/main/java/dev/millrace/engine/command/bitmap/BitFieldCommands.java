@@ -187,7 +187,7 @@ final class BitFieldCommands implements CommandGroup {
   private void read(Call call) {
     long entry = BitString.find(call);
     long length = BitString.length(entry);
-    long address = BitString.address(entry, scratch.room(Decimal.MAX_LENGTH));
+    long address = BitString.address(entry, scratch.reserve(Decimal.MAX_LENGTH));
     call.reply().array(operations);
     for (int at = 2; at < call.argc(); ) {
       if (call.is(at, OVERFLOW)) {
@@ -254,7 +254,7 @@ final class BitFieldCommands implements CommandGroup {
     long before = FieldType.number(type, Bits.field(address, length, offset, bits));
     long value = isSet ? given : before;
     long increment = isSet ? 0 : given;
-    int side = FieldType.side(type, value, increment);
+    int side = FieldType.overflowSign(type, value, increment);
     if (side != 0 && overflow == FieldType.Overflow.FAIL) {
       call.reply().nullBulk();
       return 0;

@@ -48,18 +48,18 @@ final class BitOperationCommand implements CommandGroup {
      * Whether the operation was added in Redis 8.2. Older servers do not know such an operation, so
      * its result is propagated instead of the BITOP command.
      */
-    boolean isLater() {
+    boolean isSinceRedis82() {
       return compareTo(NOT) > 0;
     }
 
-    String word() {
+    String keyword() {
       return name().toLowerCase(Locale.ROOT);
     }
   }
 
   private static final List<Kind> KINDS = List.of(Kind.values());
-  private static final List<byte[]> WORDS =
-      KINDS.stream().map(kind -> kind.word().getBytes(StandardCharsets.US_ASCII)).toList();
+  private static final List<byte[]> KEYWORDS =
+      KINDS.stream().map(kind -> kind.keyword().getBytes(StandardCharsets.US_ASCII)).toList();
   private static final byte[] SET = "SET".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
   private static final CommandError ONE_SOURCE =
@@ -104,7 +104,7 @@ final class BitOperationCommand implements CommandGroup {
     return Argument.oneOf(
         "operation",
         KINDS.stream()
-            .map(kind -> Argument.token(kind.word(), kind.name()))
+            .map(kind -> Argument.token(kind.keyword(), kind.name()))
             .toArray(Argument[]::new));
   }
 
@@ -114,18 +114,18 @@ final class BitOperationCommand implements CommandGroup {
     if (kind == Kind.NOT && count != 1) {
       throw ONE_SOURCE;
     }
-    if (kind.isLater() && kind != Kind.ONE && count < 2) {
+    if (kind.isSinceRedis82() && kind != Kind.ONE && count < 2) {
       throw new CommandError(
           "ERR BITOP " + kind + " must be called with at least two source keys.");
     }
     long length = findSources(call, count);
     long destination = call.address(DESTINATION);
     if (length > 0) {
-      long result = scratch.room((kind == Kind.ONE ? 2 * length : length) + Decimal.MAX_LENGTH);
+      long result = scratch.reserve((kind == Kind.ONE ? 2 * length : length) + Decimal.MAX_LENGTH);
       combine(kind, count, result, length);
       int replaced = Overwrites.before(call, DESTINATION);
       store(call, result, length);
-      if (kind.isLater()) {
+      if (kind.isSinceRedis82()) {
         call.effect(3)
             .argument(SET)
             .argument(destination, call.length(DESTINATION))
@@ -138,7 +138,7 @@ final class BitOperationCommand implements CommandGroup {
       call.notify(KeyspaceEvents.STRING, "set", DESTINATION);
     } else if (call.database()
         .delete(destination, call.length(DESTINATION), call.keyHash(DESTINATION))) {
-      if (kind.isLater()) {
+      if (kind.isSinceRedis82()) {
         call.effect(2).argument(DEL).argument(destination, call.length(DESTINATION));
       }
       call.changed();
@@ -150,7 +150,7 @@ final class BitOperationCommand implements CommandGroup {
 
   private static Kind kind(Call call) {
     for (int i = 0; i < KINDS.size(); i++) {
-      if (call.is(1, WORDS.get(i)) && (!KINDS.get(i).isLater() || call.acceptsLaterOptions())) {
+      if (call.is(1, KEYWORDS.get(i)) && (!KINDS.get(i).isSinceRedis82() || call.acceptsLaterOptions())) {
         return KINDS.get(i);
       }
     }

@@ -130,7 +130,7 @@ final class BitRangeCommands implements CommandGroup {
     } else {
       throw CommandError.SYNTAX;
     }
-    long address = BitString.address(entry, scratch.room(Decimal.MAX_LENGTH));
+    long address = BitString.address(entry, scratch.reserve(Decimal.MAX_LENGTH));
     call.reply().integer(first > last ? 0 : Bits.count(address, first, last));
   }
 
@@ -159,7 +159,7 @@ final class BitRangeCommands implements CommandGroup {
       call.reply().integer(-1);
       return;
     }
-    long address = BitString.address(entry, scratch.room(Decimal.MAX_LENGTH));
+    long address = BitString.address(entry, scratch.reserve(Decimal.MAX_LENGTH));
     long found = Bits.find(address, first, last, (int) bit);
     // Without an explicit end, the string is treated as padded with infinitely many zeros.
     call.reply().integer(found == -1 && bit == 0 && !endGiven ? last + 1 : found);

@@ -67,7 +67,7 @@ final class FieldType {
    * @param value must be in range unless the increment is 0
    * @return -1 on underflow, 1 on overflow, otherwise 0
    */
-  static int side(int type, long value, long increment) {
+  static int overflowSign(int type, long value, long increment) {
     long sum = value + increment;
     if (((value ^ sum) & (increment ^ sum)) < 0 && (type < 0 || increment > 0)) {
       return increment > 0 ? 1 : -1;
@@ -87,9 +87,9 @@ final class FieldType {
   }
 
   /** Wraps or saturates an out-of-range result. */
-  static long bounded(int type, Overflow overflow, long value, long increment, int side) {
+  static long bounded(int type, Overflow overflow, long value, long increment, int overflowSign) {
     if (overflow == Overflow.SATURATE) {
-      return side > 0 ? max(type) : min(type);
+      return overflowSign > 0 ? max(type) : min(type);
     }
     return number(type, value + increment);
   }

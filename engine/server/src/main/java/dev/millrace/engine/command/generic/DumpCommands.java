@@ -177,7 +177,7 @@ final class DumpCommands implements CommandGroup {
     call.notify(KeyspaceEvents.GENERIC, "restore", 1);
     Overwrites.after(call, 1, before);
     call.reply().ok();
-    boolean rewritten = rewriteLaterPayload(call, entry);
+    boolean rewritten = downgradePayload(call, entry);
     if (rewritten || (expireAt != Database.NO_EXPIRY && !absolute)) {
       propagate(call, expireAt, rewritten);
     }
@@ -190,8 +190,8 @@ final class DumpCommands implements CommandGroup {
    *
    * @return whether {@link #payload} now holds the converted value
    */
-  private boolean rewriteLaterPayload(Call call, long entry) {
-    return payload.isOfLaterVersion()
+  private boolean downgradePayload(Call call, long entry) {
+    return payload.isNewerVersion()
         && !call.client().isMasterOrInternal()
         && !Entry.hasExpiringFields(entry)
         && payload.encode(entry, types(call), compresses.getAsBoolean());
@@ -257,7 +257,7 @@ final class DumpCommands implements CommandGroup {
       }
       return store(call, expireAt);
     }
-    ValueLoader type = types(call).reading(payload.type());
+    ValueLoader type = types(call).loaderFor(payload.type());
     if (type == null) {
       boolean array = payload.type() == RdbFormat.TYPE_ARRAY;
       if (array && SkippedKeys.mayBeNamedBy(call)) {
@@ -265,9 +265,9 @@ final class DumpCommands implements CommandGroup {
       }
       throw unsupported(call, unsupportedType() + hint(call, array), false);
     }
-    Database aside = call.keyspace().aside();
+    Database scratch = call.keyspace().scratchDatabase();
     if (old != 0) {
-      database.moves().move(old, hash, aside);
+      database.moves().move(old, hash, scratch);
     }
     long entry = 0;
     String absent = null;
@@ -282,16 +282,16 @@ final class DumpCommands implements CommandGroup {
               hash,
               expireAt);
     } catch (IOException e) {
-      absent = e instanceof ValueFormatException value ? value.absentTypeName() : null;
+      absent = e instanceof ValueFormatException value ? value.skippableTypeName() : null;
       if (absent == null || !SkippedKeys.mayBeNamedBy(call)) {
         throw ValueFormatException.isUnsupportedType(e)
             ? unsupported(
-                call, e.getMessage() + hint(call, absent != null), payload.isOfLaterVersion())
+                call, e.getMessage() + hint(call, absent != null), payload.isNewerVersion())
             : BAD_FORMAT;
       }
     } finally {
       if (old != 0 && entry == 0) {
-        aside.moves().move(old, hash, database);
+        scratch.moves().move(old, hash, database);
       }
     }
     if (absent != null) {
@@ -301,7 +301,7 @@ final class DumpCommands implements CommandGroup {
       throw BAD_FORMAT;
     }
     if (old != 0) {
-      aside.delete(old, hash);
+      scratch.delete(old, hash);
     }
     return entry;
   }

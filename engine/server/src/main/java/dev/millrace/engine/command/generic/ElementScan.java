@@ -12,7 +12,7 @@ import dev.millrace.engine.struct.Element;
  */
 public final class ElementScan {
   /**
-   * One scan step over a collection. Implementations must call {@link #shows} for each visited
+   * One scan step over a collection. Implementations must call {@link #accept} for each visited
    * element.
    */
   @FunctionalInterface
@@ -24,7 +24,7 @@ public final class ElementScan {
   private final ScanOptions options = new ScanOptions();
   private final int repliesPerElement;
   private final Step step;
-  private boolean showing;
+  private boolean writing;
   private long counted;
 
   /** Creates a scan that writes {@code repliesPerElement} reply items per matching element. */
@@ -46,7 +46,7 @@ public final class ElementScan {
       return;
     }
     options.read(call, 3, false);
-    showing = false;
+    writing = false;
     counted = 0;
     long end = cursor;
     long steps = 0;
@@ -57,17 +57,17 @@ public final class ElementScan {
     reply.array(2);
     reply.bulk(Long.toUnsignedString(end));
     reply.begin();
-    showing = true;
+    writing = true;
     counted = 0;
     long at = cursor;
     for (long i = 0; i < steps; i++) {
       at = step.from(entry, at);
     }
-    reply.endArray(showsValues() ? counted * repliesPerElement : counted);
+    reply.endArray(includesValues() ? counted * repliesPerElement : counted);
   }
 
   /** Whether an element is followed by its value or score. */
-  public boolean showsValues() {
+  public boolean includesValues() {
     return !options.namesOnly();
   }
 
@@ -75,11 +75,11 @@ public final class ElementScan {
    * Counts a visited element, and returns whether to write it to the reply. Always false in the
    * first pass, which only finds the next cursor.
    */
-  public boolean shows(Element element) {
-    if (showing && !options.matches(element)) {
+  public boolean accept(Element element) {
+    if (writing && !options.matches(element)) {
       return false;
     }
     counted++;
-    return showing;
+    return writing;
   }
 }

@@ -31,10 +31,10 @@ final class ExpireCommands implements CommandGroup {
   private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] PEXPIREAT = "PEXPIREAT".getBytes(StandardCharsets.US_ASCII);
 
-  private static final int ONLY_WITHOUT = 1;
-  private static final int ONLY_WITH = 2;
-  private static final int ONLY_LATER = 4;
-  private static final int ONLY_EARLIER = 8;
+  private static final int FLAG_NX = 1;
+  private static final int FLAG_XX = 2;
+  private static final int FLAG_GT = 4;
+  private static final int FLAG_LT = 8;
 
   private static final CommandError NX_WITH_OTHERS =
       new CommandError("ERR NX and XX, GT or LT options at the same time are not compatible");
@@ -114,7 +114,7 @@ final class ExpireCommands implements CommandGroup {
     Database database = call.database();
     long hash = call.keyHash(1);
     long entry = database.findForWrite(call.address(1), call.length(1), hash);
-    if (entry == 0 || (conditions != 0 && !holds(conditions, Entry.expireAt(entry), at))) {
+    if (entry == 0 || (conditions != 0 && !conditionsMet(conditions, Entry.expireAt(entry), at))) {
       call.reply().integer(0);
       return;
     }
@@ -140,21 +140,21 @@ final class ExpireCommands implements CommandGroup {
     int conditions = 0;
     for (int i = 3; i < call.argc(); i++) {
       if (call.is(i, NX)) {
-        conditions |= ONLY_WITHOUT;
+        conditions |= FLAG_NX;
       } else if (call.is(i, XX)) {
-        conditions |= ONLY_WITH;
+        conditions |= FLAG_XX;
       } else if (call.is(i, GT)) {
-        conditions |= ONLY_LATER;
+        conditions |= FLAG_GT;
       } else if (call.is(i, LT)) {
-        conditions |= ONLY_EARLIER;
+        conditions |= FLAG_LT;
       } else {
         throw new CommandError("ERR Unsupported option " + call.text(i));
       }
     }
-    if ((conditions & ONLY_WITHOUT) != 0 && conditions != ONLY_WITHOUT) {
+    if ((conditions & FLAG_NX) != 0 && conditions != FLAG_NX) {
       throw NX_WITH_OTHERS;
     }
-    if ((conditions & ONLY_LATER) != 0 && (conditions & ONLY_EARLIER) != 0) {
+    if ((conditions & FLAG_GT) != 0 && (conditions & FLAG_LT) != 0) {
       throw GT_WITH_LT;
     }
     return conditions;
@@ -183,18 +183,18 @@ final class ExpireCommands implements CommandGroup {
    * Whether the NX/XX/GT/LT conditions allow the change. A key without a TTL counts as having an
    * infinite TTL.
    */
-  private static boolean holds(int conditions, long now, long wanted) {
-    boolean expires = now != Entry.NO_EXPIRY;
-    if ((conditions & ONLY_WITHOUT) != 0 && expires) {
+  private static boolean conditionsMet(int conditions, long current, long wanted) {
+    boolean expires = current != Entry.NO_EXPIRY;
+    if ((conditions & FLAG_NX) != 0 && expires) {
       return false;
     }
-    if ((conditions & ONLY_WITH) != 0 && !expires) {
+    if ((conditions & FLAG_XX) != 0 && !expires) {
       return false;
     }
-    if ((conditions & ONLY_LATER) != 0 && (!expires || wanted <= now)) {
+    if ((conditions & FLAG_GT) != 0 && (!expires || wanted <= current)) {
       return false;
     }
-    return (conditions & ONLY_EARLIER) == 0 || !expires || wanted < now;
+    return (conditions & FLAG_LT) == 0 || !expires || wanted < current;
   }
 
   /**

@@ -29,7 +29,7 @@ final class IterationCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        whole("keys", "Returns the keys that match a pattern.")
+        declaration("keys", "Returns the keys that match a pattern.")
             .arity(2)
             .flags(READONLY)
             .categories("dangerous")
@@ -38,7 +38,7 @@ final class IterationCommands implements CommandGroup {
             .arguments(Argument.of("pattern", "pattern"))
             .handledBy(this::keys));
     table.add(
-        whole("scan", "Iterates over the keys with a cursor.")
+        declaration("scan", "Iterates over the keys with a cursor.")
             .since("2.8.0")
             .arity(-2)
             .flags(READONLY)
@@ -51,23 +51,23 @@ final class IterationCommands implements CommandGroup {
                 Argument.of("type", "string").after("TYPE").since("6.0.0").optional())
             .handledBy(this::scan));
     table.add(
-        whole("randomkey", "Returns a random key.")
+        declaration("randomkey", "Returns a random key.")
             .arity(1)
             .flags(READONLY)
             .tips("request_policy:all_shards", "nondeterministic_output")
             .complexity("O(1)")
             .handledBy(this::randomKey));
     table.add(
-        whole("dbsize", "Counts the keys of the database.")
+        declaration("dbsize", "Counts the keys of the database.")
             .group("server")
             .arity(1)
             .flags(READONLY, FAST)
             .tips("request_policy:all_shards", "response_policy:agg_sum")
             .complexity("O(1)")
-            .handledBy(call -> call.reply().integer(call.keyspace().shown(call.database()))));
+            .handledBy(call -> call.reply().integer(call.keyspace().visibleSize(call.database()))));
   }
 
-  private static Command.Builder whole(String name, String summary) {
+  private static Command.Builder declaration(String name, String summary) {
     return Command.named(name)
         .group("generic")
         .since("1.0.0")
@@ -78,7 +78,7 @@ final class IterationCommands implements CommandGroup {
   private void keys(Call call) {
     long pattern = call.address(1);
     int patternLength = call.length(1);
-    boolean everything = GlobPattern.isEverything(pattern, patternLength);
+    boolean everything = GlobPattern.matchesAll(pattern, patternLength);
     Database database = call.database();
     ReplyWriter reply = call.reply();
     long[] matched = {0};
@@ -118,7 +118,7 @@ final class IterationCommands implements CommandGroup {
       }
     }
     reply.endArray(shown);
-    call.expiredApart();
+    call.propagateWithoutMulti();
     found.clear();
   }
 
@@ -131,7 +131,7 @@ final class IterationCommands implements CommandGroup {
 
   private void randomKey(Call call) {
     long entry = call.database().iteration().randomKey();
-    call.expiredApart();
+    call.propagateWithoutMulti();
     if (entry == 0) {
       call.reply().nullBulk();
     } else {

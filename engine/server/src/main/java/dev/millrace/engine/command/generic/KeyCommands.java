@@ -21,25 +21,25 @@ final class KeyCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        several("del", "Deletes keys.")
+        multiKey("del", "Deletes keys.")
             .since("1.0.0")
             .flags(WRITE)
             .keys(1, -1, 1, "RM", "delete")
             .handledBy(this::delete));
     table.add(
-        several("unlink", "Deletes keys and frees their memory later.")
+        multiKey("unlink", "Deletes keys and frees their memory later.")
             .since("4.0.0")
             .flags(WRITE, FAST)
             .keys(1, -1, 1, "RM", "delete")
             .handledBy(this::delete));
     table.add(
-        several("exists", "Counts how many of the given keys exist.")
+        multiKey("exists", "Counts how many of the given keys exist.")
             .since("1.0.0")
             .flags(READONLY, FAST)
             .keys(1, -1, 1, "RO")
             .handledBy(this::exists));
     table.add(
-        several("touch", "Marks keys as just used, and counts those that exist.")
+        multiKey("touch", "Marks keys as just used, and counts those that exist.")
             .since("3.2.1")
             .flags(READONLY, FAST)
             .keys(1, -1, 1, "RO")
@@ -58,7 +58,7 @@ final class KeyCommands implements CommandGroup {
             .handledBy(this::type));
   }
 
-  private static Command.Builder several(String name, String summary) {
+  private static Command.Builder multiKey(String name, String summary) {
     return Command.named(name)
         .group("generic")
         .arity(-2)

@@ -72,9 +72,9 @@ final class ObjectCommands implements CommandGroup {
             .summary("Groups the subcommands that inspect values.")
             .complexity("Depends on the subcommand.")
             .subcommand(
-                about("encoding", "2.2.3", "Returns the encoding of a value.", this::encoding))
+                subcommand("encoding", "2.2.3", "Returns the encoding of a value.", this::encoding))
             .subcommand(
-                about(
+                subcommand(
                     "idletime",
                     "2.2.3",
                     "Returns the time since a key was last accessed.",
@@ -89,12 +89,12 @@ final class ObjectCommands implements CommandGroup {
                     .complexity("O(1)")
                     .handledBy(this::help))
             .subcommand(
-                about("freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
+                subcommand("freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
             .subcommand(
-                about("refcount", "2.2.3", "Counts the references to a value.", this::references)));
+                subcommand("refcount", "2.2.3", "Counts the references to a value.", this::references)));
   }
 
-  private static Command.Builder about(
+  private static Command.Builder subcommand(
       String name, String since, String summary, CommandHandler handler) {
     return Command.named(name)
         .since(since)

@@ -88,7 +88,7 @@ public final class ScanOptions {
       } else if (hasValue && call.is(i, MATCH)) {
         pattern = call.address(i + 1);
         patternLength = call.length(i + 1);
-        everything = GlobPattern.isEverything(pattern, patternLength);
+        everything = GlobPattern.matchesAll(pattern, patternLength);
       } else if (hasValue && withType && call.is(i, TYPE)) {
         typeArgument = i + 1;
       } else if (call.acceptsLaterOptions() && asksForNamesOnly(call, i)) {

@@ -20,7 +20,7 @@ import java.util.stream.LongStream;
  * <p>Owned by: executor thread.
  */
 public final class SlotDeletion implements CommandGroup {
-  private static final int KEYS_AT_ONCE = 1024;
+  private static final int BATCH_SIZE = 1024;
   private static final CommandError BAD_SLOT = new CommandError("ERR Invalid or out of range slot");
   private static final CommandError NOT_A_MASTER =
       new CommandError("ERR this command is accepted only in the replication stream");
@@ -110,7 +110,7 @@ public final class SlotDeletion implements CommandGroup {
   private static void deleteByIndex(Call call, int slot) {
     while (call.keyspace().slots().keys(slot) > 0) {
       LongStream.Builder entries = LongStream.builder();
-      call.keyspace().slots().some(slot, KEYS_AT_ONCE, entries::add);
+      call.keyspace().slots().forEachUpTo(slot, BATCH_SIZE, entries::add);
       entries.build().forEach(entry -> deleteEntry(call, call.keyspace().database(0), entry));
     }
   }

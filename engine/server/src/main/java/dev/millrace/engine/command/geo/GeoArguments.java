@@ -53,8 +53,8 @@ final class GeoArguments {
 
   /** Parses a longitude and latitude as the centre of a shape. */
   void position(Call call, int argument, GeoShape shape) {
-    double longitude = keys.real(call, argument, CommandError.NOT_A_FLOAT);
-    double latitude = keys.real(call, argument + 1, CommandError.NOT_A_FLOAT);
+    double longitude = keys.parseDouble(call, argument, CommandError.NOT_A_FLOAT);
+    double latitude = keys.parseDouble(call, argument + 1, CommandError.NOT_A_FLOAT);
     if (!(Math.abs(longitude) <= GeoHash.LONGITUDE_MAX)
         || !(Math.abs(latitude) <= GeoHash.LATITUDE_MAX)) {
       throw new CommandError(
@@ -66,7 +66,7 @@ final class GeoArguments {
 
   /** Reads radius and unit of a circle. */
   void circle(Call call, int argument, GeoShape shape) {
-    shape.radius = keys.real(call, argument, BAD_RADIUS);
+    shape.radius = keys.parseDouble(call, argument, BAD_RADIUS);
     if (shape.radius < 0) {
       throw NEGATIVE_RADIUS;
     }
@@ -76,8 +76,8 @@ final class GeoArguments {
 
   /** Reads width, height and unit of a box. */
   void box(Call call, int argument, GeoShape shape) {
-    shape.width = keys.real(call, argument, BAD_WIDTH);
-    shape.height = keys.real(call, argument + 1, BAD_HEIGHT);
+    shape.width = keys.parseDouble(call, argument, BAD_WIDTH);
+    shape.height = keys.parseDouble(call, argument + 1, BAD_HEIGHT);
     if (shape.width < 0 || shape.height < 0) {
       throw NEGATIVE_BOX;
     }
@@ -97,8 +97,8 @@ final class GeoArguments {
       polygon.add(shape.longitude, shape.latitude);
     }
     shape.polygon = polygon;
-    shape.longitude = polygon.middleLongitude();
-    shape.latitude = polygon.middleLatitude();
+    shape.longitude = polygon.centroidLongitude();
+    shape.latitude = polygon.centroidLatitude();
     shape.unit = 1;
     return (int) vertices;
   }

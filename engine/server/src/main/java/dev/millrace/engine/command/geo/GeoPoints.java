@@ -36,12 +36,12 @@ final class GeoPoints {
     merged.clear();
   }
 
-  void add(Element element, double itsScore, double x, double y, double itsDistance) {
+  void add(Element element, double pointScore, double x, double y, double pointDistance) {
     order.add(order.size());
     member.add(element.isInteger() ? element.integer() : element.address());
     length.add(element.isInteger() ? NUMBER : element.length());
-    score.add(Double.doubleToRawLongBits(itsScore));
-    distance.add(Double.doubleToRawLongBits(itsDistance));
+    score.add(Double.doubleToRawLongBits(pointScore));
+    distance.add(Double.doubleToRawLongBits(pointDistance));
     longitude.add(Double.doubleToRawLongBits(x));
     latitude.add(Double.doubleToRawLongBits(y));
   }
@@ -51,8 +51,8 @@ final class GeoPoints {
   }
 
   /** Reads the member at a position in the result order. */
-  void member(int place, Element into) {
-    long point = order.get(place);
+  void member(int index, Element into) {
+    long point = order.get(index);
     int bytes = (int) length.get(point);
     if (bytes == NUMBER) {
       into.number(member.get(point));
@@ -61,20 +61,20 @@ final class GeoPoints {
     }
   }
 
-  double score(int place) {
-    return Double.longBitsToDouble(score.get(order.get(place)));
+  double score(int index) {
+    return Double.longBitsToDouble(score.get(order.get(index)));
   }
 
-  double distance(int place) {
-    return Double.longBitsToDouble(distance.get(order.get(place)));
+  double distance(int index) {
+    return Double.longBitsToDouble(distance.get(order.get(index)));
   }
 
-  double longitude(int place) {
-    return Double.longBitsToDouble(longitude.get(order.get(place)));
+  double longitude(int index) {
+    return Double.longBitsToDouble(longitude.get(order.get(index)));
   }
 
-  double latitude(int place) {
-    return Double.longBitsToDouble(latitude.get(order.get(place)));
+  double latitude(int index) {
+    return Double.longBitsToDouble(latitude.get(order.get(index)));
   }
 
   /**
@@ -89,7 +89,7 @@ final class GeoPoints {
       return;
     }
     for (long run = 1; run < count; run *= 2) {
-      merged.cut(0);
+      merged.truncate(0);
       for (long low = 0; low < count; low += 2 * run) {
         long middle = Math.min(low + run, count);
         merge(low, middle, Math.min(middle + run, count), farthestFirst);

@@ -42,11 +42,11 @@ final class GeoPolygon {
   }
 
   /** The longitude of the polygon's centroid, from which distances are measured. */
-  double middleLongitude() {
+  double centroidLongitude() {
     return GeoDistance.degrees(Math.atan2(sumY, sumX));
   }
 
-  double middleLatitude() {
+  double centroidLatitude() {
     double latitude = GeoDistance.degrees(Math.atan2(sumZ, Math.hypot(sumX, sumY)));
     return Math.clamp(latitude, -GeoHash.LATITUDE_MAX, GeoHash.LATITUDE_MAX);
   }

@@ -23,7 +23,7 @@ final class GeoSearchCommands implements CommandGroup {
   private static final CommandError NO_MEMBER =
       CommandError.ofData("ERR could not decode requested zset member");
   private static final CommandError BAD_COUNT = new CommandError("ERR COUNT must be > 0");
-  private static final CommandError ANY_OF_ALL =
+  private static final CommandError ANY_WITHOUT_COUNT =
       new CommandError("ERR the ANY argument requires COUNT argument");
   private static final String NOT_STORED =
       " is not compatible with WITHDIST, WITHHASH and WITHCOORD options";
@@ -162,7 +162,7 @@ final class GeoSearchCommands implements CommandGroup {
 
   private void requireCount() {
     if (any && count == 0) {
-      throw ANY_OF_ALL;
+      throw ANY_WITHOUT_COUNT;
     }
   }
 

@@ -16,7 +16,7 @@ final class ExpiryOptions {
   private static final int XX = 2;
   private static final int GT = 4;
   private static final int LT = 8;
-  private static final byte[][] WORDS = {ascii("nx"), ascii("xx"), ascii("gt"), ascii("lt")};
+  private static final byte[][] KEYWORDS = {ascii("nx"), ascii("xx"), ascii("gt"), ascii("lt")};
   private static final CommandError NO_COUNT =
       new CommandError("ERR Parameter `numFields` should be greater than 0");
   private static final CommandError NO_FIELD =
@@ -87,8 +87,8 @@ final class ExpiryOptions {
   }
 
   private static int condition(Call call, int argument) {
-    for (int i = 0; i < WORDS.length; i++) {
-      if (call.is(argument, WORDS[i])) {
+    for (int i = 0; i < KEYWORDS.length; i++) {
+      if (call.is(argument, KEYWORDS[i])) {
         return 1 << i;
       }
     }

@@ -135,12 +135,12 @@ final class FieldCommands implements CommandGroup {
     long hash = call.keyHash(1);
     long entry = findOrCreate(call, hash);
     long longest = 0;
-    long together = 0;
+    long totalBytes = 0;
     for (int i = 2; i < call.argc(); i++) {
       longest = Math.max(longest, call.length(i));
-      together += call.length(i);
+      totalBytes += call.length(i);
     }
-    entry = hashes.prepare(database, entry, hash, longest, together);
+    entry = hashes.prepare(database, entry, hash, longest, totalBytes);
     long created = 0;
     for (int i = 2; i < call.argc(); i += 2) {
       entry = set(call, entry, hash, i);

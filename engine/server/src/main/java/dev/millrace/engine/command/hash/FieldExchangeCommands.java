@@ -43,9 +43,9 @@ final class FieldExchangeCommands implements CommandGroup {
   private final Element value = new Element();
 
   /** Argument indexes of the fields that the current command has changed. */
-  private int[] done = new int[16];
+  private int[] changedFields = new int[16];
 
-  private int doneCount;
+  private int changedCount;
 
   /** Index after the current command's last field or value. */
   private int end;
@@ -147,29 +147,29 @@ final class FieldExchangeCommands implements CommandGroup {
     long entry = HashCommands.findForWrite(call);
     int first = reading.first;
     long at = reading.expiry;
-    if (at >= 0 && call.keyspace().endsAtOnce(at)) {
+    if (at >= 0 && call.keyspace().expiresImmediately(at)) {
       replyAndRemove(call, entry, first);
-      call.keyspace().statistics().fieldsExpiredOnArrival(entry == 0 ? 0 : doneCount);
+      call.keyspace().statistics().fieldsExpiredOnArrival(entry == 0 ? 0 : changedCount);
       return;
     }
     replyValues(call, entry, first);
-    if (entry == 0 || at == FieldOptions.UNSAID) {
+    if (entry == 0 || at == FieldOptions.NOT_GIVEN) {
       return;
     }
-    boolean persist = at == FieldOptions.WORD;
+    boolean persist = at == FieldOptions.KEEP_OR_PERSIST;
     begin(first);
     for (int i = first; i < end; i++) {
       long before = hashes.expireAt(entry, call.address(i), call.length(i));
       if (persist ? before >= 0 : before != HashType.NO_FIELD) {
         entry = expire(call, entry, i, persist ? HashType.NO_EXPIRY : at);
-        done[doneCount++] = i;
+        changedFields[changedCount++] = i;
       }
     }
-    if (doneCount > 0) {
-      call.changed(doneCount);
+    if (changedCount > 0) {
+      call.changed(changedCount);
       if (persist) {
         propagateExpiry(call, FieldExpiryCommands.BEFORE_PERSIST_MILLIS);
-        fields(named(call, 4 + doneCount, HPERSIST).argument(FIELDS).argument(doneCount), call);
+        fields(beginEffect(call, 4 + changedCount, HPERSIST).argument(FIELDS).argument(changedCount), call);
       } else {
         propagateExpiry(call, at);
       }
@@ -189,7 +189,7 @@ final class FieldExchangeCommands implements CommandGroup {
     }
     call.reply().integer(1);
     long at = writing.expiry;
-    if (at >= 0 && call.keyspace().endsAtOnce(at)) {
+    if (at >= 0 && call.keyspace().expiresImmediately(at)) {
       setExpired(call, entry, first);
       call.keyspace().statistics().fieldsExpiredOnArrival((end - first) / 2);
       return;
@@ -198,7 +198,7 @@ final class FieldExchangeCommands implements CommandGroup {
     if (entry == 0) {
       entry = hashes.create(call.database(), call.address(1), call.length(1), hash);
     }
-    Effects effect = named(call, 2 + end - first, HSET);
+    Effects effect = beginEffect(call, 2 + end - first, HSET);
     for (int i = first; i < end; i++) {
       effect.argument(call.address(i), call.length(i));
     }
@@ -216,11 +216,11 @@ final class FieldExchangeCommands implements CommandGroup {
               call.length(i + 1));
       if (at >= 0) {
         entry = expire(call, entry, i, at);
-        done[doneCount++] = i;
-      } else if (at == FieldOptions.WORD && before >= 0) {
+        changedFields[changedCount++] = i;
+      } else if (at == FieldOptions.KEEP_OR_PERSIST && before >= 0) {
         entry = expire(call, entry, i, before);
-        doneCount = 1;
-        done[0] = i;
+        changedCount = 1;
+        changedFields[0] = i;
         propagateExpiry(call, before);
       }
     }
@@ -240,15 +240,15 @@ final class FieldExchangeCommands implements CommandGroup {
    * both the hset and the hdel event.
    */
   private void setExpired(Call call, long entry, int first) {
-    boolean announces = !call.repliesAsRedis70();
-    if (announces) {
+    boolean publishes = !call.repliesAsRedis70();
+    if (publishes) {
       event.begin(call).addPairs(call, first, end).publish(call, "hset");
     }
-    doneCount = 0;
+    changedCount = 0;
     if (entry != 0) {
       remove(call, entry, first, 2);
     }
-    if (announces && doneCount == 0) {
+    if (publishes && changedCount == 0) {
       event.publish(call, "hdel");
       if (entry == 0) {
         call.notify(KeyspaceEvents.GENERIC, "del", 1);
@@ -269,8 +269,8 @@ final class FieldExchangeCommands implements CommandGroup {
     }
     boolean wanted = writing.condition.equals("fxx");
     for (int i = first; i < end; i += 2) {
-      boolean there = entry != 0 && hashes.contains(entry, call.address(i), call.length(i));
-      if (there != wanted) {
+      boolean exists = entry != 0 && hashes.contains(entry, call.address(i), call.length(i));
+      if (exists != wanted) {
         return false;
       }
     }
@@ -293,9 +293,9 @@ final class FieldExchangeCommands implements CommandGroup {
   }
 
   private void begin(int first) {
-    doneCount = 0;
-    if (done.length < end - first) {
-      done = Arrays.copyOf(done, end - first);
+    changedCount = 0;
+    if (changedFields.length < end - first) {
+      changedFields = Arrays.copyOf(changedFields, end - first);
     }
   }
 
@@ -325,16 +325,16 @@ final class FieldExchangeCommands implements CommandGroup {
       }
       entry = hashes.remove(call.database(), entry, hash, call.address(i), call.length(i));
       if (hashes.changed()) {
-        done[doneCount++] = i;
+        changedFields[changedCount++] = i;
       }
       emptied = hashes.length(entry) == 0;
     }
     if (emptied) {
       call.database().delete(entry, hash);
     }
-    if (doneCount > 0) {
-      call.changed(doneCount);
-      fields(named(call, 2 + doneCount, HDEL), call);
+    if (changedCount > 0) {
+      call.changed(changedCount);
+      fields(beginEffect(call, 2 + changedCount, HDEL), call);
       call.keyChanged(1);
       // The step is 2 only for HSETEX, whose arguments are field-value pairs. HSETEX deletes fields
       // if its expiry time is in the past. It has already published an hset event for all its
@@ -349,25 +349,25 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private FieldEvent eventForChangedFields(Call call) {
     event.begin(call);
-    for (int i = 0; i < doneCount; i++) {
-      event.add(call, done[i]);
+    for (int i = 0; i < changedCount; i++) {
+      event.add(call, changedFields[i]);
     }
     return event;
   }
 
   private void propagateExpiry(Call call, long at) {
     fields(
-        named(call, 5 + doneCount, HPEXPIREAT).argument(at).argument(FIELDS).argument(doneCount),
+        beginEffect(call, 5 + changedCount, HPEXPIREAT).argument(at).argument(FIELDS).argument(changedCount),
         call);
   }
 
-  private static Effects named(Call call, int argc, byte[] command) {
+  private static Effects beginEffect(Call call, int argc, byte[] command) {
     return call.effect(argc).argument(command).argument(call.address(1), call.length(1));
   }
 
   private void fields(Effects effect, Call call) {
-    for (int i = 0; i < doneCount; i++) {
-      effect.argument(call.address(done[i]), call.length(done[i]));
+    for (int i = 0; i < changedCount; i++) {
+      effect.argument(call.address(changedFields[i]), call.length(changedFields[i]));
     }
   }
 }

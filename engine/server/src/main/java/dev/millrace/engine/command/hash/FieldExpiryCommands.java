@@ -33,7 +33,7 @@ final class FieldExpiryCommands implements CommandGroup {
   private static final byte[] FIELDS = "FIELDS".getBytes(StandardCharsets.US_ASCII);
 
   /** The maximum field expiry time, as in Redis: 46 bits of milliseconds. */
-  private static final long LATEST_MILLIS = (1L << 46) - 1;
+  private static final long MAX_EXPIRY_MILLIS = (1L << 46) - 1;
 
   /**
    * A far-future expiry time, used to propagate HPERSIST safely.
@@ -43,7 +43,7 @@ final class FieldExpiryCommands implements CommandGroup {
    * a new expiry time for such a field. Millrace therefore propagates two commands: one that sets
    * this expiry time, and then HPERSIST.
    */
-  static final long BEFORE_PERSIST_MILLIS = LATEST_MILLIS;
+  static final long BEFORE_PERSIST_MILLIS = MAX_EXPIRY_MILLIS;
 
   private static final int NO_FIELD = -2;
   private static final int NOT_SET = 0;
@@ -124,7 +124,7 @@ final class FieldExpiryCommands implements CommandGroup {
 
   private void expire(Call call, int unit, boolean relative) {
     long entry = HashCommands.findForWrite(call);
-    long at = moment(call, 2, unit, relative);
+    long at = expiryMillis(call, 2, unit, relative);
     options.parse(call);
     int first = options.first;
     if (entry == 0) {
@@ -133,7 +133,7 @@ final class FieldExpiryCommands implements CommandGroup {
     }
     Database database = call.database();
     long hash = call.keyHash(1);
-    boolean past = call.keyspace().endsAtOnce(at);
+    boolean past = call.keyspace().expiresImmediately(at);
     int count = options.end - first;
     outcomes = outcomes.length < count ? new byte[count] : outcomes;
     int done = 0;
@@ -179,16 +179,16 @@ final class FieldExpiryCommands implements CommandGroup {
   }
 
   /** Parses an expiry argument as Unix milliseconds. */
-  static long moment(Call call, int argument, int unit, boolean relative) {
+  static long expiryMillis(Call call, int argument, int unit, boolean relative) {
     long given = call.longArgument(argument);
     if (given < 0) {
       throw NEGATIVE;
     }
     long base = relative ? call.nowMillis() : 0;
-    if (given > LATEST_MILLIS / unit || given * unit > LATEST_MILLIS - base) {
+    if (given > MAX_EXPIRY_MILLIS / unit || given * unit > MAX_EXPIRY_MILLIS - base) {
       if (call.client().isMasterOrInternal()) {
         // A Valkey master may send times beyond our maximum (the year 4199), so clamp them.
-        return LATEST_MILLIS;
+        return MAX_EXPIRY_MILLIS;
       }
       throw new CommandError("ERR invalid expire time in '" + call.command().name() + "' command");
     }

@@ -12,10 +12,10 @@ import java.util.Locale;
  */
 final class FieldOptions {
   /** No expiry option was given. */
-  static final long UNSAID = -1;
+  static final long NOT_GIVEN = -1;
 
   /** KEEPTTL (for HSETEX) or PERSIST (for HGETEX) was given. */
-  static final long WORD = -2;
+  static final long KEEP_OR_PERSIST = -2;
 
   private static final CommandError NO_TIME = new CommandError("ERR missing expire time");
   private static final CommandError NO_COUNT = new CommandError("ERR invalid number of fields");
@@ -24,15 +24,15 @@ final class FieldOptions {
   private static final CommandError TWO_CONDITIONS =
       new CommandError("ERR Only one of FXX or FNX arguments can be specified");
 
-  private final String word;
+  private final String ttlKeyword;
   private final boolean conditions;
-  private final int wordsPerField;
+  private final int argsPerField;
   private final CommandError twoExpiries;
 
   /** The field condition: {@code fnx}, {@code fxx} or empty. */
   String condition = "";
 
-  /** The expiry time in Unix milliseconds, {@link #UNSAID} or {@link #WORD}. */
+  /** The expiry time in Unix milliseconds, {@link #NOT_GIVEN} or {@link #KEEP_OR_PERSIST}. */
   long expiry;
 
   /** Index of the first field. */
@@ -44,13 +44,13 @@ final class FieldOptions {
   /** Valkey's key condition: {@code nx}, {@code xx} or empty. */
   String keyCondition = "";
 
-  private FieldOptions(String word, boolean conditions, int wordsPerField) {
-    this.word = word.toLowerCase(Locale.ROOT);
+  private FieldOptions(String ttlKeyword, boolean conditions, int argsPerField) {
+    this.ttlKeyword = ttlKeyword.toLowerCase(Locale.ROOT);
     this.conditions = conditions;
-    this.wordsPerField = wordsPerField;
+    this.argsPerField = argsPerField;
     twoExpiries =
         new CommandError(
-            "ERR Only one of EX, PX, EXAT, PXAT or " + word + " arguments can be specified");
+            "ERR Only one of EX, PX, EXAT, PXAT or " + ttlKeyword + " arguments can be specified");
   }
 
   static FieldOptions ofReading() {
@@ -64,7 +64,7 @@ final class FieldOptions {
   void parse(Call call) {
     condition = "";
     keyCondition = "";
-    expiry = UNSAID;
+    expiry = NOT_GIVEN;
     first = 0;
     for (int i = 2; i < call.argc(); i++) {
       if (call.client().isMasterOrInternal()) {
@@ -73,11 +73,11 @@ final class FieldOptions {
       String option = call.keyword(i);
       switch (option) {
         case "fields" -> i = fields(call, i + 1) - 1;
-        case "ex" -> expiry = moment(call, ++i, 1000, true);
-        case "px" -> expiry = moment(call, ++i, 1, true);
-        case "exat" -> expiry = moment(call, ++i, 1000, false);
-        case "pxat" -> expiry = moment(call, ++i, 1, false);
-        default -> word(call, i, option);
+        case "ex" -> expiry = expiryMillis(call, ++i, 1000, true);
+        case "px" -> expiry = expiryMillis(call, ++i, 1, true);
+        case "exat" -> expiry = expiryMillis(call, ++i, 1000, false);
+        case "pxat" -> expiry = expiryMillis(call, ++i, 1, false);
+        default -> parseFlag(call, i, option);
       }
     }
     if (first == 0) {
@@ -106,14 +106,14 @@ final class FieldOptions {
   private boolean isExpiry(String option) {
     return switch (option) {
       case "ex", "px", "exat", "pxat" -> true;
-      default -> option.equals(word);
+      default -> option.equals(ttlKeyword);
     };
   }
 
-  private void word(Call call, int at, String option) {
-    if (option.equals(word)) {
-      onlyExpiry();
-      expiry = WORD;
+  private void parseFlag(Call call, int at, String option) {
+    if (option.equals(ttlKeyword)) {
+      requireNoExpiryYet();
+      expiry = KEEP_OR_PERSIST;
     } else if (conditions && (option.equals("fnx") || option.equals("fxx"))) {
       if (!condition.isEmpty() && !isRepeatedByMaster(call, condition, option)) {
         throw TWO_CONDITIONS;
@@ -135,16 +135,16 @@ final class FieldOptions {
     return earlier.equals(option) && call.client().isMasterOrInternal();
   }
 
-  private long moment(Call call, int at, int unit, boolean relative) {
-    onlyExpiry();
+  private long expiryMillis(Call call, int at, int unit, boolean relative) {
+    requireNoExpiryYet();
     if (at >= call.argc()) {
       throw NO_TIME;
     }
-    return FieldExpiryCommands.moment(call, at, unit, relative);
+    return FieldExpiryCommands.expiryMillis(call, at, unit, relative);
   }
 
-  private void onlyExpiry() {
-    if (expiry != UNSAID) {
+  private void requireNoExpiryYet() {
+    if (expiry != NOT_GIVEN) {
       throw twoExpiries;
     }
   }
@@ -161,7 +161,7 @@ final class FieldOptions {
     if (count < 1 || count > Integer.MAX_VALUE) {
       throw NO_COUNT;
     }
-    long rest = call.argc() - at - 1 - count * wordsPerField;
+    long rest = call.argc() - at - 1 - count * argsPerField;
     if (rest < 0 || (rest > 0 && !call.acceptsLaterOptions())) {
       throw COUNT_DIFFERS;
     }

@@ -65,7 +65,7 @@ public final class HashCommands implements CommandGroup {
 
   /**
    * Looks up the hash for writing, and deletes any expired fields named in the arguments ({@link
-   * HashType#deleteIfPast}).
+   * HashType#deleteIfExpired}).
    *
    * @param step distance between field arguments, starting at {@code first}
    */
@@ -98,7 +98,7 @@ public final class HashCommands implements CommandGroup {
     long hash = call.keyHash(1);
     call.expiredFields().begin(call);
     for (int i = first; entry != 0 && i < end; i += step) {
-      entry = hashes.deleteIfPast(call.database(), entry, hash, call.address(i), call.length(i));
+      entry = hashes.deleteIfExpired(call.database(), entry, hash, call.address(i), call.length(i));
     }
     call.expiredFields().end(call, call.database(), call.address(1), call.length(1), entry == 0);
     return entry;

@@ -32,7 +32,7 @@ final class HashSampleCommands implements CommandGroup {
   private final HashType hashes;
   private final Element field = new Element();
   private final Element value = new Element();
-  private final FieldVisitor show = this::show;
+  private final FieldVisitor replyField = this::replyField;
   private @Nullable ReplyWriter reply;
   private boolean withValues;
 
@@ -62,7 +62,7 @@ final class HashSampleCommands implements CommandGroup {
 
   private void randomFields(Call call) {
     if (call.argc() > 2) {
-      several(call);
+      replyWithCount(call);
       return;
     }
     long entry = HashCommands.find(call);
@@ -73,7 +73,7 @@ final class HashSampleCommands implements CommandGroup {
     }
   }
 
-  private void several(Call call) {
+  private void replyWithCount(Call call) {
     long count = call.longArgument(2);
     if (count == Long.MIN_VALUE) {
       throw COUNT_RANGE;
@@ -87,7 +87,7 @@ final class HashSampleCommands implements CommandGroup {
     }
     long entry = HashCommands.find(call);
     ReplyWriter to = call.reply();
-    long length = entry == 0 ? 0 : hashes.shownLength(entry);
+    long length = entry == 0 ? 0 : hashes.liveLength(entry);
     if (length == 0) {
       to.array(0);
       return;
@@ -99,15 +99,15 @@ final class HashSampleCommands implements CommandGroup {
     if (repeating) {
       for (long i = 0; i < shown && !to.isOverflowed(); i++) {
         hashes.random(entry, field, value);
-        show(field, value);
+        replyField(field, value);
       }
     } else if (shown > 0) {
-      hashes.sample(entry, shown, show);
+      hashes.sample(entry, shown, replyField);
     }
     reply = null;
   }
 
-  private void show(Element shownField, Element shownValue) {
+  private void replyField(Element shownField, Element shownValue) {
     ReplyWriter to = Objects.requireNonNull(reply);
     if (withValues && to.protocol() == 3) {
       to.array(2);

@@ -94,7 +94,7 @@ final class WholeHashCommands implements CommandGroup {
 
   private void all(Call call, FieldVisitor visitor, boolean asMap) {
     long entry = HashCommands.find(call);
-    long length = entry == 0 ? 0 : hashes.shownLength(entry);
+    long length = entry == 0 ? 0 : hashes.liveLength(entry);
     reply = call.reply();
     if (asMap) {
       call.reply().map(length);
@@ -116,9 +116,9 @@ final class WholeHashCommands implements CommandGroup {
   }
 
   private void replyWanted(Element field, Element value) {
-    if (scan.shows(field)) {
+    if (scan.accept(field)) {
       replyField(field, value);
-      if (scan.showsValues()) {
+      if (scan.includesValues()) {
         replyValue(field, value);
       }
     }

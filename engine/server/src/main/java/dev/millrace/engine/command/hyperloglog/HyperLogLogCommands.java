@@ -113,7 +113,7 @@ public final class HyperLogLogCommands implements CommandGroup {
       }
     }
     if (changes > 0) {
-      HyperLogLog.forgetCached(value.address());
+      HyperLogLog.invalidateCache(value.address());
       call.changed(changes);
       call.keyChanged(1);
       call.notify(KeyspaceEvents.STRING, "pfadd", 1);
@@ -143,7 +143,7 @@ public final class HyperLogLogCommands implements CommandGroup {
     if (cardinality < 0) {
       cardinality = estimate(Entry.valueAddress(entry), Entry.valueLength(entry));
       if (cardinality < 0) {
-        throw HyperLogLogValue.DAMAGED;
+        throw HyperLogLogValue.CORRUPT;
       }
       if (mayChange) {
         value.open(call, 1, entry);
@@ -165,14 +165,14 @@ public final class HyperLogLogCommands implements CommandGroup {
   }
 
   private void merge(Call call) {
-    boolean densely = collect(call);
+    boolean anyDense = collect(call);
     long entry = call.database().findForWrite(call.address(1), call.length(1), call.keyHash(1));
     if (entry == 0) {
       value.create(call, 1);
     } else {
       value.open(call, 1, entry);
     }
-    if (densely && !value.isDense()) {
+    if (anyDense && !value.isDense()) {
       value.makeDense();
     }
     if (value.isDense()) {
@@ -180,11 +180,11 @@ public final class HyperLogLogCommands implements CommandGroup {
       // registers into the union.
       union.writeTo(value.address());
     } else {
-      for (int i = union.nextRaised(0); i < HyperLogLog.REGISTERS; i = union.nextRaised(i + 1)) {
+      for (int i = union.nextNonZero(0); i < HyperLogLog.REGISTERS; i = union.nextNonZero(i + 1)) {
         value.raise(i, union.register(i));
       }
     }
-    HyperLogLog.forgetCached(value.address());
+    HyperLogLog.invalidateCache(value.address());
     call.changed();
     call.keyChanged(1);
     call.notify(KeyspaceEvents.STRING, "pfadd", 1);
@@ -194,7 +194,7 @@ public final class HyperLogLogCommands implements CommandGroup {
   /** Merges the registers of all keys; returns whether any of them is dense. */
   private boolean collect(Call call) {
     union.clear();
-    boolean densely = false;
+    boolean anyDense = false;
     for (int i = 1; i < call.argc(); i++) {
       long entry = call.database().find(call.address(i), call.length(i), call.keyHash(i));
       if (entry == 0) {
@@ -202,11 +202,11 @@ public final class HyperLogLogCommands implements CommandGroup {
       }
       HyperLogLogValue.require(entry);
       long address = Entry.valueAddress(entry);
-      densely |= HyperLogLog.isDense(address);
+      anyDense |= HyperLogLog.isDense(address);
       if (!union.merge(address, Entry.valueLength(entry))) {
-        throw HyperLogLogValue.DAMAGED;
+        throw HyperLogLogValue.CORRUPT;
       }
     }
-    return densely;
+    return anyDense;
   }
 }

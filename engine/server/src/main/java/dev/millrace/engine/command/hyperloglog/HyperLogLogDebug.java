@@ -94,11 +94,11 @@ final class HyperLogLogDebug implements CommandGroup {
   }
 
   private void selfTest(Call call) {
-    long room = scratch.room(HyperLogLog.DENSE_BYTES + HyperLogLog.EMPTY_BYTES + Long.BYTES);
-    long empty = room + HyperLogLog.DENSE_BYTES;
+    long dense = scratch.reserve(HyperLogLog.DENSE_BYTES + HyperLogLog.EMPTY_BYTES + Long.BYTES);
+    long empty = dense + HyperLogLog.DENSE_BYTES;
     long element = empty + HyperLogLog.EMPTY_BYTES;
     HyperLogLog.create(empty);
-    if (!HyperLogLog.toDense(empty, HyperLogLog.EMPTY_BYTES, room)) {
+    if (!HyperLogLog.toDense(empty, HyperLogLog.EMPTY_BYTES, dense)) {
       throw new CommandError("TESTFAILED an empty value has no dense form");
     }
     byte[] expected = new byte[HyperLogLog.REGISTERS];
@@ -109,16 +109,16 @@ final class HyperLogLogDebug implements CommandGroup {
       int register = HyperLogLog.register(hash);
       int rank = HyperLogLog.rank(hash);
       expected[register] = (byte) Math.max(expected[register], rank);
-      HyperLogLog.raiseDense(room, register, rank);
-      if (HyperLogLog.denseRegister(room, register) != expected[register]) {
+      HyperLogLog.raiseDense(dense, register, rank);
+      if (HyperLogLog.denseRegister(dense, register) != expected[register]) {
         throw new CommandError("TESTFAILED Register " + register + " is not what was set");
       }
       if (i % (TESTED_ELEMENTS / 10) == 0) {
-        requireClose(HyperLogLog.count(room, HyperLogLog.DENSE_BYTES, histogram), i);
+        requireClose(HyperLogLog.count(dense, HyperLogLog.DENSE_BYTES, histogram), i);
       }
     }
     for (int i = 0; i < HyperLogLog.REGISTERS; i++) {
-      if (HyperLogLog.denseRegister(room, i) != expected[i]) {
+      if (HyperLogLog.denseRegister(dense, i) != expected[i]) {
         throw new CommandError("TESTFAILED Register " + i + " was changed with another");
       }
     }

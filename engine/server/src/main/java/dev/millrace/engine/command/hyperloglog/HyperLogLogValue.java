@@ -20,9 +20,9 @@ import java.util.function.LongSupplier;
  * <p>Owned by: executor thread.
  */
 final class HyperLogLogValue {
-  static final CommandError NOT_ONE =
+  static final CommandError NOT_AN_HLL =
       CommandError.ofData("WRONGTYPE Key is not a valid HyperLogLog string value.");
-  static final CommandError DAMAGED =
+  static final CommandError CORRUPT =
       CommandError.ofData("INVALIDOBJ Corrupted HLL object detected");
 
   private final LongSupplier sparseBytesMax;
@@ -49,8 +49,8 @@ final class HyperLogLogValue {
     StringValue.require(entry);
     if (entry != 0
         && (Entry.isInt(entry)
-            || !HyperLogLog.isOne(Entry.valueAddress(entry), Entry.valueLength(entry)))) {
-      throw NOT_ONE;
+            || !HyperLogLog.hasValidHeader(Entry.valueAddress(entry), Entry.valueLength(entry)))) {
+      throw NOT_AN_HLL;
     }
   }
 
@@ -94,7 +94,7 @@ final class HyperLogLogValue {
     }
     int bytes = (int) bytes();
     if (Entry.encoding(entry) == Entry.BLOB || !sparse.locate(address, bytes, register)) {
-      throw DAMAGED;
+      throw CORRUPT;
     }
     if (!sparse.wouldRaise(address, rank)) {
       return false;
@@ -106,7 +106,7 @@ final class HyperLogLogValue {
     entry = database.resizeInline(entry, hash, bytes + Math.max(0, growth));
     int length = sparse.raise(address(), bytes, rank);
     entry = database.resizeInline(entry, hash, length);
-    HyperLogLog.forgetCached(address());
+    HyperLogLog.invalidateCache(address());
     return true;
   }
 
@@ -117,9 +117,9 @@ final class HyperLogLogValue {
 
   /** Converts to the dense encoding. */
   void makeDense() {
-    long dense = scratch.room(HyperLogLog.DENSE_BYTES);
+    long dense = scratch.reserve(HyperLogLog.DENSE_BYTES);
     if (Entry.encoding(entry) == Entry.BLOB || !HyperLogLog.toDense(address(), bytes(), dense)) {
-      throw DAMAGED;
+      throw CORRUPT;
     }
     entry = database.resizeInline(entry, hash, HyperLogLog.DENSE_BYTES);
     Memory.copy(dense, address(), HyperLogLog.DENSE_BYTES);

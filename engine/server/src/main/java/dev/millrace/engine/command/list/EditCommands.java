@@ -85,8 +85,8 @@ final class EditCommands implements CommandGroup {
     long given = call.longArgument(2);
     // Redis 7.2 and later truncate LSET's index to 32 bits, but propagate the original index. If
     // the command comes from a master, truncate the index too, so that the same element is changed.
-    boolean cut = call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
-    long index = cut ? (int) given : given;
+    boolean truncate = call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
+    long index = truncate ? (int) given : given;
     if (lists.set(call.database(), entry, call.keyHash(1), index, call.address(3), call.length(3))
         == 0) {
       throw CommandError.OUT_OF_RANGE;
@@ -161,12 +161,12 @@ final class EditCommands implements CommandGroup {
     long from = Math.max(0, start < 0 ? start + length : start);
     long to = Math.min(length - 1, stop < 0 ? stop + length : stop);
     long before = from > to ? length : from;
-    long behind = from > to ? 0 : length - 1 - to;
+    long after = from > to ? 0 : length - 1 - to;
     Database database = call.database();
     long hash = call.keyHash(1);
-    long left = lists.removeRange(database, entry, hash, length - behind, behind);
+    long left = lists.removeRange(database, entry, hash, length - after, after);
     left = lists.removeRange(database, left, hash, 0, before);
-    call.changed(before + behind);
+    call.changed(before + after);
     call.keyChanged(1);
     call.notify(KeyspaceEvents.LIST, "ltrim", 1);
     if (left == 0) {

@@ -34,8 +34,8 @@ final class MoveCommands implements CommandGroup {
 
   private final ListType lists;
   private final Ends ends;
-  private final KeyAttempt waitedMove = (call, argument) -> waitedMove(call);
-  private final KeyAttempt waitedPopPush = (call, argument) -> waitedPopPush(call);
+  private final KeyAttempt attemptMove = (call, argument) -> attemptMove(call);
+  private final KeyAttempt attemptPopPush = (call, argument) -> attemptPopPush(call);
 
   MoveCommands(ListType lists, Ends ends) {
     this.lists = lists;
@@ -111,14 +111,14 @@ final class MoveCommands implements CommandGroup {
     if (move(call, fromFirst, toFirst)) {
       propagateWithoutTimeout(call, LMOVE);
     } else {
-      await(call, until, waitedMove);
+      await(call, until, attemptMove);
     }
   }
 
   private void popPushOrWait(Call call) {
     long until = BlockTimeout.seconds(call, 3);
-    if (!waitedPopPush(call)) {
-      await(call, until, waitedPopPush);
+    if (!attemptPopPush(call)) {
+      await(call, until, attemptPopPush);
     }
   }
 
@@ -128,10 +128,10 @@ final class MoveCommands implements CommandGroup {
       return;
     }
     call.waiters()
-        .await(call, 1, 1, KeyWaiters.holding(Entry.LIST), until, attempt, KeyWait.NULL_ARRAY);
+        .await(call, 1, 1, KeyWaiters.typeMask(Entry.LIST), until, attempt, KeyWait.NULL_ARRAY);
   }
 
-  private boolean waitedMove(Call call) {
+  private boolean attemptMove(Call call) {
     boolean fromFirst = Ends.isLeft(call, 3);
     boolean toFirst = Ends.isLeft(call, 4);
     if (!move(call, fromFirst, toFirst)) {
@@ -146,7 +146,7 @@ final class MoveCommands implements CommandGroup {
     return true;
   }
 
-  private boolean waitedPopPush(Call call) {
+  private boolean attemptPopPush(Call call) {
     if (!move(call, false, true)) {
       return false;
     }

@@ -125,7 +125,7 @@ final class PopCommands implements CommandGroup {
             call,
             1,
             timeout - 1,
-            KeyWaiters.holding(Entry.LIST),
+            KeyWaiters.typeMask(Entry.LIST),
             until,
             attempt,
             KeyWait.NULL_ARRAY);

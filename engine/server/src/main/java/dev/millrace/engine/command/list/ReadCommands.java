@@ -137,7 +137,7 @@ final class ReadCommands implements CommandGroup {
   private void positions(Call call) {
     long rank = 1;
     long count = -1;
-    long most = 0;
+    long maxLen = 0;
     for (int i = 3; i < call.argc(); i += 2) {
       if (i + 1 == call.argc()) {
         throw CommandError.SYNTAX;
@@ -149,7 +149,7 @@ final class ReadCommands implements CommandGroup {
       } else if (call.is(i, Ends.COUNT)) {
         count = notNegative(call, i + 1, NEGATIVE_COUNT);
       } else if (call.is(i, MAXLEN)) {
-        most = notNegative(call, i + 1, NEGATIVE_MAXLEN);
+        maxLen = notNegative(call, i + 1, NEGATIVE_MAXLEN);
       } else {
         throw CommandError.SYNTAX;
       }
@@ -158,16 +158,16 @@ final class ReadCommands implements CommandGroup {
     ReplyWriter reply = call.reply();
     if (count >= 0) {
       reply.begin();
-      reply.endArray(entry == 0 ? 0 : replyWithMatches(call, entry, rank, count, most));
-    } else if (entry == 0 || replyWithMatches(call, entry, rank, 1, most) == 0) {
+      reply.endArray(entry == 0 ? 0 : replyWithMatches(call, entry, rank, count, maxLen));
+    } else if (entry == 0 || replyWithMatches(call, entry, rank, 1, maxLen) == 0) {
       reply.nullBulk();
     }
   }
 
-  private static long notNegative(Call call, int argument, CommandError otherwise) {
-    long value = call.longArgument(argument, otherwise);
+  private static long notNegative(Call call, int argument, CommandError error) {
+    long value = call.longArgument(argument, error);
     if (value < 0) {
-      throw otherwise;
+      throw error;
     }
     return value;
   }
@@ -177,10 +177,10 @@ final class ReadCommands implements CommandGroup {
    *
    * @param rank the first match to report; a negative rank searches from the tail
    * @param count maximum number of matches, or 0 for all
-   * @param most maximum number of elements to compare, or 0 for all
+   * @param maxLen maximum number of elements to compare, or 0 for all
    * @return the number of indexes written
    */
-  private long replyWithMatches(Call call, long entry, long rank, long count, long most) {
+  private long replyWithMatches(Call call, long entry, long rank, long count, long maxLen) {
     boolean forward = rank > 0;
     // RANK may be Long.MIN_VALUE, for which Math.abs() stays negative. It then acts like RANK -1,
     // which matches Redis 7.0. When emulating a later version, use the largest possible rank
@@ -189,16 +189,16 @@ final class ReadCommands implements CommandGroup {
         rank == Long.MIN_VALUE && !call.repliesAsRedis70() ? Long.MAX_VALUE : Math.abs(rank);
     long index = forward ? 0 : lists.length(entry) - 1;
     long matches = 0;
-    long told = 0;
+    long written = 0;
     lists.seek(entry, forward ? 0 : -1, cursor);
-    for (long seen = 0; cursor.isOnElement() && (most == 0 || seen < most); seen++) {
+    for (long seen = 0; cursor.isOnElement() && (maxLen == 0 || seen < maxLen); seen++) {
       cursor.read(element);
       if (element.equalTo(call.address(2), call.length(2))) {
         matches++;
         if (matches >= wanted) {
           call.reply().integer(index);
-          told++;
-          if (told == count) {
+          written++;
+          if (written == count) {
             break;
           }
         }
@@ -206,6 +206,6 @@ final class ReadCommands implements CommandGroup {
       cursor.move(forward);
       index += forward ? 1 : -1;
     }
-    return told;
+    return written;
   }
 }

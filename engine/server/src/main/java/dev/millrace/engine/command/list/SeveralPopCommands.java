@@ -31,7 +31,7 @@ final class SeveralPopCommands implements CommandGroup {
       new CommandError("ERR count should be greater than 0");
 
   private final Ends ends;
-  private final KeyAttempt waited = this::attemptWaited;
+  private final KeyAttempt retry = this::retryBlocked;
 
   SeveralPopCommands(Ends ends) {
     this.ends = ends;
@@ -40,12 +40,12 @@ final class SeveralPopCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        several("lmpop", 1, "Pops elements from the first non-empty list.")
+        declaration("lmpop", 1, "Pops elements from the first non-empty list.")
             .arity(-4)
             .arguments(arguments())
             .handledBy(this::pop));
     table.add(
-        several(
+        declaration(
                 "blmpop",
                 2,
                 "Pops elements from the first non-empty list; blocks until one is available.")
@@ -56,7 +56,7 @@ final class SeveralPopCommands implements CommandGroup {
             .handledBy(this::popOrWait));
   }
 
-  private static Command.Builder several(String name, int countAt, String summary) {
+  private static Command.Builder declaration(String name, int countAt, String summary) {
     return Command.named(name)
         .group("list")
         .since("7.0.0")
@@ -109,14 +109,14 @@ final class SeveralPopCommands implements CommandGroup {
     }
     call.waiters()
         .await(
-            call, 3, where - 3, KeyWaiters.holding(Entry.LIST), until, waited, KeyWait.NULL_ARRAY);
+            call, 3, where - 3, KeyWaiters.typeMask(Entry.LIST), until, retry, KeyWait.NULL_ARRAY);
   }
 
   /**
    * Retries a blocked BLMPOP on one key. The arguments are parsed again, but were already validated
    * when the client blocked.
    */
-  private boolean attemptWaited(Call call, int argument) {
+  private boolean retryBlocked(Call call, int argument) {
     int where = whereArgument(call, 2);
     return attempt(call, argument, Ends.isLeft(call, where), count(call, where));
   }

@@ -71,7 +71,7 @@ public final class OnceCommand implements AutoCloseable {
   private final CommandLookup commands;
   private final Supplier<ScriptRunner> runner;
   private final BooleanSupplier evicts;
-  private final Client own;
+  private final Client internalClient;
   private final RequestBuffer buffer = new RequestBuffer(16 << 10);
   private final Request request = new Request();
   private final SlotTags tags = new SlotTags();
@@ -91,8 +91,8 @@ public final class OnceCommand implements AutoCloseable {
     this.commands = commands;
     this.runner = runner;
     this.evicts = evicts;
-    own = new Client(0, null, new ReplyWriter(replies, new DroppedReplies()), 0);
-    own.authenticate(true);
+    internalClient = new Client(0, null, new ReplyWriter(replies, new DroppedReplies()), 0);
+    internalClient.authenticate(true);
   }
 
   /** MILLRACE SESSION. */
@@ -104,7 +104,7 @@ public final class OnceCommand implements AutoCloseable {
         .since("7.0.0")
         .complexity("O(1)")
         .summary("Starts a session of numbered commands for MILLRACE ONCE.")
-        .handledBy(call -> call.reply().bulk(SessionId.issued(call.nowMillis()).text()));
+        .handledBy(call -> call.reply().bulk(SessionId.generate(call.nowMillis()).text()));
   }
 
   /** MILLRACE ONCE. */
@@ -118,7 +118,7 @@ public final class OnceCommand implements AutoCloseable {
         .summary("Runs a write exactly once, however often it is retried (idempotent retries).")
         .keys(new KeySpec(-1, "", 0, KeySpec.Find.UNKNOWN, 0, 0, 0, List.of("RW"), ""))
         .keysOf(this::keys)
-        .judgedBy(asked -> commandAt(asked, NESTED))
+        .flagsResolvedBy(original -> commandAt(original, NESTED))
         .arguments(
             Argument.of("session", "string"),
             Argument.of("sequence", "integer"),
@@ -127,25 +127,25 @@ public final class OnceCommand implements AutoCloseable {
         .handledBy(this::run);
   }
 
-  private List<KeyFinder.Key> keys(Request asked, int at) {
-    Command nested = commandAt(asked, at + NESTED);
+  private List<KeyFinder.Key> keys(Request original, int at) {
+    Command nested = commandAt(original, at + NESTED);
     // Report no keys if the wrapped command has the NOSCRIPT flag, because such a command is
     // rejected anyway. MILLRACE ONCE has that flag too, so this method does not recurse if one
     // MILLRACE ONCE wraps another.
     return nested == null || nested.has(NOSCRIPT)
         ? List.of()
-        : KeyFinder.find(nested, asked, at + NESTED);
+        : KeyFinder.find(nested, original, at + NESTED);
   }
 
-  private @Nullable Command commandAt(Request asked, int argument) {
-    if (argument >= asked.argc()) {
+  private @Nullable Command commandAt(Request original, int argument) {
+    if (argument >= original.argc()) {
       return null;
     }
-    Command named = (Command) commands.find(asked.address(argument), asked.length(argument));
-    if (named == null || !named.isContainer() || argument + 1 >= asked.argc()) {
+    Command named = (Command) commands.find(original.address(argument), original.length(argument));
+    if (named == null || !named.isContainer() || argument + 1 >= original.argc()) {
       return named;
     }
-    String child = asked.text(argument + 1).toLowerCase(Locale.ROOT);
+    String child = original.text(argument + 1).toLowerCase(Locale.ROOT);
     return named.subcommands().getOrDefault(child, named);
   }
 
@@ -168,14 +168,14 @@ public final class OnceCommand implements AutoCloseable {
     // runOnce() executes nested commands, which reuse this Call object. Save its state now and
     // restore it afterwards. The client's Request needs no copy, because the nested commands do not
     // modify it.
-    Request asked = call.request();
+    Request original = call.request();
     Client client = call.client();
     serverMillis = call.serverMillis();
-    Call.Moment outer = call.moment();
+    Call.SavedState outer = call.saveState();
     try {
-      runOnce(client, asked, command, notes(asked, session), sequence, session);
+      runOnce(client, original, command, recordsKey(original, session), sequence, session);
     } finally {
-      call.resume(outer);
+      call.restoreState(outer);
     }
   }
 
@@ -213,12 +213,12 @@ public final class OnceCommand implements AutoCloseable {
     return command;
   }
 
-  private Request nested(Request asked) {
+  private Request nested(Request original) {
     buffer.clear();
-    for (int i = NESTED; i < asked.argc(); i++) {
-      buffer.argument(asked.address(i), asked.length(i));
+    for (int i = NESTED; i < original.argc(); i++) {
+      buffer.argument(original.address(i), original.length(i));
     }
-    buffer.endMade(commands);
+    buffer.endGenerated(commands);
     buffer.select(0, request);
     return request;
   }
@@ -227,32 +227,32 @@ public final class OnceCommand implements AutoCloseable {
    * Returns the name of the key that stores the session's deduplication records. In a cluster, a
    * hash tag puts that key in the same slot as the wrapped command's keys.
    */
-  private String notes(Request asked, SessionId session) {
+  private String recordsKey(Request original, SessionId session) {
     if (!runner.get().isInCluster()) {
       return "millrace:once:" + session.text();
     }
-    int key = keys(asked, 0).getFirst().argument();
-    int slot = SlotHashing.slot(asked.address(key), asked.length(key));
+    int key = keys(original, 0).getFirst().argument();
+    int slot = SlotHashing.slot(original.address(key), original.length(key));
     return "{" + tags.of(slot) + "}millrace:once:" + session.text();
   }
 
   private void runOnce(
       Client client,
-      Request asked,
+      Request original,
       Command command,
-      String notes,
+      String recordsKey,
       long sequence,
       SessionId session) {
     ReplyWriter reply = client.reply();
-    own.select(client.database());
-    own.user(client.user());
-    byte[] known = runRead("HGET", notes, Long.toString(sequence));
-    if (known != null) {
-      repeat(reply, known);
+    internalClient.select(client.database());
+    internalClient.user(client.user());
+    byte[] stored = runRead("HGET", recordsKey, Long.toString(sequence));
+    if (stored != null) {
+      replay(reply, stored);
       return;
     }
-    byte[] noted = runRead("HGET", notes, LAST);
-    long last = noted == null ? 0 : Long.parseLong(text(noted));
+    byte[] storedLast = runRead("HGET", recordsKey, LAST);
+    long last = storedLast == null ? 0 : Long.parseLong(text(storedLast));
     if (sequence <= last - KEPT) {
       throw new CommandError(
           "ERR sequence number "
@@ -265,33 +265,33 @@ public final class OnceCommand implements AutoCloseable {
     }
     ScriptRunner running = runner.get();
     int effects = running.effects();
-    own.reply().protocol(reply.protocol());
-    running.run(own, nested(asked), command, serverMillis, true);
-    ReplyBuffer answer = Objects.requireNonNull(own.reply().take(), "a command without a reply");
-    byte[] note = answer.chainBytes() > REPLY_BYTES_MAX ? TOO_LONG : answer.chainToArray();
-    for (ReplyBuffer piece = answer; piece != null; piece = piece.next()) {
+    internalClient.reply().protocol(reply.protocol());
+    running.run(internalClient, nested(original), command, serverMillis, true);
+    ReplyBuffer result = Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
+    byte[] recorded = result.chainBytes() > REPLY_BYTES_MAX ? TOO_LONG : result.chainToArray();
+    for (ReplyBuffer piece = result; piece != null; piece = piece.next()) {
       reply.raw(piece.address(), piece.length());
     }
-    boolean failed = note.length > 1 && note[0] == '-';
-    answer.discardChain();
+    boolean failed = recorded.length > 1 && recorded[0] == '-';
+    result.discardChain();
     if (failed && running.effects() == effects) {
       // The command failed without changing anything, so store no deduplication record and allow a
       // retry.
       return;
     }
-    note(notes, sequence, last, withProtocol(note, reply.protocol()), session);
+    storeRecord(recordsKey, sequence, last, withProtocol(recorded, reply.protocol()), session);
   }
 
-  private static byte[] withProtocol(byte[] note, int protocol) {
-    byte[] marked = Arrays.copyOf(note, note.length + 1);
-    marked[note.length] = (byte) ('0' + protocol);
+  private static byte[] withProtocol(byte[] recorded, int protocol) {
+    byte[] marked = Arrays.copyOf(recorded, recorded.length + 1);
+    marked[recorded.length] = (byte) ('0' + protocol);
     return marked;
   }
 
-  private static void repeat(ReplyWriter reply, byte[] known) {
-    int protocol = known[known.length - 1] - '0';
-    byte[] answer = Arrays.copyOf(known, known.length - 1);
-    if (answer.length == TOO_LONG.length) {
+  private static void replay(ReplyWriter reply, byte[] stored) {
+    int protocol = stored[stored.length - 1] - '0';
+    byte[] result = Arrays.copyOf(stored, stored.length - 1);
+    if (result.length == TOO_LONG.length) {
       throw new CommandError(
           "ERR the command was already executed, but its reply was too long to record");
     }
@@ -300,27 +300,27 @@ public final class OnceCommand implements AutoCloseable {
           "ERR the command was already executed, and its reply is available only in RESP"
               + protocol);
     }
-    reply.raw(answer);
+    reply.raw(result);
   }
 
-  private void note(String notes, long sequence, long last, byte[] answer, SessionId session) {
+  private void storeRecord(String recordsKey, long sequence, long last, byte[] result, SessionId session) {
     String number = Long.toString(sequence);
     if (sequence <= last) {
-      runWrite("HSET", notes, number, answer);
+      runWrite("HSET", recordsKey, number, result);
       return;
     }
-    runWrite("HSET", notes, number, answer, LAST, number);
+    runWrite("HSET", recordsKey, number, result, LAST, number);
     for (long old = Math.max(1, last - KEPT + 1); old <= Math.min(last, sequence - KEPT); old++) {
-      runWrite("HDEL", notes, Long.toString(old));
+      runWrite("HDEL", recordsKey, Long.toString(old));
     }
     if (last == 0) {
-      runWrite("PEXPIREAT", notes, Long.toString(session.beganMillis() + RECORDS_MILLIS));
+      runWrite("PEXPIREAT", recordsKey, Long.toString(session.beganMillis() + RECORDS_MILLIS));
     }
   }
 
   /** Runs an internal read command and returns its bulk reply, or null. */
-  private byte @Nullable [] runRead(String... words) {
-    byte[] reply = runInternal(Arrays.stream(words).map(OnceCommand::bytes).toArray(byte[][]::new));
+  private byte @Nullable [] runRead(String... args) {
+    byte[] reply = runInternal(Arrays.stream(args).map(OnceCommand::bytes).toArray(byte[][]::new));
     String header = text(reply).lines().findFirst().orElse("");
     if (!header.startsWith("$")) {
       throw CommandError.ofData(text(reply).substring(1).strip());
@@ -331,25 +331,25 @@ public final class OnceCommand implements AutoCloseable {
   }
 
   private void runWrite(String command, String key, Object... rest) {
-    byte[][] words = new byte[2 + rest.length][];
-    words[0] = bytes(command);
-    words[1] = bytes(key);
+    byte[][] args = new byte[2 + rest.length][];
+    args[0] = bytes(command);
+    args[1] = bytes(key);
     for (int i = 0; i < rest.length; i++) {
-      words[2 + i] = rest[i] instanceof byte[] given ? given : bytes(rest[i].toString());
+      args[2 + i] = rest[i] instanceof byte[] given ? given : bytes(rest[i].toString());
     }
-    byte[] _ = runInternal(words);
+    byte[] _ = runInternal(args);
   }
 
-  private byte[] runInternal(byte[]... words) {
-    own.reply().protocol(2);
+  private byte[] runInternal(byte[]... args) {
+    internalClient.reply().protocol(2);
     buffer.clear();
-    buffer.add(commands, words);
+    buffer.add(commands, args);
     buffer.select(0, request);
     Command command = Objects.requireNonNull((Command) request.command());
-    runner.get().run(own, request, command, serverMillis, true);
-    ReplyBuffer answer = Objects.requireNonNull(own.reply().take(), "a command without a reply");
-    byte[] all = answer.chainToArray();
-    answer.discardChain();
+    runner.get().run(internalClient, request, command, serverMillis, true);
+    ReplyBuffer result = Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
+    byte[] all = result.chainToArray();
+    result.discardChain();
     return all;
   }
 
@@ -363,8 +363,8 @@ public final class OnceCommand implements AutoCloseable {
 
   @Override
   public void close() {
-    own.transaction().close();
-    own.reply().flush(null, false);
+    internalClient.transaction().close();
+    internalClient.reply().flush(null, false);
     buffer.close();
   }
 }

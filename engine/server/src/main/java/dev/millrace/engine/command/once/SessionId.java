@@ -20,7 +20,7 @@ record SessionId(String text, long beganMillis) {
   private static final SecureRandom RANDOM = new SecureRandom();
 
   /** Generates a new session ID. */
-  static SessionId issued(long nowMillis) {
+  static SessionId generate(long nowMillis) {
     byte[] unique = new byte[RANDOM_BYTES];
     RANDOM.nextBytes(unique);
     String time = HexFormat.of().toHexDigits(nowMillis, TIME_DIGITS);

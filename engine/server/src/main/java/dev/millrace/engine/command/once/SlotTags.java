@@ -17,12 +17,12 @@ final class SlotTags {
   /** Returns a hash tag that maps to this slot. */
   String of(int slot) {
     if (tags.length == 0) {
-      tags = found();
+      tags = computeTags();
     }
     return String.valueOf(tags[slot]);
   }
 
-  private static @Nullable String[] found() {
+  private static @Nullable String[] computeTags() {
     @Nullable String[] all = new @Nullable String[SlotHashing.SLOTS];
     int found = 0;
     try (Region text = new Region(Long.BYTES)) {

@@ -47,13 +47,13 @@ public final class FunctionCommands implements CommandGroup {
     table.add(
         ScriptDeclarations.runner("fcall", "7.0.0", "function", false, true, "Calls a function.")
             .preparedBy(lua)
-            .judgedBy(libraries::kind)
+            .flagsResolvedBy(libraries::kind)
             .handledBy(lua.guarded(call -> libraries.call(call, false))));
     table.add(
         ScriptDeclarations.runner(
                 "fcall_ro", "7.0.0", "function", true, true, "Calls a read-only function.")
             .preparedBy(lua)
-            .judgedBy(libraries::kind)
+            .flagsResolvedBy(libraries::kind)
             .handledBy(lua.guarded(call -> libraries.call(call, true))));
     table.add(
         ScriptDeclarations.function()

@@ -64,37 +64,37 @@ public final class Libraries implements AutoCloseable {
     return state;
   }
 
-  private ScriptState.Made newState() throws IOException {
+  private ScriptState.Instance newState() throws IOException {
     LuaState fresh =
-        engine.newState(this::look, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
+        engine.newState(this::shouldAbort, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(environment, fresh, engine.calls());
     // Valkey also exposes the Lua table "redis" as "server". Add that alias regardless of
     // redis-version, because libraries from a Valkey master must always load.
     LuaModule running = redis.forFunctions().alsoNamed(RedisModule.VALKEY_NAME);
     Sandbox box = redis.sandbox(engine.random(), running);
-    box.prepareNarrow(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));
-    return new ScriptState.Made(fresh, box);
+    box.prepareRestricted(redis.forLoading(this::register).alsoNamed(RedisModule.VALKEY_NAME));
+    return new ScriptState.Instance(fresh, box);
   }
 
-  private boolean look() {
-    return loading == null ? engine.look() : environment.nanoTime() - loadingSince > LOAD_NANOS_MAX;
+  private boolean shouldAbort() {
+    return loading == null ? engine.shouldAbort() : environment.nanoTime() - loadingSince > LOAD_NANOS_MAX;
   }
 
   /** {@code redis.register_function}, called by the code of the library that is being loaded. */
   private int register(long lua) {
     Library library = loading;
-    Registration asked = Registration.of(lua, library != null);
+    Registration registration = Registration.of(lua, library != null);
     assert library != null;
-    if (library.functions.containsKey(asked.name())) {
+    if (library.functions.containsKey(registration.name())) {
       throw Registration.refused("Function already exists in the library");
     }
     Integer free = freeReferences.poll();
     int reference = free == null ? nextReference++ : free;
-    LuaApi.pushValue(lua, asked.callback());
+    LuaApi.pushValue(lua, registration.callback());
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, reference);
     library.functions.put(
-        asked.name(),
-        new Library.Function(asked.name(), asked.description(), asked.flags(), reference, library));
+        registration.name(),
+        new Library.Function(registration.name(), registration.description(), registration.flags(), reference, library));
     return 0;
   }
 
@@ -130,21 +130,21 @@ public final class Libraries implements AutoCloseable {
     Sandbox box = state.get().sandbox();
     long main = lua.main();
     if (!lua.load(main, shebang.code(), "@user_function")) {
-      String why = LuaValues.text(main, -1);
+      String message = LuaValues.text(main, -1);
       LuaApi.setTop(main, LuaState.BASE);
-      throw new CommandError("ERR Error compiling function: " + why);
+      throw new CommandError("ERR Error compiling function: " + message);
     }
     Library library = new Library(shebang.name(), source);
     loading = library;
     loadingSince = environment.nanoTime();
-    box.narrow();
+    box.restrictGlobals();
     String error = null;
     try {
       if (!lua.call(0, 0, true)) {
         error = errorText(main);
       }
     } finally {
-      box.widen();
+      box.restoreGlobals();
       loading = null;
       LuaApi.setTop(main, LuaState.BASE);
     }
@@ -168,8 +168,8 @@ public final class Libraries implements AutoCloseable {
 
   private void requireNew(Library library, @Nullable Library old) {
     for (String name : library.functions.keySet()) {
-      Library.Function there = functions.get(folded(name));
-      if (there != null && there.library() != old) {
+      Library.Function existing = functions.get(folded(name));
+      if (existing != null && existing.library() != old) {
         throw CommandError.ofData("ERR Function " + name + " already exists");
       }
     }
@@ -193,7 +193,7 @@ public final class Libraries implements AutoCloseable {
 
   /** Releases a library's functions to Lua's garbage collector. */
   private void release(Library library) {
-    ScriptState.Made made = state.present();
+    ScriptState.Instance made = state.current();
     if (made == null) {
       return;
     }
@@ -259,19 +259,19 @@ public final class Libraries implements AutoCloseable {
   }
 
   /** FCALL and FCALL_RO. */
-  void call(Call call, boolean onlyReads) {
+  void call(Call call, boolean readOnly) {
     Library.Function function = functions.get(folded(call.text(1)));
     if (function == null) {
       throw new CommandError("ERR Function not found");
     }
     int keys = ScriptEngine.keyCount(call, BAD_KEY_COUNT);
-    engine.require(function.flags(), onlyReads);
+    engine.checkAllowed(function.flags(), readOnly);
     LuaState lua = state.get().lua();
     long main = lua.main();
     LuaApi.rawGetAt(main, LuaApi.REGISTRY, function.reference());
     ScriptEngine.pushArguments(main, call, 3, keys);
     ScriptEngine.pushArguments(main, call, 3 + keys, call.argc() - 3 - keys);
-    engine.run(call, lua, function.name(), true, function.flags(), onlyReads, 2);
+    engine.run(call, lua, function.name(), true, function.flags(), readOnly, 2);
   }
 
   /** All libraries. */

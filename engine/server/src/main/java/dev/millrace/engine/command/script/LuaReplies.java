@@ -250,10 +250,10 @@ final class LuaReplies {
    * Pops the top Lua value and writes it as a reply.
    *
    * @param protocol the RESP version that the script selected with {@code redis.setresp}
-   * @param runs the script runner, which adds any errors in the value to the error statistics,
+   * @param runner the script runner, which adds any errors in the value to the error statistics,
    *     unless they were already counted
    */
-  static void write(long lua, ReplyWriter out, int protocol, ScriptRunner runs) {
+  static void write(long lua, ReplyWriter out, int protocol, ScriptRunner runner) {
     if (!LuaApi.checkStack(lua, SLOTS)) {
       out.error(TOO_DEEP);
       LuaApi.setTop(lua, -2);
@@ -264,7 +264,7 @@ final class LuaReplies {
       case LuaApi.TYPE_STRING -> bulk(lua, top, out);
       case LuaApi.TYPE_NUMBER -> out.integer(LuaValues.toLong(LuaApi.toNumber(lua, top)));
       case LuaApi.TYPE_BOOLEAN -> bool(out, LuaApi.toBoolean(lua, top), protocol);
-      case LuaApi.TYPE_TABLE -> table(lua, top, out, protocol, runs);
+      case LuaApi.TYPE_TABLE -> table(lua, top, out, protocol, runner);
       default -> out.nullBulk();
     }
     LuaApi.setTop(lua, top - 1);
@@ -299,19 +299,19 @@ final class LuaReplies {
     }
   }
 
-  private static void table(long lua, int table, ReplyWriter out, int protocol, ScriptRunner runs) {
+  private static void table(long lua, int table, ReplyWriter out, int protocol, ScriptRunner runner) {
     if (isText(ERR.get(lua, table))) {
-      String text = LuaValues.textToZero(lua, -1);
+      String text = LuaValues.textUntilNul(lua, -1);
       COUNTED.get(lua, table);
       if (!LuaApi.toBoolean(lua, -1)) {
-        runs.errorReplied(text);
+        runner.errorReplied(text);
       }
       out.error(text);
       return;
     }
     LuaApi.setTop(lua, table);
     if (isText(OK.get(lua, table))) {
-      out.simple(LuaValues.textToZero(lua, -1));
+      out.simple(LuaValues.textUntilNul(lua, -1));
       return;
     }
     LuaApi.setTop(lua, table);
@@ -321,12 +321,12 @@ final class LuaReplies {
     }
     LuaApi.setTop(lua, table);
     if (MAP.get(lua, table) == LuaApi.TYPE_TABLE) {
-      entries(lua, out, protocol, true, runs);
+      entries(lua, out, protocol, true, runner);
       return;
     }
     LuaApi.setTop(lua, table);
     if (SET.get(lua, table) == LuaApi.TYPE_TABLE) {
-      entries(lua, out, protocol, false, runs);
+      entries(lua, out, protocol, false, runner);
       return;
     }
     LuaApi.setTop(lua, table);
@@ -346,7 +346,7 @@ final class LuaReplies {
       if (LuaApi.type(lua, -1) == LuaApi.TYPE_NIL) {
         break;
       }
-      write(lua, out, protocol, runs);
+      write(lua, out, protocol, runner);
       count++;
     }
     out.endArray(count);
@@ -357,7 +357,7 @@ final class LuaReplies {
   }
 
   private static void entries(
-      long lua, ReplyWriter out, int protocol, boolean withValues, ScriptRunner runs) {
+      long lua, ReplyWriter out, int protocol, boolean withValues, ScriptRunner runner) {
     int table = LuaApi.top(lua);
     int count = 0;
     out.begin();
@@ -365,9 +365,9 @@ final class LuaReplies {
     while (LuaApi.next(lua, table)) {
       // Write a copy of the key; lua_next needs the original to continue.
       LuaApi.pushValue(lua, -2);
-      write(lua, out, protocol, runs);
+      write(lua, out, protocol, runner);
       if (withValues) {
-        write(lua, out, protocol, runs);
+        write(lua, out, protocol, runner);
       } else {
         LuaApi.setTop(lua, -2);
       }

@@ -212,7 +212,7 @@ final class RedisModule {
     for (int i = 2; i <= count && text.length() < LOG_CHARS_MAX; i++) {
       if (LuaValues.isText(lua, i)) {
         text.append(i > 2 ? " " : "");
-        text.append(LuaValues.beginning(lua, i, LOG_CHARS_MAX - text.length()));
+        text.append(LuaValues.prefix(lua, i, LOG_CHARS_MAX - text.length()));
       }
     }
     switch ((int) level) {

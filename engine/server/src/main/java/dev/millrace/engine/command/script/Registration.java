@@ -34,11 +34,11 @@ record Registration(
     if (!loading) {
       throw refused("redis.register_function can only be called on FUNCTION LOAD command");
     }
-    Registration asked = count == 1 ? named(lua) : plain(lua);
-    if (!Shebang.isName(asked.name)) {
+    Registration parsed = count == 1 ? named(lua) : plain(lua);
+    if (!Shebang.isName(parsed.name)) {
       throw LuaError.table(Shebang.NAME_RULE);
     }
-    return asked;
+    return parsed;
   }
 
   private static Registration plain(long lua) {

@@ -78,9 +78,9 @@ final class ScriptCalls implements AutoCloseable {
   }
 
   /** Starts a script with its caller's database and ACL user. */
-  void begin(ScriptRun script, ScriptRunner runsCommands) {
+  void begin(ScriptRun script, ScriptRunner commandRunner) {
     run = script;
-    runner = runsCommands;
+    runner = commandRunner;
     client.select(script.caller.database());
     client.user(script.caller.user());
     client.reply().protocol(2);
@@ -151,17 +151,17 @@ final class ScriptCalls implements AutoCloseable {
   private boolean invoke(LuaState state, long lua) {
     ScriptRun script = current();
     takeArguments(lua);
-    arguments.endMade(commands);
+    arguments.endGenerated(commands);
     arguments.select(0, request);
     Command command = command();
-    require(command, script);
+    checkAllowed(command, script);
     ReplyWriter reply = client.reply();
     assert reply.bytesPending() == 0;
     Objects.requireNonNull(runner)
         .run(client, request, command, script.nowMillis, script.propagates);
     callsMade++;
     if (callsMade % CALLS_PER_INTERRUPT_CHECK == 0) {
-      state.look(lua);
+      state.pollInterrupt(lua);
     }
     ReplyBuffer first = Objects.requireNonNull(reply.take(), "a command without a reply");
     if (!state.hasRoom(first.chainBytes())) {
@@ -231,12 +231,12 @@ final class ScriptCalls implements AutoCloseable {
     return command;
   }
 
-  private void require(Command command, ScriptRun script) {
+  private void checkAllowed(Command command, ScriptRun script) {
     if (!command.accepts(request.argc()) || command.handler() == null) {
       throw refused(command, WRONG_COUNT);
     }
 
-    if (command.has(CommandFlag.NOSCRIPT) && !(unrestricted && answersAtOnce(command))) {
+    if (command.has(CommandFlag.NOSCRIPT) && !(unrestricted && isNonBlockingAdmin(command))) {
       throw refused(command, NOT_ALLOWED);
     }
     String denial = Objects.requireNonNull(runner).denial(script.caller, request, command);
@@ -245,7 +245,7 @@ final class ScriptCalls implements AutoCloseable {
     }
     requireSlot(command, script);
     // Since Redis 7.2 a blocking command replies at once in a script, as in a transaction.
-    if (version.isRedis70() && mayWait(command)) {
+    if (version.isRedis70() && isBlockingXread(command)) {
       throw refused(
           "ERR " + request.text(0) + " command is not allowed with BLOCK option from scripts");
     }
@@ -271,7 +271,7 @@ final class ScriptCalls implements AutoCloseable {
 
   /** Requires all keys to be in one hash slot, unless the script allows cross-slot keys. */
   private void requireSlot(Command command, ScriptRun script) {
-    if (script.mixesSlots) {
+    if (script.allowCrossSlot) {
       return;
     }
     int slot = Objects.requireNonNull(runner).slot(script.caller, request, command);
@@ -285,7 +285,7 @@ final class ScriptCalls implements AutoCloseable {
    * Whether the command belongs to the "server" or "connection" group and cannot block. Called for
    * commands that have the NOSCRIPT flag.
    */
-  private static boolean answersAtOnce(Command command) {
+  private static boolean isNonBlockingAdmin(Command command) {
     return switch (command.group()) {
       case "connection", "server" -> !command.has(CommandFlag.BLOCKING);
       default -> false;
@@ -293,7 +293,7 @@ final class ScriptCalls implements AutoCloseable {
   }
 
   /** Whether the request is XREAD or XREADGROUP with BLOCK. */
-  private boolean mayWait(Command command) {
+  private boolean isBlockingXread(Command command) {
     if (!command.has(CommandFlag.BLOCKING) || !command.name().startsWith("xread")) {
       return false;
     }
@@ -320,18 +320,18 @@ final class ScriptCalls implements AutoCloseable {
   /** Implements {@code redis.acl_check_cmd}. */
   int mayRun(long lua) {
     takeArguments(lua);
-    arguments.endMade(commands);
+    arguments.endGenerated(commands);
     arguments.select(0, request);
     Command command = (Command) request.command();
     if (command == null) {
       throw LuaError.table("ERR Invalid command passed to redis.acl_check_cmd()");
     }
 
-    if (!version.isRedis70() && !command.called(request).accepts(request.argc())) {
+    if (!version.isRedis70() && !command.resolveSubcommand(request).accepts(request.argc())) {
       throw LuaError.table("ERR Wrong number of args for redis.acl_check_cmd()");
     }
     boolean allowed =
-        Objects.requireNonNull(runner).mayRun(current().caller, request, command.called(request));
+        Objects.requireNonNull(runner).mayRun(current().caller, request, command.resolveSubcommand(request));
     LuaApi.pushBoolean(lua, allowed ? 1 : 0);
     return 1;
   }

@@ -33,25 +33,25 @@ public final class ScriptCommands implements CommandGroup {
     table.add(
         ScriptDeclarations.runner("eval", "2.6.0", "script", false, true, "Runs a Lua script.")
             .preparedBy(lua)
-            .judgedBy(scripts::kind)
+            .flagsResolvedBy(scripts::kind)
             .handledBy(lua.guarded(call -> scripts.eval(call, false))));
     table.add(
         ScriptDeclarations.runner(
                 "evalsha", "2.6.0", "sha1", false, false, "Runs a cached Lua script.")
             .preparedBy(lua)
-            .judgedBy(scripts::kindOfSha)
+            .flagsResolvedBy(scripts::kindOfSha)
             .handledBy(lua.guarded(call -> scripts.evalSha(call, false))));
     table.add(
         ScriptDeclarations.runner(
                 "eval_ro", "7.0.0", "script", true, true, "Runs a read-only Lua script.")
             .preparedBy(lua)
-            .judgedBy(scripts::kind)
+            .flagsResolvedBy(scripts::kind)
             .handledBy(lua.guarded(call -> scripts.eval(call, true))));
     table.add(
         ScriptDeclarations.runner(
                 "evalsha_ro", "7.0.0", "sha1", true, false, "Runs a cached read-only Lua script.")
             .preparedBy(lua)
-            .judgedBy(scripts::kindOfSha)
+            .flagsResolvedBy(scripts::kindOfSha)
             .handledBy(lua.guarded(call -> scripts.evalSha(call, true))));
     Command.Builder script =
         ScriptDeclarations.script()

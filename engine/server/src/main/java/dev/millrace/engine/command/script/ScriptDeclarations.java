@@ -36,16 +36,16 @@ final class ScriptDeclarations {
 
   /** Declares a command that runs a script, such as EVAL. */
   static Command.Builder runner(
-      String name, String since, String first, boolean onlyReads, boolean noted, String summary) {
-    CommandFlag kind = onlyReads ? READONLY : MAY_REPLICATE;
+      String name, String since, String first, boolean readOnly, boolean withNotes, String summary) {
+    CommandFlag kind = readOnly ? READONLY : MAY_REPLICATE;
     String notes =
-        !noted
+        !withNotes
             ? ""
-            : onlyReads
+            : readOnly
                 ? "We cannot tell how the keys will be used so we assume the worst, RO and ACCESS"
                 : "We cannot tell how the keys will be used so we assume the worst, RW and UPDATE";
     String[] flags =
-        onlyReads ? new String[] {"RO", "access"} : new String[] {"RW", "access", "update"};
+        readOnly ? new String[] {"RO", "access"} : new String[] {"RW", "access", "update"};
     return scripting(name, since, summary)
         .arity(-3)
         .flags(kind, NOSCRIPT, STALE, SKIP_MONITOR, NO_MANDATORY_KEYS, MOVABLEKEYS)

@@ -54,9 +54,9 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   private final RandomNumbers random = new RandomNumbers();
   private final Supplier<ScriptRunner> runner;
   private final LongSupplier busyMillis;
-  private final Supplier<List<Path>> folders;
+  private final Supplier<List<Path>> directories;
   private OtherClients others = OtherClients.NONE;
-  private volatile boolean ending;
+  private volatile boolean shuttingDown;
   private int untilCollection = SCRIPTS_PER_COLLECTION;
 
   /**
@@ -64,7 +64,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
    *
    * @param runner runs commands; resolved when the first script runs
    * @param busyMillis how long a script may run before other clients get BUSY; 0 for no limit
-   * @param folders directories for a temporary copy of the Lua library, if it cannot be loaded from
+   * @param directories directories for a temporary copy of the Lua library, if it cannot be loaded from
    *     memory
    */
   public ScriptEngine(
@@ -73,12 +73,12 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       ReplyPool replies,
       Supplier<ScriptRunner> runner,
       LongSupplier busyMillis,
-      Supplier<List<Path>> folders) {
+      Supplier<List<Path>> directories) {
     this.environment = environment;
     this.calls = new ScriptCalls(commands.typed(), replies, commands.version());
     this.runner = runner;
     this.busyMillis = busyMillis;
-    this.folders = folders;
+    this.directories = directories;
   }
 
   /**
@@ -98,8 +98,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
    * Signals shutdown: a slow script is killed and its writes are not propagated. May be called from
    * any thread.
    */
-  public void end() {
-    ending = true;
+  public void signalShutdown() {
+    shuttingDown = true;
   }
 
   /** The generator behind {@code math.random}, shared by scripts and functions. */
@@ -122,7 +122,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   }
 
   @Override
-  public boolean look() {
+  public boolean shouldAbort() {
     ScriptRun run = calls.run();
     if (run == null) {
       return false;
@@ -141,14 +141,14 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       if (run.killText == null) {
         others.serve(run.caller, run.busyText());
       }
-      if (ending) {
+      if (shuttingDown) {
         run.killText = KILLED_BY_SHUTDOWN;
       }
     }
     return run.killText != null;
   }
 
-  /** The error message for a script that {@link #look} has interrupted. */
+  /** The error message for a script that {@link #shouldAbort} has interrupted. */
   String killText() {
     return Objects.requireNonNull(Objects.requireNonNull(calls.run()).killText);
   }
@@ -190,14 +190,14 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   }
 
   /** Rejects a script whose flags conflict with the calling command or the server state. */
-  void require(@Nullable Set<ScriptFlag> flags, boolean onlyReads) {
+  void checkAllowed(@Nullable Set<ScriptFlag> flags, boolean readOnly) {
     if (flags != null && flags.contains(ScriptFlag.NO_CLUSTER) && runner.get().isInCluster()) {
       throw new CommandError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
     }
-    Command kind = flags == null ? ScriptKinds.ofSilent() : ScriptKinds.of(flags);
+    Command kind = flags == null ? ScriptKinds.withoutShebang() : ScriptKinds.of(flags);
     String refusal = runner.get().refusal(kind);
     if (refusal == null || flags == null) {
-      requireReads(kind, onlyReads);
+      checkReadOnly(kind, readOnly);
     }
     if (refusal == null) {
       return;
@@ -221,7 +221,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
                   + " 'allow-stale' flag is not set on the script.";
           case "READONLY" -> "READONLY Can not run script with write flag on readonly replica";
           case "OOM" -> {
-            requireReads(kind, onlyReads);
+            checkReadOnly(kind, readOnly);
             yield "OOM allow-oom flag is not set on the script, can not run it when used memory >"
                 + " 'maxmemory'";
           }
@@ -229,8 +229,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
         });
   }
 
-  private static void requireReads(Command kind, boolean onlyReads) {
-    if (onlyReads && kind.isWrite()) {
+  private static void checkReadOnly(Command kind, boolean readOnly) {
+    if (readOnly && kind.isWrite()) {
       throw new CommandError("ERR Can not execute a script with write flag using *_ro command.");
     }
   }
@@ -248,65 +248,65 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       String name,
       boolean function,
       @Nullable Set<ScriptFlag> flags,
-      boolean onlyReads,
+      boolean readOnly,
       int arguments) {
     Client client = call.client();
     Request request = call.request();
     Command command = call.command();
     long nowMillis = call.serverMillis();
-    ScriptRunner runs = runner.get();
+    ScriptRunner scriptRunner = runner.get();
     ScriptRun run =
-        new ScriptRun(environment, client, request, name, function, flags, onlyReads, nowMillis);
-    run.slot = run.mixesSlots ? -1 : runs.slot(client, request, command);
-    boolean wellEnded;
-    calls.begin(run, runs);
+        new ScriptRun(environment, client, request, name, function, flags, readOnly, nowMillis);
+    run.slot = run.allowCrossSlot ? -1 : scriptRunner.slot(client, request, command);
+    boolean succeeded;
+    calls.begin(run, scriptRunner);
     client.runsScript(true);
     try {
       boolean timed = client.connection() != null && busyMillis.getAsLong() > 0;
-      wellEnded = state.call(arguments, 1, timed);
+      succeeded = state.call(arguments, 1, timed);
     } finally {
       client.runsScript(false);
       calls.end();
       call.begin(client, request, command, nowMillis);
     }
-    if (ending && run.killText != null && run.mustFinish()) {
-      runs.abandon();
+    if (shuttingDown && run.killText != null && run.mustFinish()) {
+      scriptRunner.abandon();
     }
     long lua = state.main();
-    if (wellEnded) {
-      LuaReplies.write(lua, client.reply(), run.protocol, runs);
+    if (succeeded) {
+      LuaReplies.write(lua, client.reply(), run.protocol, scriptRunner);
     } else {
-      replyWithError(lua, client.reply(), name, runs);
+      replyWithError(lua, client.reply(), name, scriptRunner);
     }
     LuaApi.setTop(lua, LuaState.BASE);
     collect(state);
   }
 
-  private static void replyWithError(long lua, ReplyWriter reply, String name, ScriptRunner runs) {
+  private static void replyWithError(long lua, ReplyWriter reply, String name, ScriptRunner scriptRunner) {
     int top = LuaApi.top(lua);
     if (LuaApi.type(lua, top) != LuaApi.TYPE_TABLE) {
       String text =
-          LuaValues.isText(lua, top) ? LuaValues.textToZero(lua, top) : "execution failure";
+          LuaValues.isText(lua, top) ? LuaValues.textUntilNul(lua, top) : "execution failure";
       String error = "ERR Error running script " + name + ", " + text;
-      runs.errorReplied(error);
+      scriptRunner.errorReplied(error);
       reply.error(error);
       return;
     }
     LuaValues.field(lua, top, "err");
     StringBuilder text =
         new StringBuilder(
-            LuaValues.isText(lua, -1) ? LuaValues.textToZero(lua, -1) : "ERR unknown error");
+            LuaValues.isText(lua, -1) ? LuaValues.textUntilNul(lua, -1) : "ERR unknown error");
     if (LuaValues.field(lua, top, "source") != LuaApi.TYPE_NIL) {
-      String source = LuaValues.textToZero(lua, -1);
+      String source = LuaValues.textUntilNul(lua, -1);
       if (LuaValues.field(lua, top, "line") != LuaApi.TYPE_NIL) {
         text.append(" script: ").append(name);
         text.append(", on ").append(source);
-        text.append(':').append(LuaValues.textToZero(lua, -1)).append('.');
+        text.append(':').append(LuaValues.textUntilNul(lua, -1)).append('.');
       }
     }
     LuaValues.field(lua, top, "ignore_error_stats_update");
     if (!LuaApi.toBoolean(lua, -1)) {
-      runs.errorReplied(text.toString());
+      scriptRunner.errorReplied(text.toString());
     }
     reply.error(text.toString());
   }
@@ -335,7 +335,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
 
   /** Creates a fresh Lua state. May be slow, and may be called from any thread. */
   LuaState newState(Interrupt interrupt, Supplier<String> stopText) throws IOException {
-    LuaLibrary.load(folders.get());
+    LuaLibrary.load(directories.get());
     return new LuaState(MEMORY_BYTES_MAX, interrupt, stopText);
   }
 

@@ -60,7 +60,7 @@ final class ScriptKinds {
    * flag, so a stale replica can reject the script before it starts. The command also lacks WRITE
    * and DENYOOM, because those checks run later, on each command that the script calls.
    */
-  static Command ofSilent() {
+  static Command withoutShebang() {
     return KINDS[0];
   }
 }

@@ -40,7 +40,7 @@ final class ScriptRun {
    * Whether the script may access keys in several hash slots. Its declared keys must always share
    * one slot.
    */
-  final boolean mixesSlots;
+  final boolean allowCrossSlot;
 
   /** The slot of the keys accessed so far; -1 if there are none. */
   int slot = -1;
@@ -61,16 +61,16 @@ final class ScriptRun {
       String name,
       boolean isFunction,
       @Nullable Set<ScriptFlag> flags,
-      boolean onlyReads,
+      boolean readOnlyCommand,
       long nowMillis) {
     this.environment = environment;
     this.caller = caller;
     this.request = request;
     this.name = name;
     this.isFunction = isFunction;
-    this.readOnly = onlyReads || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
+    this.readOnly = readOnlyCommand || (flags != null && flags.contains(ScriptFlag.NO_WRITES));
     this.allowOom = flags != null && flags.contains(ScriptFlag.ALLOW_OOM);
-    this.mixesSlots = flags == null || flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
+    this.allowCrossSlot = flags == null || flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
     this.nowMillis = nowMillis;
     this.startNanos = environment.nanoTime();
   }

@@ -29,59 +29,59 @@ import org.slf4j.LoggerFactory;
  */
 final class ScriptState implements Preparation, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptState.class);
-  private static final long BETWEEN_ATTEMPTS_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** A Lua state and its sandbox. */
-  record Made(LuaState lua, Sandbox sandbox) {}
+  record Instance(LuaState lua, Sandbox sandbox) {}
 
   /** Creates a Lua state; may run on any thread. */
   @FunctionalInterface
-  interface Maker {
-    Made make() throws IOException;
+  interface Factory {
+    Instance make() throws IOException;
   }
 
-  private record Attempt(long sinceNanos, CompletableFuture<Made> result) {
-    boolean isOutdated(long nowNanos) {
-      return result.isCompletedExceptionally() && nowNanos - sinceNanos > BETWEEN_ATTEMPTS_NANOS;
+  private record Attempt(long sinceNanos, CompletableFuture<Instance> result) {
+    boolean isRetryDue(long nowNanos) {
+      return result.isCompletedExceptionally() && nowNanos - sinceNanos > RETRY_DELAY_NANOS;
     }
   }
 
   private final Environment environment;
-  private final Maker maker;
+  private final Factory factory;
   private @Nullable Attempt attempt;
-  private @Nullable Made present;
+  private @Nullable Instance current;
 
-  ScriptState(Environment environment, Maker maker) {
+  ScriptState(Environment environment, Factory factory) {
     this.environment = environment;
-    this.maker = maker;
+    this.factory = factory;
   }
 
   /** The current state, or null if none has been created. */
-  @Nullable Made present() {
-    return present;
+  @Nullable Instance current() {
+    return current;
   }
 
   /** Memory used by the Lua state. */
   long usedBytes() {
-    return present == null ? 0 : present.lua.usedBytes();
+    return current == null ? 0 : current.lua.usedBytes();
   }
 
   @Override
-  public boolean isOver() {
-    return present != null
+  public boolean isDone() {
+    return current != null
         || (attempt != null
             && attempt.result.isDone()
-            && !attempt.isOutdated(environment.nanoTime()));
+            && !attempt.isRetryDue(environment.nanoTime()));
   }
 
   @Override
-  public void whenOver(Runnable next) {
-    var _ = begun().whenComplete((_, _) -> next.run());
+  public void whenDone(Runnable next) {
+    var _ = ensureStarted().whenComplete((_, _) -> next.run());
   }
 
-  private CompletableFuture<Made> begun() {
+  private CompletableFuture<Instance> ensureStarted() {
     Attempt last = attempt;
-    if (last != null && !last.isOutdated(environment.nanoTime())) {
+    if (last != null && !last.isRetryDue(environment.nanoTime())) {
       return last.result;
     }
     Attempt next = new Attempt(environment.nanoTime(), new CompletableFuture<>());
@@ -90,11 +90,11 @@ final class ScriptState implements Preparation, AutoCloseable {
     return next.result;
   }
 
-  private void make(CompletableFuture<Made> result) {
+  private void make(CompletableFuture<Instance> result) {
     try {
-      Made made = maker.make();
-      Mappings.allocated(made.lua::close);
-      result.complete(made);
+      Instance instance = factory.make();
+      Mappings.allocated(instance.lua::close);
+      result.complete(instance);
     } catch (IOException e) {
       LOG.warn("Scripts cannot run: {}", e.getMessage());
       result.completeExceptionally(e);
@@ -112,21 +112,21 @@ final class ScriptState implements Preparation, AutoCloseable {
    *
    * @throws CommandError if the state cannot be created
    */
-  Made get() {
-    Made made = present;
-    if (made == null) {
+  Instance get() {
+    Instance instance = current;
+    if (instance == null) {
       try {
-        made = begun().join();
+        instance = ensureStarted().join();
       } catch (CompletionException e) {
         Throwable why = e.getCause();
         throw new CommandError(
             "ERR Scripts cannot run here: "
                 + (why instanceof IOException ? why.getMessage() : why));
       }
-      present = made;
+      current = instance;
       attempt = null;
     }
-    return made;
+    return instance;
   }
 
   /**
@@ -153,15 +153,15 @@ final class ScriptState implements Preparation, AutoCloseable {
   }
 
   private void clear() {
-    if (present != null) {
-      LuaApi.setTop(present.lua.main(), LuaState.BASE);
+    if (current != null) {
+      LuaApi.setTop(current.lua.main(), LuaState.BASE);
     }
   }
 
   /** Discards the state and its contents. The next use creates a new state. */
   void discard() {
-    Made old = present;
-    present = null;
+    Instance old = current;
+    current = null;
     if (old != null) {
       // Close on a separate thread, because the state may be large.
       environment.newThread("lua-close", old.lua::close).start();
@@ -170,12 +170,12 @@ final class ScriptState implements Preparation, AutoCloseable {
 
   @Override
   public void close() {
-    if (present != null) {
-      present.lua.close();
-      present = null;
+    if (current != null) {
+      current.lua.close();
+      current = null;
     }
     if (attempt != null) {
-      var _ = attempt.result.thenAccept(made -> made.lua.close());
+      var _ = attempt.result.thenAccept(instance -> instance.lua.close());
     }
   }
 }

@@ -72,17 +72,17 @@ public final class Scripts implements AutoCloseable {
 
   /** Starts creating the Lua state ahead of the first script. */
   public void prepare() {
-    if (!state.isOver()) {
-      state.whenOver(() -> {});
+    if (!state.isDone()) {
+      state.whenDone(() -> {});
     }
   }
 
-  private ScriptState.Made newState() throws IOException {
+  private ScriptState.Instance newState() throws IOException {
     LuaState fresh = engine.newState(engine, engine::killText);
     RedisModule redis = new RedisModule(engine.environment(), fresh, engine.calls());
     Sandbox box = redis.sandbox(engine.random(), redis.forScripts());
     box.setGlobal("__redis__err__handler", fresh::describeError);
-    return new ScriptState.Made(fresh, box);
+    return new ScriptState.Instance(fresh, box);
   }
 
   /** Implements SCRIPT SHOW. */
@@ -95,14 +95,14 @@ public final class Scripts implements AutoCloseable {
   }
 
   /** Implements EVAL and EVAL_RO. */
-  void eval(Call call, boolean onlyReads) {
+  void eval(Call call, boolean readOnly) {
     requireNoDebugger(call);
     int keys = ScriptEngine.keyCount(call, CommandError.NOT_AN_INTEGER);
-    run(call, script(call, 1), keys, onlyReads);
+    run(call, script(call, 1), keys, readOnly);
   }
 
   /** Implements EVALSHA and EVALSHA_RO. */
-  void evalSha(Call call, boolean onlyReads) {
+  void evalSha(Call call, boolean readOnly) {
     requireNoDebugger(call);
     if (call.length(1) != SHA_DIGITS) {
       throw noScript();
@@ -112,7 +112,7 @@ public final class Scripts implements AutoCloseable {
     if (script == null) {
       throw noScript();
     }
-    run(call, script, keys, onlyReads);
+    run(call, script, keys, readOnly);
   }
 
   private static void requireNoDebugger(Call call) {
@@ -125,8 +125,8 @@ public final class Scripts implements AutoCloseable {
     return CommandError.ofData("NOSCRIPT No matching script. Please use EVAL.");
   }
 
-  private void run(Call call, Script script, int keys, boolean onlyReads) {
-    engine.require(script.flags, onlyReads);
+  private void run(Call call, Script script, int keys, boolean readOnly) {
+    engine.checkAllowed(script.flags, readOnly);
     LuaState lua = state.get().lua();
     Sandbox box = state.get().sandbox();
     long main = lua.main();
@@ -135,7 +135,7 @@ public final class Scripts implements AutoCloseable {
     ScriptEngine.pushArguments(main, call, 3 + keys, call.argc() - 3 - keys);
     box.setGlobal(ARGV);
     LuaApi.rawGetAt(main, LuaApi.REGISTRY, script.function);
-    engine.run(call, lua, script.sha, false, script.flags, onlyReads, 0);
+    engine.run(call, lua, script.sha, false, script.flags, readOnly, 0);
   }
 
   /**
@@ -154,7 +154,7 @@ public final class Scripts implements AutoCloseable {
     }
     try {
       return kind(Shebang.ofScript(request.bytes(1)).flags());
-    } catch (CommandError | MemoryRefusedError wrong) {
+    } catch (CommandError | MemoryRefusedError e) {
       // The error is reported when the script runs.
       return null;
     }

@@ -60,10 +60,10 @@ final class Shebang {
     return -1;
   }
 
-  private static List<String> words(byte[] source, int end, String otherwise) {
+  private static List<String> words(byte[] source, int end, String errorMessage) {
     List<String> words = Words.split(new String(source, 0, end, StandardCharsets.ISO_8859_1));
     if (words == null || words.isEmpty()) {
-      throw new CommandError(otherwise);
+      throw new CommandError(errorMessage);
     }
     return words;
   }

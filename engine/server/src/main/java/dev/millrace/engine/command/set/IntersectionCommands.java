@@ -75,7 +75,7 @@ final class IntersectionCommands implements CommandGroup {
             .keys(1, 1, 1, table.version().isRedis70() ? "RW" : "OW", "update")
             .keys(2, -1, 1, "RO", "access")
             .complexity(complexity)
-            .arguments(Argument.key("destination"), SetCommands.second("key").multiple())
+            .arguments(Argument.key("destination"), SetCommands.secondKey("key").multiple())
             .handledBy(this::store));
     table.add(
         SetCommands.onSet("sintercard", "Counts the members of the intersection of sets.")

@@ -58,7 +58,7 @@ final class MemberCommands implements CommandGroup {
             .keys(1, 1, 1, "RW", "access", "delete")
             .keys(2, 2, 1, "RW", "insert")
             .complexity("O(1)")
-            .arguments(Argument.key("source"), SetCommands.second("destination"), member)
+            .arguments(Argument.key("source"), SetCommands.secondKey("destination"), member)
             .handledBy(this::move));
     table.add(
         SetCommands.onSet("sismember", "Checks whether a set has a member.")

@@ -38,7 +38,7 @@ final class PopCommands implements CommandGroup {
 
   private final SetType sets;
   private final Element drawn = new Element();
-  private final MemberVisitor show = this::show;
+  private final MemberVisitor replyMember = this::replyMember;
   private @Nullable ReplyWriter reply;
 
   PopCommands(SetType sets) {
@@ -107,7 +107,7 @@ final class PopCommands implements CommandGroup {
     if (count >= size) {
       call.reply().set(size);
       reply = call.reply();
-      sets.forEach(entry, show);
+      sets.forEach(entry, replyMember);
       reply = null;
       database.delete(entry, hash);
       call.effect(2).argument(DEL).argument(call.address(1), call.length(1));
@@ -177,21 +177,21 @@ final class PopCommands implements CommandGroup {
       call.reply().array(0);
       return;
     }
-    long shown = count < 0 ? -count : Math.min(count, sets.size(entry));
-    call.reply().array(shown);
+    long replyCount = count < 0 ? -count : Math.min(count, sets.size(entry));
+    call.reply().array(replyCount);
     if (count < 0) {
-      for (long i = 0; i < shown && !call.reply().isOverflowed(); i++) {
+      for (long i = 0; i < replyCount && !call.reply().isOverflowed(); i++) {
         sets.random(entry, drawn);
         Elements.reply(call.reply(), drawn);
       }
       return;
     }
     reply = call.reply();
-    sets.sample(entry, shown, show);
+    sets.sample(entry, replyCount, replyMember);
     reply = null;
   }
 
-  private void show(Element member) {
+  private void replyMember(Element member) {
     Elements.reply(Objects.requireNonNull(reply), member);
   }
 }

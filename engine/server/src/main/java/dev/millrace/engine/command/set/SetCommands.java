@@ -40,7 +40,7 @@ public final class SetCommands implements CommandGroup {
    * Describes a key argument for COMMAND DOCS. The argument refers to the command's second key
    * spec.
    */
-  static Argument second(String name) {
+  static Argument secondKey(String name) {
     return new Argument(name, "key", "", 1, "", List.of(), List.of());
   }
 

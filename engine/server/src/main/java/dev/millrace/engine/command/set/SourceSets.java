@@ -16,7 +16,7 @@ import java.util.Arrays;
  * <p>Owned by: executor thread.
  */
 final class SourceSets {
-  private static final int KEPT = 64;
+  private static final int RETAINED_CAPACITY = 64;
 
   private final SetType sets;
   private long[] entries = new long[8];
@@ -35,8 +35,8 @@ final class SourceSets {
   void find(Call call, int from, int to) {
     count = 0;
     missing = 0;
-    if (entries.length > KEPT) {
-      entries = new long[KEPT];
+    if (entries.length > RETAINED_CAPACITY) {
+      entries = new long[RETAINED_CAPACITY];
     }
     for (int i = from; i < to; i++) {
       add(SetCommands.find(call, i));
@@ -66,7 +66,7 @@ final class SourceSets {
     return missing > 0;
   }
 
-  boolean hasFirstAgain() {
+  boolean isFirstRepeated() {
     for (int i = 1; i < count; i++) {
       if (entries[i] != 0 && entries[i] == entries[0]) {
         return true;

@@ -80,7 +80,7 @@ final class UnionCommands implements CommandGroup {
         .keys(1, 1, 1, "OW", "update")
         .keys(2, -1, 1, "RO", "access")
         .complexity("O(N) in the number of members of all sets.")
-        .arguments(Argument.key("destination"), SetCommands.second("key").multiple());
+        .arguments(Argument.key("destination"), SetCommands.secondKey("key").multiple());
   }
 
   private void reply(Call call, boolean difference) {
@@ -110,7 +110,7 @@ final class UnionCommands implements CommandGroup {
         subtract(result);
       } else {
         for (int i = 0; i < sources.count(); i++) {
-          result.expect(sources.get(i) == 0 ? 0 : sets.size(sources.get(i)));
+          result.presize(sources.get(i) == 0 ? 0 : sets.size(sources.get(i)));
           forEach(sources.get(i), collect);
         }
       }
@@ -121,7 +121,7 @@ final class UnionCommands implements CommandGroup {
 
   private void subtract(MemberSet result) {
     long first = sources.get(0);
-    if (first == 0 || sources.hasFirstAgain()) {
+    if (first == 0 || sources.isFirstRepeated()) {
       return;
     }
     long lookUps = 0;

@@ -29,11 +29,11 @@ final class WholeSetCommands implements CommandGroup {
 
   // Preallocated to avoid an allocation per command.
   private final MemberVisitor replyMember = this::replyMember;
-  private final MemberVisitor replyWanted = this::replyWanted;
+  private final MemberVisitor replyIfMatches = this::replyIfMatches;
 
   WholeSetCommands(SetType sets) {
     this.sets = sets;
-    this.scan = new ElementScan(1, (entry, cursor) -> sets.scan(entry, cursor, replyWanted));
+    this.scan = new ElementScan(1, (entry, cursor) -> sets.scan(entry, cursor, replyIfMatches));
   }
 
   @Override
@@ -96,8 +96,8 @@ final class WholeSetCommands implements CommandGroup {
     reply = null;
   }
 
-  private void replyWanted(Element member) {
-    if (scan.shows(member)) {
+  private void replyIfMatches(Element member) {
+    if (scan.accept(member)) {
       replyMember(member);
     }
   }

@@ -54,7 +54,7 @@ public final class SortCommands implements CommandGroup {
   private static final CommandError GET_DENIED =
       new CommandError("ERR GET option of SORT denied due to insufficient ACL permissions.");
 
-  private static final int GETS_MAX_AT_FIRST = 8;
+  private static final int INITIAL_GETS_CAPACITY = 8;
 
   private final ValueTypes types;
   private final ListType lists;
@@ -74,7 +74,7 @@ public final class SortCommands implements CommandGroup {
   private int storeArgument;
   private long limitStart;
   private long limitCount;
-  private int[] getArguments = new int[GETS_MAX_AT_FIRST];
+  private int[] getArguments = new int[INITIAL_GETS_CAPACITY];
   private int gets;
 
   /**
@@ -191,7 +191,7 @@ public final class SortCommands implements CommandGroup {
     long count = Math.min(limitCount < 0 ? elements : limitCount, elements - from);
     if (sorts) {
       collect(entry, type);
-      if (!weigh(call)) {
+      if (!computeWeights(call)) {
         throw NOT_A_NUMBER;
       }
       sorter.sort(alpha, byArgument > 0, descending, storeArgument > 0);
@@ -298,10 +298,10 @@ public final class SortCommands implements CommandGroup {
   /** Collects a range of sorted set members, in forward or reverse order. */
   private void collectSortedSet(long entry, long from, long count, boolean backwards) {
     long first = backwards ? types.sortedSets().size(entry) - 1 - from : from;
-    boolean there = count > 0 && types.sortedSets().at(entry, first, members);
-    for (long i = 0; there && i < count; i++) {
+    boolean found = count > 0 && types.sortedSets().at(entry, first, members);
+    for (long i = 0; found && i < count; i++) {
       sorter.add(members.member());
-      there = members.step(backwards);
+      found = members.step(backwards);
     }
   }
 
@@ -309,22 +309,22 @@ public final class SortCommands implements CommandGroup {
    * Computes each element's sort key. Returns false if the sort is numeric and a sort key cannot be
    * parsed as a number.
    */
-  private boolean weigh(Call call) {
-    boolean sound = true;
+  private boolean computeWeights(Call call) {
+    boolean valid = true;
     for (int i = 0; i < sorter.size(); i++) {
       if (byArgument > 0) {
         if (patterns.find(call, byArgument, sorter.position(i), sorter.length(i), element)) {
           if (alpha) {
-            sorter.weighByText(i, element);
+            sorter.setTextWeight(i, element);
           } else {
-            sound &= sorter.weighByNumber(i, element);
+            valid &= sorter.setNumericWeight(i, element);
           }
         }
       } else if (!alpha) {
-        sound &= sorter.weighByItself(i);
+        valid &= sorter.setWeightFromElement(i);
       }
     }
-    return sound;
+    return valid;
   }
 
   private void reply(Call call, int from, int count) {

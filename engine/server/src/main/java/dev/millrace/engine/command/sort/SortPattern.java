@@ -113,7 +113,7 @@ final class SortPattern {
     if (Entry.hasExpiringFields(entry)) {
       long hash = call.keyspace().hashOf(entry);
       call.expiredFields().begin(call);
-      left = hashes.deleteIfPast(call.database(), entry, hash, field, length);
+      left = hashes.deleteIfExpired(call.database(), entry, hash, field, length);
       call.expiredFields().end(call, call.database(), keyAddress, keyLength, left == 0);
     }
     return left != 0 && hashes.get(left, field, length, value);
@@ -123,13 +123,13 @@ final class SortPattern {
     long key = texts.add(pattern, asterisk);
     // Refer to the element by its position in the TextStore. Its address could become invalid,
     // because the store may move when it grows.
-    texts.repeat(position, length);
+    texts.addCopy(position, length);
     texts.add(pattern + asterisk + 1, end - asterisk - 1);
     keyLength = end - 1 + length;
     keyAddress = texts.address(key);
     long hash = call.keyspace().hash(keyAddress, keyLength);
     long entry = call.database().find(keyAddress, keyLength, hash);
-    texts.cut(key);
+    texts.truncate(key);
     return entry;
   }
 }

@@ -40,7 +40,7 @@ final class Sorter {
   private boolean alpha;
   private boolean byWeight;
   private boolean descending;
-  private boolean wholeTexts;
+  private boolean comparePastNul;
 
   Sorter(SlabAllocator memory, TextStore texts) {
     this.memory = memory;
@@ -65,13 +65,13 @@ final class Sorter {
   }
 
   /** Returns the {@link TextStore} position of an element, given its index in the sorted order. */
-  long position(int place) {
-    return Memory.getLong(at(Memory.getInt(order + 4L * place)));
+  long position(int rank) {
+    return Memory.getLong(at(Memory.getInt(order + 4L * rank)));
   }
 
   /** Returns the length of an element, given its index in the sorted order. */
-  int length(int place) {
-    return Memory.getInt(at(Memory.getInt(order + 4L * place)) + LENGTH);
+  int length(int rank) {
+    return Memory.getInt(at(Memory.getInt(order + 4L * rank)) + LENGTH);
   }
 
   private long at(int element) {
@@ -79,7 +79,7 @@ final class Sorter {
   }
 
   /** Sets a string sort key for the element with insertion index {@code i}. */
-  void weighByText(int i, Element weight) {
+  void setTextWeight(int i, Element weight) {
     Memory.putLong(at(i) + WEIGHT, texts.add(weight));
     Memory.putInt(at(i) + WEIGHT_LENGTH, weight.length());
   }
@@ -89,20 +89,20 @@ final class Sorter {
    *
    * @return false if the key is not a number
    */
-  boolean weighByNumber(int i, Element weight) {
+  boolean setNumericWeight(int i, Element weight) {
     if (weight.isInteger()) {
       putScore(i, (double) weight.integer());
       return true;
     }
-    return weighByNumber(i, weight.address(), weight.length());
+    return setNumericWeight(i, weight.address(), weight.length());
   }
 
   /** Parses element {@code i} itself as its numeric sort key. */
-  boolean weighByItself(int i) {
-    return weighByNumber(i, texts.address(Memory.getLong(at(i))), Memory.getInt(at(i) + LENGTH));
+  boolean setWeightFromElement(int i) {
+    return setNumericWeight(i, texts.address(Memory.getLong(at(i))), Memory.getInt(at(i) + LENGTH));
   }
 
-  private boolean weighByNumber(int i, long address, int bytes) {
+  private boolean setNumericWeight(int i, long address, int bytes) {
     // Parse the text as C's strtod would: an empty string is 0, and a NUL byte ends the text. The
     // number must extend to that end.
     int end = 0;
@@ -123,13 +123,13 @@ final class Sorter {
    *
    * @param alphabetically compare as strings instead of numbers
    * @param byOtherWeight compare the string sort keys instead of the elements
-   * @param beyondZero whether bytes after a NUL are compared too
+   * @param pastNul whether bytes after a NUL are compared too
    */
-  void sort(boolean alphabetically, boolean byOtherWeight, boolean downwards, boolean beyondZero) {
+  void sort(boolean alphabetically, boolean byOtherWeight, boolean reverse, boolean pastNul) {
     alpha = alphabetically;
     byWeight = byOtherWeight;
-    descending = downwards;
-    wholeTexts = beyondZero;
+    descending = reverse;
+    comparePastNul = pastNul;
     for (int width = 1; width < size && width > 0; width *= 2) {
       for (long from = 0; from < size; from += 2L * width) {
         int middle = (int) Math.min(from + width, size);
@@ -144,16 +144,16 @@ final class Sorter {
   private void merge(int from, int middle, int to) {
     int left = from;
     int right = middle;
-    for (int place = from; place < to; place++) {
+    for (int rank = from; rank < to; rank++) {
       boolean takeLeft = right == to || (left < middle && compare(left, right) <= 0);
       int taken = takeLeft ? left++ : right++;
-      Memory.putInt(spare + 4L * place, Memory.getInt(order + 4L * taken));
+      Memory.putInt(spare + 4L * rank, Memory.getInt(order + 4L * taken));
     }
   }
 
-  private int compare(int leftPlace, int rightPlace) {
-    long a = at(Memory.getInt(order + 4L * leftPlace));
-    long b = at(Memory.getInt(order + 4L * rightPlace));
+  private int compare(int leftRank, int rightRank) {
+    long a = at(Memory.getInt(order + 4L * leftRank));
+    long b = at(Memory.getInt(order + 4L * rightRank));
     int result = alpha ? compareTexts(a, b) : compareScores(a, b);
     return descending ? -result : result;
   }
@@ -169,7 +169,7 @@ final class Sorter {
 
   private int compareTexts(long a, long b) {
     if (!byWeight) {
-      return compareElements(a, b, wholeTexts);
+      return compareElements(a, b, comparePastNul);
     }
     int length = Memory.getInt(a + WEIGHT_LENGTH);
     int otherLength = Memory.getInt(b + WEIGHT_LENGTH);
@@ -177,7 +177,7 @@ final class Sorter {
       return Boolean.compare(length != NO_WEIGHT, otherLength != NO_WEIGHT);
     }
     return compare(
-        Memory.getLong(a + WEIGHT), length, Memory.getLong(b + WEIGHT), otherLength, wholeTexts);
+        Memory.getLong(a + WEIGHT), length, Memory.getLong(b + WEIGHT), otherLength, comparePastNul);
   }
 
   private int compareElements(long a, long b, boolean whole) {
@@ -195,10 +195,10 @@ final class Sorter {
     return whole
         ? Memory.compare(aAddress, aLength, bAddress, bLength)
         : Memory.compare(
-            aAddress, upToZero(aAddress, aLength), bAddress, upToZero(bAddress, bLength));
+            aAddress, lengthToNul(aAddress, aLength), bAddress, lengthToNul(bAddress, bLength));
   }
 
-  private static int upToZero(long address, int bytes) {
+  private static int lengthToNul(long address, int bytes) {
     int end = 0;
     while (end < bytes && Memory.getByte(address + end) != 0) {
       end++;

@@ -15,7 +15,7 @@ final class TextStore {
 
   private final SlabAllocator memory;
   private long base;
-  private long room;
+  private long capacity;
   private long used;
 
   TextStore(SlabAllocator memory) {
@@ -40,7 +40,7 @@ final class TextStore {
   }
 
   /** Appends a copy of a string that is already in this buffer. */
-  void repeat(long position, int bytes) {
+  void addCopy(long position, int bytes) {
     reserve(bytes);
     Memory.copy(base + position, base + used, bytes);
     used += bytes;
@@ -51,18 +51,18 @@ final class TextStore {
     return base + position;
   }
 
-  void cut(long position) {
+  void truncate(long position) {
     used = position;
   }
 
   private void reserve(int more) {
     long needed = used + more;
     if (base == 0) {
-      room = Math.max(BYTES_MIN, needed);
-      base = memory.allocate(room);
-    } else if (needed > room) {
-      room = Math.max(needed, room * 2);
-      base = memory.reallocate(base, room);
+      capacity = Math.max(BYTES_MIN, needed);
+      base = memory.allocate(capacity);
+    } else if (needed > capacity) {
+      capacity = Math.max(needed, capacity * 2);
+      base = memory.reallocate(base, capacity);
     }
   }
 

@@ -37,7 +37,7 @@ final class CombinationCommands implements CommandGroup {
   private static final byte[] WITHSCORES = ascii("withscores");
   private static final byte[] LIMIT = ascii("limit");
 
-  private enum How {
+  private enum Operation {
     UNION("zunionstore"),
     INTER("zinterstore"),
     DIFF("zdiffstore");
@@ -45,7 +45,7 @@ final class CombinationCommands implements CommandGroup {
     /** The keyspace event published when the result is stored. */
     final String event;
 
-    How(String event) {
+    Operation(String event) {
       this.event = event;
     }
   }
@@ -86,24 +86,24 @@ final class CombinationCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        CombinationDeclarations.zunion(table.version()).handledBy(call -> reply(call, How.UNION)));
+        CombinationDeclarations.zunion(table.version()).handledBy(call -> reply(call, Operation.UNION)));
     table.add(
-        CombinationDeclarations.zinter(table.version()).handledBy(call -> reply(call, How.INTER)));
-    table.add(CombinationDeclarations.zdiff().handledBy(call -> reply(call, How.DIFF)));
+        CombinationDeclarations.zinter(table.version()).handledBy(call -> reply(call, Operation.INTER)));
+    table.add(CombinationDeclarations.zdiff().handledBy(call -> reply(call, Operation.DIFF)));
     table.add(
         CombinationDeclarations.zunionstore(table.version())
-            .handledBy(call -> store(call, How.UNION)));
+            .handledBy(call -> store(call, Operation.UNION)));
     table.add(
         CombinationDeclarations.zinterstore(table.version())
-            .handledBy(call -> store(call, How.INTER)));
-    table.add(CombinationDeclarations.zdiffstore().handledBy(call -> store(call, How.DIFF)));
+            .handledBy(call -> store(call, Operation.INTER)));
+    table.add(CombinationDeclarations.zdiffstore().handledBy(call -> store(call, Operation.DIFF)));
     table.add(CombinationDeclarations.zintercard().handledBy(this::countCommon));
   }
 
-  private void reply(Call call, How how) {
+  private void reply(Call call, Operation operation) {
     readSources(call, 1);
-    readOptions(call, 2 + sources.length, how != How.DIFF, true, false);
-    combine(how);
+    readOptions(call, 2 + sources.length, operation != Operation.DIFF, true, false);
+    combine(operation);
     ReplyWriter reply = call.reply();
     boolean pairs = withScores && reply.protocol() == 3;
     reply.array(withScores && !pairs ? result.size() * 2 : result.size());
@@ -120,14 +120,14 @@ final class CombinationCommands implements CommandGroup {
     result.discard();
   }
 
-  private void store(Call call, How how) {
+  private void store(Call call, Operation operation) {
     readSources(call, 2);
-    readOptions(call, 3 + sources.length, how != How.DIFF, false, false);
-    combine(how);
+    readOptions(call, 3 + sources.length, operation != Operation.DIFF, false, false);
+    combine(operation);
     if (laterOption) {
       keys.propagateResult(call, 1, result, cursor);
     }
-    keys.store(call, 1, result, how.event);
+    keys.store(call, 1, result, operation.event);
   }
 
   private void countCommon(Call call) {
@@ -149,18 +149,18 @@ final class CombinationCommands implements CommandGroup {
   }
 
   /** Parses numkeys at the given index and looks up the keys that follow. */
-  private void readSources(Call call, int number) {
-    long count = call.longArgument(number);
+  private void readSources(Call call, int numkeysIndex) {
+    long count = call.longArgument(numkeysIndex);
     if (count < 1) {
       throw new CommandError(
           "ERR at least 1 input key is needed for '" + call.command().fullName() + "' command");
     }
-    if (count > call.argc() - (number + 1)) {
+    if (count > call.argc() - (numkeysIndex + 1)) {
       throw CommandError.SYNTAX;
     }
     Source[] found = new Source[(int) count];
     for (int i = 0; i < count; i++) {
-      int argument = number + 1 + i;
+      int argument = numkeysIndex + 1 + i;
       long entry =
           call.database()
               .find(call.address(argument), call.length(argument), call.keyHash(argument));
@@ -183,7 +183,7 @@ final class CombinationCommands implements CommandGroup {
       int remaining = call.argc() - i;
       if (aggregates && remaining > sources.length && call.is(i, WEIGHTS)) {
         for (Source source : sources) {
-          source.weight = keys.real(call, ++i, NOT_WEIGHT);
+          source.weight = keys.parseDouble(call, ++i, NOT_WEIGHT);
         }
         i++;
       } else if (aggregates && remaining >= 2 && call.is(i, AGGREGATE)) {
@@ -222,15 +222,15 @@ final class CombinationCommands implements CommandGroup {
   }
 
   /** Computes and sorts the result, then releases the sources. */
-  private void combine(How how) {
-    result.begin(how == How.UNION ? sources[0].size : 0);
-    switch (how) {
+  private void combine(Operation operation) {
+    result.begin(operation == Operation.UNION ? sources[0].size : 0);
+    switch (operation) {
       case UNION -> {
         // Process the inputs from smallest to largest. The order matters, because adding the scores
         // in another order could round them differently.
         sortBySize();
         for (Source source : sources) {
-          source.forEach((member, score) -> unite(member, weighted(score, source)));
+          source.forEach((member, score) -> addToUnion(member, weighted(score, source)));
         }
       }
       case INTER -> {
@@ -253,12 +253,12 @@ final class CombinationCommands implements CommandGroup {
     Arrays.sort(sources, Comparator.comparingLong(source -> source.size));
   }
 
-  private void unite(Element member, double score) {
-    long there = result.find(member);
-    if (there == 0) {
+  private void addToUnion(Element member, double score) {
+    long existing = result.find(member);
+    if (existing == 0) {
       result.add(score, member);
     } else {
-      result.changeScore(there, aggregated(result.score(there), score));
+      result.changeScore(existing, aggregated(result.score(existing), score));
     }
   }
 
@@ -303,14 +303,14 @@ final class CombinationCommands implements CommandGroup {
   }
 
   /** Combines two scores according to the AGGREGATE option. The sum of +inf and -inf is zero. */
-  private double aggregated(double so, double score) {
+  private double aggregated(double accumulated, double score) {
     switch (aggregate) {
       case MIN:
-        return score < so ? score : so;
+        return score < accumulated ? score : accumulated;
       case MAX:
-        return score > so ? score : so;
+        return score > accumulated ? score : accumulated;
       default:
-        double sum = so + score;
+        double sum = accumulated + score;
         return Double.isNaN(sum) ? 0 : sum;
     }
   }

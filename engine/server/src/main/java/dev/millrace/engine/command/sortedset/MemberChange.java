@@ -38,7 +38,7 @@ public final class MemberChange {
   private static final CommandError ONE_INCREMENT =
       new CommandError("ERR INCR option supports a single increment-element pair");
   private static final String NOT_A_NUMBER = "ERR resulting score is not a number (NaN)";
-  private static final int SCORES_KEPT = 1024;
+  private static final int RETAINED_CAPACITY = 1024;
 
   private enum Outcome {
     ADDED,
@@ -86,14 +86,14 @@ public final class MemberChange {
     count = members;
     if (scores.length < members) {
       scores = new double[Math.max(members, scores.length * 2)];
-    } else if (scores.length > SCORES_KEPT && members <= SCORES_KEPT) {
-      scores = new double[SCORES_KEPT];
+    } else if (scores.length > RETAINED_CAPACITY && members <= RETAINED_CAPACITY) {
+      scores = new double[RETAINED_CAPACITY];
     }
   }
 
   /** Sets the score or increment of the member at a zero-based index. */
-  public void score(int member, double itsScore) {
-    scores[member] = itsScore;
+  public void score(int member, double value) {
+    scores[member] = value;
   }
 
   /** The score given for a member. */

@@ -73,7 +73,7 @@ final class MemberCommands implements CommandGroup {
     MemberChange.requireCompatible(options, pairs);
     change.begin(pairs);
     for (int i = 0; i < pairs; i++) {
-      change.score(i, keys.real(call, first + 2 * i, CommandError.NOT_A_FLOAT));
+      change.score(i, keys.parseDouble(call, first + 2 * i, CommandError.NOT_A_FLOAT));
     }
     change.apply(call, options, first + 1, 2);
   }

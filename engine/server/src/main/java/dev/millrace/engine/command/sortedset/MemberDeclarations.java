@@ -270,7 +270,7 @@ final class MemberDeclarations {
   }
 
   /** Creates a key spec for keys that follow a numkeys argument. */
-  private static KeySpec counted(int number, String... flags) {
-    return new KeySpec(number, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of(flags), "");
+  private static KeySpec counted(int numkeysIndex, String... flags) {
+    return new KeySpec(numkeysIndex, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of(flags), "");
   }
 }

@@ -115,17 +115,17 @@ final class PopCommands implements CommandGroup {
     call.reply().nullArray();
   }
 
-  /** Parses the arguments of ZMPOP and BZMPOP; {@code number} is the index of numkeys. */
-  private void readMultiple(Call call, int number) {
-    long keysGiven = call.longArgument(number, BAD_NUMKEYS);
+  /** Parses the arguments of ZMPOP and BZMPOP; {@code numkeysIndex} is the index of numkeys. */
+  private void readMultiple(Call call, int numkeysIndex) {
+    long keysGiven = call.longArgument(numkeysIndex, BAD_NUMKEYS);
     if (keysGiven < 1) {
       throw BAD_NUMKEYS;
     }
-    if (keysGiven >= call.argc() - number - 1) {
+    if (keysGiven >= call.argc() - numkeysIndex - 1) {
       throw CommandError.SYNTAX;
     }
     keyCount = (int) keysGiven;
-    int where = number + keyCount + 1;
+    int where = numkeysIndex + keyCount + 1;
     fromMax = call.is(where, MAX);
     if (!fromMax && !call.is(where, MIN)) {
       throw CommandError.SYNTAX;
@@ -222,7 +222,7 @@ final class PopCommands implements CommandGroup {
               call,
               firstKey,
               keyCount,
-              KeyWaiters.holding(Entry.ZSET),
+              KeyWaiters.typeMask(Entry.ZSET),
               until,
               attempt,
               KeyWait.NULL_ARRAY);

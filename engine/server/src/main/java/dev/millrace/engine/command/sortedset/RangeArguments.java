@@ -12,8 +12,8 @@ import dev.millrace.engine.value.sortedset.MemberPlace;
  * <p>Owned by: executor thread.
  */
 final class RangeArguments {
-  private static final CommandError NOT_SCORES = new CommandError("ERR min or max is not a float");
-  private static final CommandError NOT_MEMBERS =
+  private static final CommandError BAD_SCORE_RANGE = new CommandError("ERR min or max is not a float");
+  private static final CommandError BAD_LEX_RANGE =
       new CommandError("ERR min or max not valid string range item");
 
   /** The kind of range. */
@@ -31,8 +31,8 @@ final class RangeArguments {
   private long lastRank;
   private double lowest;
   private double highest;
-  private boolean aboveLowest;
-  private boolean belowHighest;
+  private boolean minExclusive;
+  private boolean maxExclusive;
 
   /** The first rank of the resolved range, counted from the lowest score. */
   long from;
@@ -45,22 +45,22 @@ final class RangeArguments {
   }
 
   /** Parses the lower and upper bounds. */
-  void read(Call call, By what, int min, int max) {
-    by = what;
-    switch (what) {
+  void read(Call call, By rangeType, int min, int max) {
+    by = rangeType;
+    switch (rangeType) {
       case RANK -> {
         firstRank = call.longArgument(min);
         lastRank = call.longArgument(max);
       }
       case SCORE -> {
-        aboveLowest = isExclusive(call, min);
-        lowest = score(call, min, aboveLowest);
-        belowHighest = isExclusive(call, max);
-        highest = score(call, max, belowHighest);
+        minExclusive = isExclusive(call, min);
+        lowest = score(call, min, minExclusive);
+        maxExclusive = isExclusive(call, max);
+        highest = score(call, max, maxExclusive);
       }
       case LEX -> {
-        place(call, min, start, true);
-        place(call, max, end, false);
+        parseLexBound(call, min, start, true);
+        parseLexBound(call, max, end, false);
       }
     }
   }
@@ -71,11 +71,11 @@ final class RangeArguments {
 
   private double score(Call call, int argument, boolean exclusive) {
     int skipped = exclusive ? 1 : 0;
-    return keys.rangeEnd(
-        call.address(argument) + skipped, call.length(argument) - skipped, NOT_SCORES);
+    return keys.parseScoreBound(
+        call.address(argument) + skipped, call.length(argument) - skipped, BAD_SCORE_RANGE);
   }
 
-  private static void place(Call call, int argument, MemberPlace place, boolean lower) {
+  private static void parseLexBound(Call call, int argument, MemberPlace place, boolean lower) {
     long address = call.address(argument);
     int length = call.length(argument);
     boolean alone = length == 1 || (length > 1 && Memory.getByte(address + 1) == 0);
@@ -90,13 +90,13 @@ final class RangeArguments {
       }
       case '[' -> put(place, address + 1, length - 1, lower);
       case '(' -> put(place, address + 1, length - 1, !lower);
-      default -> throw NOT_MEMBERS;
+      default -> throw BAD_LEX_RANGE;
     }
   }
 
   private static void requireAlone(boolean alone) {
     if (!alone) {
-      throw NOT_MEMBERS;
+      throw BAD_LEX_RANGE;
     }
   }
 
@@ -117,8 +117,8 @@ final class RangeArguments {
     switch (by) {
       case RANK -> applyRanks(keys.type.size(entry), reverse);
       case SCORE -> {
-        from = keys.type.countBelow(entry, lowest, aboveLowest);
-        to = keys.type.countBelow(entry, highest, !belowHighest);
+        from = keys.type.countBelow(entry, lowest, minExclusive);
+        to = keys.type.countBelow(entry, highest, !maxExclusive);
       }
       case LEX -> {
         from = keys.type.countBefore(entry, start, 0);

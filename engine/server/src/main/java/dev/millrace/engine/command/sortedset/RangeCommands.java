@@ -85,8 +85,8 @@ final class RangeCommands implements CommandGroup {
     reply(call);
   }
 
-  private void fixedRange(Call call, By what, boolean highestFirst) {
-    by = what;
+  private void fixedRange(Call call, By rangeType, boolean highestFirst) {
+    by = rangeType;
     reverse = highestFirst;
     readOptions(call, 4, false, true);
     reply(call);
@@ -96,42 +96,42 @@ final class RangeCommands implements CommandGroup {
    * Parses the options and then the range bounds.
    *
    * @param first index of the first option, after the two bounds
-   * @param free whether REV, BYSCORE and BYLEX are allowed
-   * @param replies whether WITHSCORES is allowed
+   * @param allowsKeywords whether REV, BYSCORE and BYLEX are allowed
+   * @param allowsWithScores whether WITHSCORES is allowed
    */
-  private void readOptions(Call call, int first, boolean free, boolean replies) {
+  private void readOptions(Call call, int first, boolean allowsKeywords, boolean allowsWithScores) {
     withScores = false;
     offset = 0;
     limit = -1;
     for (int i = first; i < call.argc(); i++) {
-      if (replies && call.is(i, WITHSCORES)) {
+      if (allowsWithScores && call.is(i, WITHSCORES)) {
         withScores = true;
       } else if (call.argc() - i > 2 && call.is(i, LIMIT)) {
         offset = call.longArgument(i + 1);
         limit = call.longArgument(i + 2);
         i += 2;
-      } else if (free && !reverse && call.is(i, REV)) {
+      } else if (allowsKeywords && !reverse && call.is(i, REV)) {
         reverse = true;
-      } else if (free && by == null && call.is(i, BYLEX)) {
+      } else if (allowsKeywords && by == null && call.is(i, BYLEX)) {
         by = By.LEX;
-      } else if (free && by == null && call.is(i, BYSCORE)) {
+      } else if (allowsKeywords && by == null && call.is(i, BYSCORE)) {
         by = By.SCORE;
       } else {
         throw CommandError.SYNTAX;
       }
     }
-    By what = by == null ? By.RANK : by;
-    if (limit != -1 && what == By.RANK) {
+    By rangeType = by == null ? By.RANK : by;
+    if (limit != -1 && rangeType == By.RANK) {
       throw LIMIT_OF_RANKS;
     }
-    if (what == By.RANK) {
+    if (rangeType == By.RANK) {
       offset = 0; // LIMIT with a count of -1 is accepted and ignored
     }
-    if (withScores && what == By.LEX) {
+    if (withScores && rangeType == By.LEX) {
       throw SCORES_BY_LEX;
     }
-    boolean swapped = reverse && what != By.RANK;
-    range.read(call, what, first - (swapped ? 1 : 2), first - (swapped ? 2 : 1));
+    boolean swapped = reverse && rangeType != By.RANK;
+    range.read(call, rangeType, first - (swapped ? 1 : 2), first - (swapped ? 2 : 1));
   }
 
   private void reply(Call call) {
@@ -188,8 +188,8 @@ final class RangeCommands implements CommandGroup {
     keys.store(call, 1, stored, "zrangestore");
   }
 
-  private void count(Call call, By what) {
-    range.read(call, what, 2, 3);
+  private void count(Call call, By rangeType) {
+    range.read(call, rangeType, 2, 3);
     long entry = keys.find(call, 1);
     if (entry == 0) {
       call.reply().integer(0);
@@ -199,8 +199,8 @@ final class RangeCommands implements CommandGroup {
     call.reply().integer(Math.max(0, range.to - range.from));
   }
 
-  private void remove(Call call, By what, String event) {
-    range.read(call, what, 2, 3);
+  private void remove(Call call, By rangeType, String event) {
+    range.read(call, rangeType, 2, 3);
     long entry = keys.findForWrite(call, 1);
     if (entry == 0) {
       call.reply().integer(0);

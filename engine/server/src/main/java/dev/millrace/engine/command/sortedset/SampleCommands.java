@@ -39,8 +39,8 @@ final class SampleCommands implements CommandGroup {
   private final SortedSetCursor cursor;
   private final RandomGenerator random;
   private final ElementScan scan = new ElementScan(2, this::scanStep);
-  private final ScoredMemberVisitor show = this::show;
-  private @Nullable ReplyWriter shownTo;
+  private final ScoredMemberVisitor replyIfMatches = this::replyIfMatches;
+  private @Nullable ReplyWriter scanReply;
   private boolean scansListpack;
 
   SampleCommands(SortedSetKeys keys, RandomGenerator random) {
@@ -155,8 +155,8 @@ final class SampleCommands implements CommandGroup {
   private static final class LongSet {
     private final long[] slots;
 
-    LongSet(int most) {
-      slots = new long[Math.max(16, Integer.highestOneBit(most) * 4)];
+    LongSet(int maxSize) {
+      slots = new long[Math.max(16, Integer.highestOneBit(maxSize) * 4)];
     }
 
     boolean add(long rank) {
@@ -189,28 +189,28 @@ final class SampleCommands implements CommandGroup {
   private void scan(Call call) {
     long cursorFrom = ScanOptions.cursor(call, 2);
     long entry = keys.find(call, 1);
-    shownTo = call.reply();
+    scanReply = call.reply();
     scan.reply(call, entry, cursorFrom);
-    shownTo = null;
+    scanReply = null;
   }
 
   private long scanStep(long entry, long from) {
     scansListpack = type.isListpack(entry);
-    return type.scan(entry, from, show);
+    return type.scan(entry, from, replyIfMatches);
   }
 
-  private void show(Element member, double score) {
-    if (!scan.shows(member)) {
+  private void replyIfMatches(Element member, double score) {
+    if (!scan.accept(member)) {
       return;
     }
-    ReplyWriter reply = Objects.requireNonNull(shownTo);
+    ReplyWriter reply = Objects.requireNonNull(scanReply);
     Elements.reply(reply, member);
-    if (!scan.showsValues()) {
+    if (!scan.includesValues()) {
       return;
     }
     // A listpack stores a whole-number score as an integer. ZSCAN prints such a score as an integer
     // too, never in exponent notation.
-    if (scansListpack && SortedSetType.isKeptAsNumber(score)) {
+    if (scansListpack && SortedSetType.isStoredAsInteger(score)) {
       reply.bulkInteger((long) score);
     } else {
       reply.bulkDouble(score);

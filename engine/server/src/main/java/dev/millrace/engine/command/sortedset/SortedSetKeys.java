@@ -66,7 +66,7 @@ public final class SortedSetKeys {
    *
    * @throws CommandError the given error, if the argument is malformed, NaN or out of range
    */
-  public double real(Call call, int argument, CommandError otherwise) {
+  public double parseDouble(Call call, int argument, CommandError error) {
     long address = call.address(argument);
     int length = call.length(argument);
     parser.parse(address, length);
@@ -75,7 +75,7 @@ public final class SortedSetKeys {
         || isBlank(Memory.getByte(address))
         || parser.outOfRange()
         || Double.isNaN(parser.value())) {
-      throw otherwise;
+      throw error;
     }
     return parser.value();
   }
@@ -90,11 +90,11 @@ public final class SortedSetKeys {
    *
    * @throws CommandError the given error, if the text is not a number
    */
-  double rangeEnd(long address, int length, CommandError otherwise) {
+  double parseScoreBound(long address, int length, CommandError error) {
     parser.parse(address, length);
     int end = parser.consumed();
     if ((end < length && Memory.getByte(address + end) != 0) || Double.isNaN(parser.value())) {
-      throw otherwise;
+      throw error;
     }
     return parser.value();
   }
@@ -121,9 +121,9 @@ public final class SortedSetKeys {
    * Publishes keyspace events and marks the key as modified after members were removed. Also
    * publishes "del" if the key was deleted.
    */
-  void removed(Call call, int argument, boolean keyToo, long members, String event) {
+  void removed(Call call, int argument, boolean keyDeleted, long members, String event) {
     call.notify(KeyspaceEvents.ZSET, event, argument);
-    if (keyToo) {
+    if (keyDeleted) {
       call.notify(KeyspaceEvents.GENERIC, "del", argument);
     }
     call.keyChanged(argument);

@@ -114,7 +114,7 @@ final class AppendCommands implements CommandGroup {
             .summary("Adds an entry to a stream, and optionally trims the stream.")
             .complexity("O(1) to add; O(N) to trim N entries.")
             .arguments(
-                StreamArguments.known(
+                StreamArguments.forVersion(
                     table,
                     Argument.key("key"),
                     Argument.token("nomkstream", "NOMKSTREAM").since("6.2.0").optional(),
@@ -150,7 +150,7 @@ final class AppendCommands implements CommandGroup {
             .summary("Deletes the oldest entries of a stream, to a length or up to an ID.")
             .complexity("O(N) in the number of entries deleted; whole nodes are removed at once.")
             .arguments(
-                StreamArguments.known(
+                StreamArguments.forVersion(
                     table,
                     Argument.key("key"),
                     trimArgument(),
@@ -191,7 +191,7 @@ final class AppendCommands implements CommandGroup {
     }
     fields.of(call, idArgument + 1);
     if (idempotent.isGiven()
-        && idempotent.repliesToDuplicate(
+        && idempotent.replyIfDuplicate(
             call,
             entry == 0 ? 0 : type.forWriting(call.database(), entry, hash),
             fields,

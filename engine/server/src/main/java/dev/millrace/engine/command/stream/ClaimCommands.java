@@ -138,11 +138,11 @@ final class ClaimCommands implements CommandGroup {
     long stream = entry == 0 ? 0 : StreamType.of(entry);
     long group = PendingCommands.requireGroup(call, groups, stream);
     long minIdle = Math.max(0, call.longArgument(MIN_IDLE, BAD_MIN_IDLE));
-    int behindIds = IDS;
-    while (behindIds < call.argc() && StreamArguments.isId(call, behindIds, id)) {
-      behindIds++;
+    int idsEnd = IDS;
+    while (idsEnd < call.argc() && StreamArguments.isId(call, idsEnd, id)) {
+      idsEnd++;
     }
-    parseOptions(call, behindIds);
+    parseOptions(call, idsEnd);
     type.forWriting(call.database(), entry, call.keyHash(KEY));
     call.withoutPropagation();
     boolean advanced =
@@ -154,20 +154,20 @@ final class ClaimCommands implements CommandGroup {
     ReplyWriter reply = call.reply();
     reply.begin();
     long written = 0;
-    boolean told = false;
-    for (int i = IDS; i < behindIds; i++) {
+    boolean propagated = false;
+    for (int i = IDS; i < idsEnd; i++) {
       StreamArguments.id(call, i, id);
       long pending = groups.findPending(stream, group, id.millis, id.sequence);
       if (!type.contains(stream, id.millis, id.sequence)) {
         if (pending != 0) {
           drop(call, stream, group, pending, i);
-          told = true;
+          propagated = true;
         }
         continue;
       }
       if (pending == 0 && force) {
         pending = groups.createPending(stream, group, id.millis, id.sequence);
-      } else if (pending == 0 || isTooFresh(call, pending, minIdle)) {
+      } else if (pending == 0 || isBelowMinIdle(call, pending, minIdle)) {
         continue;
       }
       // FORCE creates the pending entry with a delivery count of 1; the claim then increments it as
@@ -181,12 +181,12 @@ final class ClaimCommands implements CommandGroup {
       }
       assignToConsumer(call, stream, group, pending, deliveredMillis, deliveries);
       StreamEffects.claimed(call, KEY, group, pending, i);
-      told = true;
+      propagated = true;
       written++;
       write(reply, stream, id.millis, id.sequence);
     }
     reply.endArray(written);
-    if (advanced && !told) {
+    if (advanced && !propagated) {
       StreamEffects.advanced(call, KEY, group);
       call.changed();
     }
@@ -219,14 +219,14 @@ final class ClaimCommands implements CommandGroup {
         StreamArguments.id(call, i, lastId);
       } else {
         throw new CommandError(
-            "ERR Unrecognized XCLAIM option '" + StreamArguments.shown(call, i) + "'");
+            "ERR Unrecognized XCLAIM option '" + StreamArguments.forError(call, i) + "'");
       }
     }
     boolean isPast = delivered >= 0 && delivered <= call.nowMillis();
     deliveredMillis = isPast ? delivered : call.nowMillis();
   }
 
-  private static boolean isTooFresh(Call call, long pending, long minIdle) {
+  private static boolean isBelowMinIdle(Call call, long pending, long minIdle) {
     return minIdle > 0
         && !StreamPending.isReleased(pending)
         && call.nowMillis() - StreamPending.deliveredMillis(pending) < minIdle;
@@ -244,7 +244,7 @@ final class ClaimCommands implements CommandGroup {
     if (consumer == 0) {
       consumer =
           isRelease(call, atMillis)
-              ? groups.holderOfReleased(stream, group)
+              ? groups.placeholderConsumer(stream, group)
               : findConsumer(call, stream, group);
     }
     if (!isRelease(call, atMillis)) {
@@ -298,7 +298,7 @@ final class ClaimCommands implements CommandGroup {
     if (justId) {
       reply.bulkId(millis, sequence);
     } else {
-      boolean written = replies.exactly(reply, stream, millis, sequence);
+      boolean written = replies.entryById(reply, stream, millis, sequence);
       assert written : "a claimed entry that is not there";
     }
   }
@@ -355,10 +355,10 @@ final class ClaimCommands implements CommandGroup {
     claimed.clear();
     deleted.clear();
     long left = count;
-    long looks = count * ATTEMPTS_PER_CLAIM;
+    long attemptsLeft = count * ATTEMPTS_PER_CLAIM;
     long pending = groups.pendingFrom(stream, group, id.millis, id.sequence);
-    while (looks > 0 && left > 0 && pending != 0) {
-      looks--;
+    while (attemptsLeft > 0 && left > 0 && pending != 0) {
+      attemptsLeft--;
       long millis = StreamPending.millis(pending);
       long sequence = StreamPending.sequence(pending);
       id.set(millis, sequence);
@@ -366,7 +366,7 @@ final class ClaimCommands implements CommandGroup {
         drop(call, stream, group, pending, 0);
         deleted.add(millis, sequence);
         left--;
-      } else if (!isTooFresh(call, pending, minIdle)) {
+      } else if (!isBelowMinIdle(call, pending, minIdle)) {
         long deliveries =
             justId ? StreamPending.deliveries(pending) : StreamPending.nextDeliveries(pending);
         assignToConsumer(call, stream, group, pending, call.nowMillis(), deliveries);

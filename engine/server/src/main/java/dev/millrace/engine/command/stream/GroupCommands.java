@@ -68,7 +68,7 @@ final class GroupCommands implements CommandGroup {
   private final StreamType type;
   private final StreamGroups groups;
   private final StreamId id = new StreamId();
-  private boolean makesStream;
+  private boolean mkStream;
   private long entriesRead;
 
   GroupCommands(StreamType type) {
@@ -167,11 +167,11 @@ final class GroupCommands implements CommandGroup {
   }
 
   private void parseOptions(Call call, boolean creates) {
-    makesStream = false;
+    mkStream = false;
     entriesRead = StreamGroup.UNKNOWN;
     for (int i = OPTIONS; i < call.argc(); i++) {
       if (creates && call.is(i, MKSTREAM)) {
-        makesStream = true;
+        mkStream = true;
       } else if (call.is(i, ENTRIESREAD) && i + 1 < call.argc()) {
         i++;
         entriesRead = call.longArgument(i);
@@ -186,7 +186,7 @@ final class GroupCommands implements CommandGroup {
 
   /** The error for invalid subcommand arguments. */
   static CommandError unknownOption(Call call, String container) {
-    String word = StreamArguments.shown(call, 1);
+    String word = StreamArguments.forError(call, 1);
     return new CommandError(
         "ERR unknown subcommand or wrong number of arguments for '"
             + word.substring(0, Math.min(word.length(), 128))
@@ -219,21 +219,21 @@ final class GroupCommands implements CommandGroup {
   static CommandError noGroup(Call call, int key, int group) {
     return CommandError.ofData(
         "NOGROUP No such consumer group '"
-            + StreamArguments.shown(call, group)
+            + StreamArguments.forError(call, group)
             + "' for key name '"
-            + StreamArguments.shown(call, key)
+            + StreamArguments.forError(call, key)
             + "'");
   }
 
-  private void readId(Call call, long entry, boolean allowsMarks) {
+  private void readId(Call call, long entry, boolean allowsMinMax) {
     if (StreamArguments.is(call, ID, '$')) {
       if (entry == 0) {
         id.setMin();
       } else {
         StreamHead.last(StreamType.of(entry), id);
       }
-    } else if (allowsMarks) {
-      StreamArguments.idOrMark(call, ID, id);
+    } else if (allowsMinMax) {
+      StreamArguments.idOrMinMax(call, ID, id);
     } else {
       StreamArguments.id(call, ID, id);
     }
@@ -241,7 +241,7 @@ final class GroupCommands implements CommandGroup {
 
   private void create(Call call) {
     parseOptions(call, true);
-    long entry = makesStream ? StreamArguments.findForWrite(call, KEY) : requireStream(call);
+    long entry = mkStream ? StreamArguments.findForWrite(call, KEY) : requireStream(call);
     readId(call, entry, false);
     long hash = call.keyHash(KEY);
     long stream;
@@ -344,14 +344,14 @@ final class GroupCommands implements CommandGroup {
       return;
     }
     long pending = ReleasedEntries.ownCount(call, groups, stream, consumer);
-    boolean shown = !StreamConsumer.isPlaceholder(consumer);
+    boolean visible = !StreamConsumer.isPlaceholder(consumer);
     type.forWriting(call.database(), entry, call.keyHash(KEY));
     if (pending == StreamConsumer.pending(consumer)) {
       groups.deleteConsumer(stream, group, consumer);
     } else {
       ReleasedEntries.deleteConsumer(call, KEY, groups, stream, group, consumer);
     }
-    if (shown) {
+    if (visible) {
       call.notify(KeyspaceEvents.STREAM, "xgroup-delconsumer", KEY);
     }
     call.changed();

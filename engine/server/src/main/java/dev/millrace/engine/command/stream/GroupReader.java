@@ -24,7 +24,7 @@ final class GroupReader {
   private final IdleEntries idle;
 
   /** Whether the current read created a consumer whose creation has not been propagated yet. */
-  private boolean unknownConsumer;
+  private boolean consumerUnpropagated;
 
   GroupReader(StreamType type) {
     this.groups = type.groups();
@@ -39,9 +39,9 @@ final class GroupReader {
     if (group == 0) {
       throw CommandError.ofData(
           "NOGROUP No such key '"
-              + StreamArguments.shown(call, key)
+              + StreamArguments.forError(call, key)
               + "' or consumer group '"
-              + StreamArguments.shown(call, name)
+              + StreamArguments.forError(call, name)
               + "' in XREADGROUP with GROUP option");
     }
     return group;
@@ -89,7 +89,7 @@ final class GroupReader {
       return group;
     }
     call.database().aboutToChange(call.keyHash(key));
-    return groups.indexed(stream, group);
+    return groups.ensureIndexed(stream, group);
   }
 
   /**
@@ -106,7 +106,7 @@ final class GroupReader {
    * Called after a read that found no entries. Like Redis 7.2 and later, still creates the consumer
    * or updates its seen-time.
    */
-  void attempted(Call call, ReadOptions options, int key, long stream, long group) {
+  void onEmptyRead(Call call, ReadOptions options, int key, long stream, long group) {
     long before = StreamGroup.consumers(group);
     consumer(call, options, key, stream, group, true);
     call.changed(StreamGroup.consumers(group) - before);
@@ -139,7 +139,7 @@ final class GroupReader {
     long address = call.address(options.consumer());
     int length = call.length(options.consumer());
     long consumer = groups.findConsumer(stream, group, address, length);
-    unknownConsumer = false;
+    consumerUnpropagated = false;
     if (consumer != 0) {
       StreamConsumer.seen(consumer, call.nowMillis());
       return consumer;
@@ -149,7 +149,7 @@ final class GroupReader {
     if (history || options.noAck()) {
       StreamEffects.consumerCreated(call, key, group, consumer);
     } else {
-      unknownConsumer = true; // on replicas, the propagated XCLAIMs create the consumer
+      consumerUnpropagated = true; // on replicas, the propagated XCLAIMs create the consumer
     }
     return consumer;
   }
@@ -201,7 +201,7 @@ final class GroupReader {
       }
     }
     reply.endArray(written);
-    if (written == 0 && unknownConsumer) {
+    if (written == 0 && consumerUnpropagated) {
       StreamEffects.consumerCreated(call, key, group, consumer);
     }
     if (advanced) {
@@ -229,7 +229,7 @@ final class GroupReader {
       }
       long millis = StreamPending.millis(pending);
       long sequence = StreamPending.sequence(pending);
-      if (replies.exactly(reply, stream, millis, sequence)) {
+      if (replies.entryById(reply, stream, millis, sequence)) {
         redeliver(call, stream, group, pending, consumer);
       } else {
         reply.array(2);

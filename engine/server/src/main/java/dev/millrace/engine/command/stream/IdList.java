@@ -8,14 +8,14 @@ import java.util.Arrays;
  * <p>Owned by: executor thread.
  */
 final class IdList {
-  private static final int KEPT = 2048;
+  private static final int RETAINED_CAPACITY = 2048;
 
   private long[] halves = new long[64];
   private int used;
 
   void clear() {
     used = 0;
-    if (halves.length > KEPT) {
+    if (halves.length > RETAINED_CAPACITY) {
       halves = new long[64];
     }
   }

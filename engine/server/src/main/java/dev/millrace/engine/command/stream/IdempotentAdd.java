@@ -97,7 +97,7 @@ final class IdempotentAdd {
    *
    * @param stream 0 if the key is absent
    */
-  boolean repliesToDuplicate(Call call, long stream, StreamFields fields, boolean explicitId) {
+  boolean replyIfDuplicate(Call call, long stream, StreamFields fields, boolean explicitId) {
     key = idArgument == 0 ? digest(fields) : call.address(idArgument);
     keyLength = idArgument == 0 ? DIGEST_BYTES : call.length(idArgument);
     long record = 0;
@@ -135,12 +135,12 @@ final class IdempotentAdd {
    */
   private long digest(StreamFields fields) {
     MessageDigest digest = sha256();
-    long room = scratch.room(DIGEST_BYTES);
+    long buffer = scratch.reserve(DIGEST_BYTES);
     long low = 0;
     long high = 0;
     for (int field = 0; field < 2 * fields.fields(); field += 2) {
-      Memory.putInt(room, fields.length(field));
-      digest.update(Memory.view(room, Integer.BYTES));
+      Memory.putInt(buffer, fields.length(field));
+      digest.update(Memory.view(buffer, Integer.BYTES));
       for (int part = field; part < field + 2; part++) {
         if (fields.length(part) > 0) {
           digest.update(Memory.view(fields.address(part), fields.length(part)));
@@ -150,9 +150,9 @@ final class IdempotentAdd {
       low += pair.getLong();
       high += pair.getLong();
     }
-    Memory.putLong(room, low);
-    Memory.putLong(room + Long.BYTES, high);
-    return room;
+    Memory.putLong(buffer, low);
+    Memory.putLong(buffer + Long.BYTES, high);
+    return buffer;
   }
 
   /**

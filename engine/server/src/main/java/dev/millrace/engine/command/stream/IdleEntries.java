@@ -64,10 +64,10 @@ final class IdleEntries {
 
   /** Selects up to {@code count} entries to claim, in order. A count of 0 selects the maximum. */
   IdList select(long stream, long group, long idleMillis, long nowMillis, long count) {
-    long most = count == 0 ? CLAIMED_MAX : Math.min(count, CLAIMED_MAX);
+    long limit = count == 0 ? CLAIMED_MAX : Math.min(count, CLAIMED_MAX);
     selected.clear();
     position = 0;
-    while (selected.size() < most) {
+    while (selected.size() < limit) {
       long pending = next(stream, group);
       if (pending == 0
           || nowMillis - Math.max(0, StreamPending.deliveredMillis(pending)) < idleMillis) {

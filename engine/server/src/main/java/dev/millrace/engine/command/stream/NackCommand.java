@@ -89,7 +89,7 @@ final class NackCommand implements CommandGroup {
       StreamArguments.id(call, i, id);
     }
     type.forWriting(call.database(), entry, call.keyHash(KEY));
-    group = groups.indexed(stream, group);
+    group = groups.ensureIndexed(stream, group);
     long released = 0;
     for (int i = firstId; i < firstId + ids; i++) {
       StreamArguments.id(call, i, id);
@@ -112,7 +112,7 @@ final class NackCommand implements CommandGroup {
         stream,
         group,
         pending,
-        groups.holderOfReleased(stream, group),
+        groups.placeholderConsumer(stream, group),
         groups.idleIndex().nextReleaseRank(group),
         deliveries(call, StreamPending.deliveries(pending)));
     if (exists) {
@@ -164,7 +164,7 @@ final class NackCommand implements CommandGroup {
         }
       } else {
         throw new CommandError(
-            "ERR Unrecognized XNACK option '" + StreamArguments.shown(call, i) + "'");
+            "ERR Unrecognized XNACK option '" + StreamArguments.forError(call, i) + "'");
       }
     }
     if (ids == 0) {

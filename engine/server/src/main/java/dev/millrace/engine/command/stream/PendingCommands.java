@@ -150,9 +150,9 @@ final class PendingCommands implements CommandGroup {
     if (group == 0) {
       throw CommandError.ofData(
           "NOGROUP No such key '"
-              + StreamArguments.shown(call, KEY)
+              + StreamArguments.forError(call, KEY)
               + "' or consumer group '"
-              + StreamArguments.shown(call, GROUP)
+              + StreamArguments.forError(call, GROUP)
               + "'");
     }
     return group;

@@ -110,14 +110,14 @@ final class ProducerCommands implements CommandGroup {
     call.reply().ok();
   }
 
-  private static long limit(Call call, int option, long before, long most, String unit) {
+  private static long limit(Call call, int option, long before, long max, String unit) {
     String name = call.text(option).toUpperCase(Locale.ROOT);
     if (before != 0) {
       throw new CommandError("ERR " + name + " specified multiple times");
     }
     long value = call.longArgument(option + 1);
-    if (value < 1 || value > most) {
-      throw new CommandError("ERR " + name + " must be between 1 and " + most + " " + unit);
+    if (value < 1 || value > max) {
+      throw new CommandError("ERR " + name + " must be between 1 and " + max + " " + unit);
     }
     return value;
   }

@@ -92,7 +92,7 @@ final class ReadCommands implements CommandGroup {
             .summary("Reads entries of streams as a consumer of a group, optionally blocking.")
             .complexity("O(N) in the number of entries returned, for each stream.")
             .arguments(
-                StreamArguments.known(
+                StreamArguments.forVersion(
                     table,
                     Argument.block(
                             "group_consumer",
@@ -143,7 +143,7 @@ final class ReadCommands implements CommandGroup {
     if (readNow(call) > 0) {
       return;
     }
-    if (!options.waits() || call.client().mayNotBlock()) {
+    if (!options.blocks() || call.client().mayNotBlock()) {
       call.reply().nullArray();
       return;
     }
@@ -152,7 +152,7 @@ final class ReadCommands implements CommandGroup {
             call,
             options.firstKey(),
             streams,
-            inGroup ? KeyWaiters.ANYTHING : KeyWaiters.holding(Entry.STREAM),
+            inGroup ? KeyWaiters.ANYTHING : KeyWaiters.typeMask(Entry.STREAM),
             options.untilMillis(),
             inGroup
                 ? new GroupWait(options, type, reader, claimDueMillis)
@@ -228,7 +228,7 @@ final class ReadCommands implements CommandGroup {
       if (!history && !hasEntriesAfter(stream) && !canClaim(call, stream, group[i])) {
         if (options.inGroup() && !call.repliesAsRedis70()) {
           type.forWriting(call.database(), entry, call.keyHash(key));
-          reader.attempted(call, options, key, stream, group[i]);
+          reader.onEmptyRead(call, options, key, stream, group[i]);
         }
         continue;
       }
@@ -252,8 +252,8 @@ final class ReadCommands implements CommandGroup {
     return served;
   }
 
-  private boolean canClaim(Call call, long stream, long ofGroup) {
-    long dueMillis = reader.claimDueMillis(call, options, stream, ofGroup);
+  private boolean canClaim(Call call, long stream, long consumerGroup) {
+    long dueMillis = reader.claimDueMillis(call, options, stream, consumerGroup);
     claimDueMillis = Math.min(claimDueMillis, dueMillis);
     return dueMillis <= call.nowMillis();
   }

@@ -35,7 +35,7 @@ final class ReadOptions {
       new CommandError("ERR min-idle-time must be a positive integer");
 
   private boolean inGroup;
-  private boolean waits;
+  private boolean blocks;
   private long untilMillis;
   private long count;
   private int firstKey;
@@ -49,7 +49,7 @@ final class ReadOptions {
   /** Copies the options for a blocked client. */
   ReadOptions(ReadOptions other) {
     inGroup = other.inGroup;
-    waits = other.waits;
+    blocks = other.blocks;
     untilMillis = other.untilMillis;
     count = other.count;
     firstKey = other.firstKey;
@@ -59,9 +59,9 @@ final class ReadOptions {
     claimIdleMillis = other.claimIdleMillis;
   }
 
-  void parse(Call call, boolean ofGroup) {
-    inGroup = ofGroup;
-    waits = false;
+  void parse(Call call, boolean withGroup) {
+    inGroup = withGroup;
+    blocks = false;
     untilMillis = 0;
     count = 0;
     firstKey = 0;
@@ -74,7 +74,7 @@ final class ReadOptions {
       if (call.is(i, BLOCK) && i < last) {
         i++;
         untilMillis = BlockTimeout.millis(call, i);
-        waits = true;
+        blocks = true;
       } else if (call.is(i, StreamArguments.COUNT) && i < last) {
         i++;
         count = Math.max(0, call.longArgument(i));
@@ -136,8 +136,8 @@ final class ReadOptions {
   }
 
   /** Whether BLOCK was given. */
-  boolean waits() {
-    return waits;
+  boolean blocks() {
+    return blocks;
   }
 
   /** The blocking deadline in Unix milliseconds; 0 for no timeout. */

@@ -95,7 +95,7 @@ final class ReadWait implements KeyAttempt {
   static long stream(Call call, int key) {
     long entry =
         StreamArguments.require(
-            call.database().glance(call.address(key), call.length(key), call.keyHash(key)));
+            call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key)));
     return entry == 0 ? 0 : StreamType.of(entry);
   }
 

@@ -109,7 +109,7 @@ final class ReleasedEntries {
     long pending = group == 0 ? 0 : groups.findPending(stream, group, id.millis, id.sequence);
     if (pending != 0) {
       groups.deliver(
-          stream, group, pending, groups.holderOfReleased(stream, group), rank, deliveries);
+          stream, group, pending, groups.placeholderConsumer(stream, group), rank, deliveries);
       call.changed();
     }
   }

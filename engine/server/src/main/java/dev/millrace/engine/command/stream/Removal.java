@@ -41,7 +41,7 @@ final class Removal {
     return false;
   }
 
-  private boolean isUnreadBySome(long stream, StreamId entry) {
+  private boolean isUnreadByAnyGroup(long stream, StreamId entry) {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
       if (isUnread(group, entry)) {
         return true;
@@ -125,16 +125,16 @@ final class Removal {
       if (entries == 0 || !options.allowsRemoving(before - left + entries)) {
         return left;
       }
-      boolean wholeNode = options.reaches(left - entries + 1, nodeEnd);
+      boolean wholeNode = options.shouldTrim(left - entries + 1, nodeEnd);
       listNode(stream);
       for (int i = 0; i < candidates.size(); i++) {
         id.set(candidates.millis(i), candidates.sequence(i));
-        if (!options.reaches(left, id)) {
+        if (!options.shouldTrim(left, id)) {
           break;
         }
         if (options.references() == References.DELREF) {
           acknowledgeEverywhere(call, stream, id);
-        } else if (isUnreadBySome(stream, id)) {
+        } else if (isUnreadByAnyGroup(stream, id)) {
           return left;
         } else if (isReferenced(stream, id)) {
           kept++;

@@ -51,7 +51,7 @@ final class StreamArguments {
    * Filters arguments for COMMAND DOCS: drops those added in Redis 8 if the server reports version
    * 7.0.
    */
-  static Argument[] known(CommandTable table, Argument... all) {
+  static Argument[] forVersion(CommandTable table, Argument... all) {
     return Arrays.stream(all)
         .filter(each -> !table.version().isRedis70() || !each.since().startsWith("8."))
         .toArray(Argument[]::new);
@@ -77,7 +77,7 @@ final class StreamArguments {
   }
 
   /** An argument for an error message, truncated at the first NUL byte as in C. */
-  static String shown(Call call, int argument) {
+  static String forError(Call call, int argument) {
     String text = call.text(argument);
     int end = text.indexOf(0);
     return end < 0 ? text : text.substring(0, end);
@@ -102,7 +102,7 @@ final class StreamArguments {
   }
 
   /** Parses an ID, also accepting {@code -} and {@code +}. */
-  static void idOrMark(Call call, int argument, StreamId into) {
+  static void idOrMinMax(Call call, int argument, StreamId into) {
     if (parse(call.address(argument), call.length(argument), into, 0, false, false) != GIVEN) {
       throw INVALID_ID;
     }
@@ -156,7 +156,7 @@ final class StreamArguments {
       StreamId into,
       long missingSequence,
       boolean strict,
-      boolean sequenceMayLack) {
+      boolean allowsAutoSequence) {
     if (length > ID_BYTES_MAX) {
       return BAD;
     }
@@ -186,7 +186,7 @@ final class StreamArguments {
     }
     long rest = address + hyphen + 1;
     int restLength = end - hyphen - 1;
-    if (sequenceMayLack && restLength == 1 && Memory.getByte(rest) == '*') {
+    if (allowsAutoSequence && restLength == 1 && Memory.getByte(rest) == '*') {
       into.set(millis, 0);
       return WITHOUT_SEQUENCE;
     }

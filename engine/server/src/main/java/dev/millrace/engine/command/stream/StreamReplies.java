@@ -71,7 +71,7 @@ final class StreamReplies {
   }
 
   /** Writes the entry with this ID. If there is none, writes nothing and returns false. */
-  boolean exactly(ReplyWriter reply, long stream, long millis, long sequence) {
+  boolean entryById(ReplyWriter reply, long stream, long millis, long sequence) {
     cursor.exactly(stream, millis, sequence);
     if (!cursor.next()) {
       return false;

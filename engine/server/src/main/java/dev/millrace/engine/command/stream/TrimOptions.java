@@ -31,10 +31,10 @@ final class TrimOptions {
       new CommandError("ERR The MAXLEN argument must be >= 0.");
   private static final CommandError NEGATIVE_LIMIT =
       new CommandError("ERR The LIMIT argument must be >= 0.");
-  private static final CommandError LIMIT_OF_NOTHING =
+  private static final CommandError LIMIT_WITHOUT_STRATEGY =
       new CommandError(
           "ERR syntax error, LIMIT cannot be used without specifying a trimming strategy");
-  private static final CommandError LIMIT_OF_EXACT =
+  private static final CommandError LIMIT_WITH_EXACT_TRIM =
       new CommandError("ERR syntax error, LIMIT cannot be used without the special ~ option");
   private static final CommandError NO_STRATEGY =
       new CommandError("ERR syntax error, XTRIM must be called with a trimming strategy");
@@ -58,7 +58,7 @@ final class TrimOptions {
   private long limit;
   private boolean limitGiven;
   private int threshold;
-  private boolean noStream;
+  private boolean noMkStream;
   private boolean idGiven;
   private boolean sequenceGiven;
 
@@ -87,7 +87,7 @@ final class TrimOptions {
     approximate = false;
     limit = 0;
     limitGiven = false;
-    noStream = false;
+    noMkStream = false;
     idGiven = false;
     references = null;
     idempotent.reset();
@@ -116,7 +116,7 @@ final class TrimOptions {
         }
         limitGiven = true;
       } else if (adds && call.is(i, NOMKSTREAM)) {
-        noStream = true;
+        noMkStream = true;
       } else if (references == null && References.of(call, i) != null) {
         references = References.of(call, i);
       } else if (adds) {
@@ -133,7 +133,7 @@ final class TrimOptions {
         throw CommandError.SYNTAX;
       }
     }
-    settleLimit(call, adds);
+    resolveLimit(call, adds);
     return i;
   }
 
@@ -155,9 +155,9 @@ final class TrimOptions {
     return at;
   }
 
-  private void settleLimit(Call call, boolean adds) {
+  private void resolveLimit(Call call, boolean adds) {
     if (limit != 0 && !isGiven()) {
-      throw LIMIT_OF_NOTHING;
+      throw LIMIT_WITHOUT_STRATEGY;
     }
     if (!adds && !isGiven()) {
       throw NO_STRATEGY;
@@ -167,7 +167,7 @@ final class TrimOptions {
       limit = 0;
     } else if (limitGiven) {
       if (!approximate) {
-        throw LIMIT_OF_EXACT;
+        throw LIMIT_WITH_EXACT_TRIM;
       }
     } else if (approximate) {
       limit = NODES_PER_TRIM * settings.streamNodeMaxEntries.value();
@@ -184,7 +184,7 @@ final class TrimOptions {
 
   /** Whether NOMKSTREAM was given. */
   boolean needsStream() {
-    return noStream;
+    return noMkStream;
   }
 
   /** Whether the milliseconds part of the new entry's ID was given. */
@@ -212,7 +212,7 @@ final class TrimOptions {
   }
 
   /** Whether {@code entry} should be trimmed, given the stream's current {@code length}. */
-  boolean reaches(long length, StreamId entry) {
+  boolean shouldTrim(long length, StreamId entry) {
     return byLength ? length > maxLength : entry.compareTo(minId) < 0;
   }
 

@@ -185,10 +185,10 @@ final class XinfoCommands implements CommandGroup {
    */
   private long consumerCount(long stream, long group) {
     return StreamGroup.consumers(group)
-        - (firstShown(stream, group) == groups.firstConsumer(stream, group) ? 0 : 1);
+        - (firstVisibleConsumer(stream, group) == groups.firstConsumer(stream, group) ? 0 : 1);
   }
 
-  private long firstShown(long stream, long group) {
+  private long firstVisibleConsumer(long stream, long group) {
     long first = groups.firstConsumer(stream, group);
     return first != 0 && StreamConsumer.isPlaceholder(first)
         ? groups.consumerAfter(stream, group, first)
@@ -230,7 +230,7 @@ final class XinfoCommands implements CommandGroup {
       groupPending(reply, stream, group, count);
       reply.bulk("consumers");
       reply.array(consumerCount(stream, group));
-      for (long consumer = firstShown(stream, group);
+      for (long consumer = firstVisibleConsumer(stream, group);
           consumer != 0;
           consumer = groups.consumerAfter(stream, group, consumer)) {
         fullConsumer(call, stream, consumer, count);
@@ -332,7 +332,7 @@ final class XinfoCommands implements CommandGroup {
     }
     ReplyWriter reply = call.reply();
     reply.array(consumerCount(stream, group));
-    for (long consumer = firstShown(stream, group);
+    for (long consumer = firstVisibleConsumer(stream, group);
         consumer != 0;
         consumer = groups.consumerAfter(stream, group, consumer)) {
       boolean showsInactive = !call.repliesAsRedis70();

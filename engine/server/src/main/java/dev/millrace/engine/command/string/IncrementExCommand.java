@@ -88,7 +88,7 @@ final class IncrementExCommand implements CommandGroup {
     if (lower > upper) {
       throw BOUNDS_CROSS;
     }
-    long asked = askedExpiry(call);
+    long requested = requestedExpiry(call);
     long entry = StringValue.findForWrite(call, 1);
     StringValue.require(entry);
     long before = entry == 0 ? 0 : CounterCommands.number(entry);
@@ -105,7 +105,7 @@ final class IncrementExCommand implements CommandGroup {
       }
     }
     reply(call, after, after - before);
-    long expireAt = expiryToStore(entry, asked);
+    long expireAt = expiryToStore(entry, requested);
     if (SetCommands.isPast(call, expireAt)) {
       ComparingCommands.delete(call);
       return;
@@ -126,7 +126,7 @@ final class IncrementExCommand implements CommandGroup {
     if (lower.isAbove(upper)) {
       throw BOUNDS_CROSS;
     }
-    long asked = askedExpiry(call);
+    long requested = requestedExpiry(call);
     long entry = StringValue.findForWrite(call, 1);
     StringValue.require(entry);
     LongDouble before = entry == 0 ? LongDouble.of(0) : CounterCommands.real(entry);
@@ -146,7 +146,7 @@ final class IncrementExCommand implements CommandGroup {
       throw APPLIED_INFINITE;
     }
     reply(call, after, applied);
-    long expireAt = expiryToStore(entry, asked);
+    long expireAt = expiryToStore(entry, requested);
     if (SetCommands.isPast(call, expireAt)) {
       ComparingCommands.delete(call);
       return;
@@ -158,16 +158,16 @@ final class IncrementExCommand implements CommandGroup {
         stored(call, "incrbyfloat", expireAt, hadExpiry).argument(text), expireAt);
   }
 
-  private long askedExpiry(Call call) {
+  private long requestedExpiry(Call call) {
     if (options.expiryArgument != 0) {
       return StringOptions.expireAtMillis(call, options.expiryArgument, options.expiry);
     }
     return options.persists ? Database.NO_EXPIRY : Database.KEEP_EXPIRY;
   }
 
-  private long expiryToStore(long entry, long asked) {
+  private long expiryToStore(long entry, long requested) {
     boolean keeps = options.onlyWithoutExpiry && entry != 0 && Entry.hasExpiry(entry);
-    return keeps ? Database.KEEP_EXPIRY : asked;
+    return keeps ? Database.KEEP_EXPIRY : requested;
   }
 
   /**
@@ -188,13 +188,13 @@ final class IncrementExCommand implements CommandGroup {
     return SetCommands.beginEffect(call, 1, expireAt);
   }
 
-  private static long integer(Call call, int argument, long absent, CommandError error) {
-    return argument == 0 ? absent : call.longArgument(argument, error);
+  private static long integer(Call call, int argument, long defaultValue, CommandError error) {
+    return argument == 0 ? defaultValue : call.longArgument(argument, error);
   }
 
-  private static LongDouble real(Call call, int argument, LongDouble absent, CommandError error) {
+  private static LongDouble real(Call call, int argument, LongDouble defaultValue, CommandError error) {
     return argument == 0
-        ? absent
+        ? defaultValue
         : CounterCommands.real(call.address(argument), call.length(argument), error);
   }
 

@@ -80,12 +80,12 @@ final class LcsCommand implements CommandGroup {
     long first = find(call, 1);
     long second = find(call, 2);
     readOptions(call);
-    long digits = scratch.room(2L * Decimal.MAX_LENGTH);
+    long digits = scratch.reserve(2L * Decimal.MAX_LENGTH);
     long a = text(first, digits);
     long b = text(second, digits + Decimal.MAX_LENGTH);
     long aLength = first == 0 ? 0 : Entry.valueLength(first);
     long bLength = second == 0 ? 0 : Entry.valueLength(second);
-    requireRoom(aLength, bLength);
+    checkTableSize(aLength, bLength);
     boolean needsPath = wantsMatches || !wantsLength;
     try (LongestCommonSubsequence common =
         new LongestCommonSubsequence(a, aLength, b, bLength, needsPath)) {
@@ -124,7 +124,7 @@ final class LcsCommand implements CommandGroup {
     }
   }
 
-  private void requireRoom(long aLength, long bLength) {
+  private void checkTableSize(long aLength, long bLength) {
     if (aLength >= STRING_BYTES_MAX || bLength >= STRING_BYTES_MAX) {
       throw STRING_TOO_LONG;
     }

@@ -72,7 +72,7 @@ public final class LongDouble {
     if (text.length == 0 || text.length >= TEXT_BYTES_MAX) {
       return null;
     }
-    return new Text(new String(text, StandardCharsets.ISO_8859_1)).number();
+    return new Parser(new String(text, StandardCharsets.ISO_8859_1)).number();
   }
 
   /** The sum, or null if it is NaN (infinities of opposite sign). */
@@ -199,12 +199,12 @@ public final class LongDouble {
   }
 
   /** Parser state for one input string. */
-  private static final class Text {
+  private static final class Parser {
     private final String text;
     private int at;
     private boolean negative;
 
-    Text(String text) {
+    Parser(String text) {
       this.text = text;
     }
 
@@ -255,8 +255,8 @@ public final class LongDouble {
       int places = Math.max(0, afterPoint);
       LongDouble result =
           radix == 16 ? binary(value, power - 4 * places) : decimal(value, power - places);
-      boolean lost = result.infinite || result.significand.signum() == 0;
-      return lost ? null : result;
+      boolean outOfRange = result.infinite || result.significand.signum() == 0;
+      return outOfRange ? null : result;
     }
 
     /** Whether the remaining input is an exponent marker, an optional sign and digits. */
@@ -278,8 +278,8 @@ public final class LongDouble {
 
     private int power() {
       int i = at + 1;
-      boolean below = text.charAt(i) == '-';
-      if (below || text.charAt(i) == '+') {
+      boolean negativeExponent = text.charAt(i) == '-';
+      if (negativeExponent || text.charAt(i) == '+') {
         i++;
       }
       while (i < text.length() - 1 && text.charAt(i) == '0') {
@@ -288,7 +288,7 @@ public final class LongDouble {
       String digits = text.substring(i);
       int power =
           digits.length() > EXPONENT_DIGITS_MAX ? Integer.MAX_VALUE / 4 : Integer.parseInt(digits);
-      return below ? -power : power;
+      return negativeExponent ? -power : power;
     }
 
     private LongDouble binary(BigInteger value, int power) {

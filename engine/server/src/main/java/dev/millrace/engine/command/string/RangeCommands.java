@@ -108,7 +108,7 @@ final class RangeCommands implements CommandGroup {
           call.address(1), call.length(1), hash, call.address(2), added, Database.NO_EXPIRY);
     } else {
       long before = Entry.valueLength(entry);
-      requireRoom(call, before, added);
+      checkStringLength(call, before, added);
       length = before + added;
       long changed = database.reserveRange(entry, hash, before, length);
       Memory.copy(call.address(2), Entry.valueAddress(changed) + before, added);
@@ -139,7 +139,7 @@ final class RangeCommands implements CommandGroup {
       call.reply().integer(entry == 0 ? 0 : Entry.valueLength(entry));
       return;
     }
-    requireRoom(call, offset, written);
+    checkStringLength(call, offset, written);
     entry =
         entry == 0
             ? database.setZeros(call.address(1), call.length(1), hash, offset + written)
@@ -178,7 +178,7 @@ final class RangeCommands implements CommandGroup {
    * Rejects a string that would exceed {@code proto-max-bulk-len}. Replicated commands are exempt,
    * because a replica must accept whatever its master accepted.
    */
-  private void requireRoom(Call call, long before, long added) {
+  private void checkStringLength(Call call, long before, long added) {
     long length = before + added;
     boolean overflows = length < before;
     if ((overflows || length > valueBytesMax.getAsLong())

@@ -207,7 +207,7 @@ final class SetCommands implements CommandGroup {
       call.reply().ok();
     }
     if (expires || options.comparison != Condition.NONE) {
-      if (!isOwnEffect(call)) {
+      if (!isInPropagatedForm(call)) {
         propagate(call, 1, 2, expireAt);
       }
     } else if (options.wantsOld) {
@@ -216,7 +216,7 @@ final class SetCommands implements CommandGroup {
   }
 
   /** Whether the command already has the form that {@link #propagate} would produce. */
-  private boolean isOwnEffect(Call call) {
+  private boolean isInPropagatedForm(Call call) {
     return options.expiry == Expiry.PXAT
         && call.argc() == SET_PXAT_ARGC
         && Memory.equalAscii(call.address(3), call.length(3), PXAT);

@@ -108,9 +108,9 @@ final class StringOptions {
         // A client may repeat an expiry option, but not mix different ones. Replicated commands are
         // exempt, because a master converts only the last expiry option to PXAT. For example,
         // MSETEX with "EX 1 EX 2" arrives as "EX 1 PXAT ...".
-        boolean free =
+        boolean compatible =
             expiry == Expiry.NONE || expiry == kind || call.client().isMasterOrInternal();
-        if (!free || keepsExpiry || persists || i + 1 == call.argc()) {
+        if (!compatible || keepsExpiry || persists || i + 1 == call.argc()) {
           throw CommandError.SYNTAX;
         }
         expiry = kind;
@@ -123,10 +123,10 @@ final class StringOptions {
 
   private void readComparison(Call call, int i, Form form) {
     Condition named = ValueComparison.condition(call, i);
-    boolean free =
+    boolean compatible =
         !onlyIfAbsent && !onlyIfPresent && (comparison == Condition.NONE || comparison == named);
     boolean known = named != Condition.NONE && form == Form.SET && call.acceptsLaterOptions();
-    if (!free || !known || i + 1 == call.argc()) {
+    if (!compatible || !known || i + 1 == call.argc()) {
       throw CommandError.SYNTAX;
     }
     comparison = named;

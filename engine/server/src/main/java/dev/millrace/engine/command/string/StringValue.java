@@ -12,7 +12,7 @@ import dev.millrace.engine.protocol.ReplyWriter;
  */
 public final class StringValue {
   /** Size limit for zero-copy replies, because the network layer uses 31-bit lengths. */
-  private static final long LENT_BYTES_MAX = 1L << 30;
+  private static final long ZERO_COPY_BYTES_MAX = 1L << 30;
 
   private StringValue() {}
 
@@ -54,7 +54,7 @@ public final class StringValue {
   private static void replyLarge(Call call, long entry) {
     long length = Entry.valueLength(entry);
     boolean forSocket = call.client().connection() != null && !call.client().mayNotBlock();
-    Loan loan = forSocket && length <= LENT_BYTES_MAX ? call.keyspace().lendString(entry) : null;
+    Loan loan = forSocket && length <= ZERO_COPY_BYTES_MAX ? call.keyspace().lendString(entry) : null;
     if (loan == null) {
       call.reply().bulk(Entry.valueAddress(entry), length);
     } else {

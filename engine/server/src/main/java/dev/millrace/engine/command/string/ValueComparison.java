@@ -102,7 +102,7 @@ final class ValueComparison {
     if (!Entry.isInt(entry)) {
       return Entry.valueAddress(entry);
     }
-    long digits = scratch.room(Decimal.MAX_LENGTH);
+    long digits = scratch.reserve(Decimal.MAX_LENGTH);
     Decimal.format(Entry.longValue(entry), digits);
     return digits;
   }

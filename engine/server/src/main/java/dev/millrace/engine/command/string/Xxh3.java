@@ -16,7 +16,7 @@ final class Xxh3 {
   private static final long PRIME64_1 = 0x9E3779B185EBCA87L;
   private static final long PRIME64_2 = 0xC2B2AE3D27D4EB4FL;
   private static final long PRIME64_3 = 0x165667B19E3779F9L;
-  private static final long[] LANES_AT_START = {
+  private static final long[] INITIAL_LANES = {
     0xC2B2AE3DL,
     PRIME64_1,
     PRIME64_2,
@@ -40,7 +40,7 @@ final class Xxh3 {
                           + "2b16be587d47a1fc8ff8b8d17ad031ce45cb3a8f95160428afd7fbcabb4b407e"))
           .order(ByteOrder.LITTLE_ENDIAN);
 
-  private final long[] lanes = new long[LANES_AT_START.length];
+  private final long[] lanes = new long[INITIAL_LANES.length];
 
   long hash(long address, long length) {
     if (length <= 16) {
@@ -96,7 +96,7 @@ final class Xxh3 {
   }
 
   private long ofStripes(long address, long length) {
-    System.arraycopy(LANES_AT_START, 0, lanes, 0, lanes.length);
+    System.arraycopy(INITIAL_LANES, 0, lanes, 0, lanes.length);
     long stripes = (length - 1) / STRIPE_BYTES;
     for (long stripe = 0; stripe < stripes; stripe++) {
       int inBlock = (int) (stripe % STRIPES_PER_BLOCK);

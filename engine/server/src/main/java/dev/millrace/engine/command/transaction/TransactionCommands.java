@@ -116,7 +116,7 @@ public final class TransactionCommands implements CommandGroup {
     if (client.transaction().isOpen()) {
       throw WATCH_INSIDE_MULTI;
     }
-    HeapShare.requireToRemember(call.argc());
+    HeapShare.requireEntries(call.argc());
     for (int i = 1; i < call.argc(); i++) {
       call.watches()
           .watch(

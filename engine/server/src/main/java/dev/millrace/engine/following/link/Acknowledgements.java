@@ -49,8 +49,8 @@ public final class Acknowledgements {
    * #applied}, so that its offset includes the writes that arrived together with the request. A
    * second ACK follows once those writes are fsynced.
    */
-  public void asked() {
-    progress.asked();
+  public void onGetAck() {
+    progress.requestAck();
   }
 
   void sendSoon() {

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  */
 public interface BaseResumer {
   /** Describes the partially received base snapshot, or returns null if there is none. */
-  @Nullable BasePart heldPart() throws InterruptedException;
+  @Nullable BasePart receivedPart() throws InterruptedException;
 
   /**
    * Starts receiving a base snapshot, either from its first byte or from where an earlier transfer
@@ -20,6 +20,6 @@ public interface BaseResumer {
    * @param id the master's current replication ID, which we use after the sync. It may differ from
    *     the ID of the earlier transfer
    */
-  MasterLink.Copy copy(MasterLink link, ReplicationId id, BasePart start)
+  MasterLink.Copy beginFullSync(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException;
 }

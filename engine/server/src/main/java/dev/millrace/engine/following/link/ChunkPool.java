@@ -19,15 +19,15 @@ public final class ChunkPool {
   public static final int CHUNK_BYTES = 64 << 10;
   static final int CHUNKS_MAX = 8;
 
-  private final Semaphore room = new Semaphore(CHUNKS_MAX);
+  private final Semaphore permits = new Semaphore(CHUNKS_MAX);
   private final Queue<byte[]> free = new ArrayBlockingQueue<>(CHUNKS_MAX);
   private volatile boolean closed;
 
   /** Waits for a buffer; null once the pool is closed. */
   public byte @Nullable [] take() throws InterruptedException {
-    room.acquire();
+    permits.acquire();
     if (closed) {
-      room.release();
+      permits.release();
       return null;
     }
     byte[] used = free.poll();
@@ -37,12 +37,12 @@ public final class ChunkPool {
   /** Returns a buffer to the pool. */
   public void release(byte[] chunk) {
     free.offer(chunk);
-    room.release();
+    permits.release();
   }
 
   /** Closes the pool. A thread that is blocked in {@link #take} wakes up and gets null. */
   public void close() {
     closed = true;
-    room.release();
+    permits.release();
   }
 }

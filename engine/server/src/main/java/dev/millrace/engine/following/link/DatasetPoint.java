@@ -20,10 +20,10 @@ record DatasetPoint(ReplicationId id, long offset) {
       Pattern.compile("\\$ENDOFF:(\\d{1,18}) ([0-9a-f]{40}) (-?\\d{1,9}) (\\d{1,18})");
 
   /** Parses {@code +FULLRESYNC replid offset}. */
-  static DatasetPoint announcedBy(String answer) throws IOException {
-    Matcher matcher = FULLRESYNC.matcher(answer);
+  static DatasetPoint parseFullResync(String reply) throws IOException {
+    Matcher matcher = FULLRESYNC.matcher(reply);
     if (!matcher.matches()) {
-      throw new IOException("the master replied to PSYNC with " + answer);
+      throw new IOException("the master replied to PSYNC with " + reply);
     }
     return new DatasetPoint(
         ReplicationId.parse(matcher.group(1)), Long.parseLong(matcher.group(2)));
@@ -33,27 +33,27 @@ record DatasetPoint(ReplicationId id, long offset) {
    * Starts a full sync over two connections. The RDB will arrive on the second connection, and the
    * replication stream on the first.
    *
-   * @param invitation the master's reply to PSYNC on the first connection
+   * @param psyncReply the master's reply to PSYNC on the first connection
    * @param listeningPort our port, which the master shows when it lists its replicas
    */
-  static DatasetPoint askedFor(
-      MasterConnection first, MasterConnection second, String invitation, int listeningPort)
+  static DatasetPoint requestOnRdbChannel(
+      MasterConnection first, MasterConnection second, String psyncReply, int listeningPort)
       throws IOException {
-    if (invitation.equals("+DUALCHANNELSYNC")) {
-      return askedForAsByValkey(first, second, listeningPort);
+    if (psyncReply.equals("+DUALCHANNELSYNC")) {
+      return requestOnValkeyChannel(first, second, listeningPort);
     }
-    String[] words = invitation.split(" ", -1);
+    String[] words = psyncReply.split(" ", -1);
     if (words.length != 2) {
-      throw new IOException("the master replied to PSYNC with " + invitation);
+      throw new IOException("the master replied to PSYNC with " + psyncReply);
     }
     // Announce that we accept an RDB of unknown length. Otherwise the master would first write the
     // RDB to disk to learn its length.
     require(second, "+", "REPLCONF", "capa", "eof");
     require(second, "+", "REPLCONF", "rdb-channel", "1", "main-ch-client-id", words[1]);
-    return announcedBy(second.ask("PSYNC", "?", "-1"));
+    return parseFullResync(second.request("PSYNC", "?", "-1"));
   }
 
-  private static DatasetPoint askedForAsByValkey(
+  private static DatasetPoint requestOnValkeyChannel(
       MasterConnection first, MasterConnection second, int listeningPort) throws IOException {
     MasterHandshake.announceVersion(second);
     String port = Integer.toString(listeningPort);
@@ -69,10 +69,10 @@ record DatasetPoint(ReplicationId id, long offset) {
         "1",
         "listening-port",
         port);
-    String answer = second.ask("SYNC");
-    Matcher matcher = ENDOFF.matcher(answer);
+    String reply = second.request("SYNC");
+    Matcher matcher = ENDOFF.matcher(reply);
     if (!matcher.matches()) {
-      throw new IOException("the master replied to SYNC on the RDB channel with " + answer);
+      throw new IOException("the master replied to SYNC on the RDB channel with " + reply);
     }
     // Ignore the database number in the reply, because the RDB contains it too.
     String id = matcher.group(2);
@@ -82,11 +82,11 @@ record DatasetPoint(ReplicationId id, long offset) {
     return new DatasetPoint(ReplicationId.parse(id), offset);
   }
 
-  private static void require(MasterConnection from, String answerPrefix, String... words)
+  private static void require(MasterConnection from, String replyPrefix, String... words)
       throws IOException {
-    String answer = from.ask(words);
-    if (!answer.startsWith(answerPrefix)) {
-      throw new IOException("the master replied to " + String.join(" ", words) + " with " + answer);
+    String reply = from.request(words);
+    if (!reply.startsWith(replyPrefix)) {
+      throw new IOException("the master replied to " + String.join(" ", words) + " with " + reply);
     }
   }
 }

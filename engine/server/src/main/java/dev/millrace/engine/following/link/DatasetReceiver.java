@@ -26,7 +26,7 @@ final class DatasetReceiver {
 
   private final MasterLink link;
   private final MasterLink.Follower follower;
-  private final Runnable heard;
+  private final Runnable onRead;
   private volatile long bytes = -1;
   private volatile long bytesRead;
   private int unloadableInARow;
@@ -35,12 +35,12 @@ final class DatasetReceiver {
   /**
    * Creates the receiver.
    *
-   * @param heard called after each read
+   * @param onRead called after each read
    */
-  DatasetReceiver(MasterLink link, MasterLink.Follower follower, Runnable heard) {
+  DatasetReceiver(MasterLink link, MasterLink.Follower follower, Runnable onRead) {
     this.link = link;
     this.follower = follower;
-    this.heard = heard;
+    this.onRead = onRead;
   }
 
   /** The size of the RDB being received, or -1 if unknown. */
@@ -65,11 +65,11 @@ final class DatasetReceiver {
    * Tells the master about a partially received base snapshot, so that it can resume the transfer.
    * Called before PSYNC.
    */
-  void offerResumption(MasterConnection open) throws IOException, InterruptedException {
+  void offerResumption(MasterConnection connection) throws IOException, InterruptedException {
     BaseResumer resumer = follower.resumer();
-    offered = resumer == null ? null : resumer.heldPart();
+    offered = resumer == null ? null : resumer.receivedPart();
     if (offered != null) {
-      MasterHandshake.tell(open, "REPLCONF", BasePart.OPTION, offered.toString());
+      MasterHandshake.sendOptional(connection, "REPLCONF", BasePart.OPTION, offered.toString());
     }
   }
 
@@ -78,7 +78,7 @@ final class DatasetReceiver {
     bytesRead = 0;
     bytes = -1;
     String header = from.line();
-    heard.run();
+    onRead.run();
     LOG.info("Full resync from master: {}:{}", point.id(), point.offset());
     BaseResumer resumer = follower.resumer();
     BasePart start = BasePart.announcedBy(header, point.offset(), offered);
@@ -86,7 +86,7 @@ final class DatasetReceiver {
       if (resumer != null && start != null) {
         receiveBase(from, point, start, resumer);
       } else {
-        receiveUnannounced(from, point, header);
+        receiveNonResumable(from, point, header);
       }
       unloadableInARow = 0;
     } catch (UnloadableCopyException | UndecodableException | BaseMismatchException e) {
@@ -104,8 +104,8 @@ final class DatasetReceiver {
     if (start.isResumed()) {
       LOG.info("MASTER <-> REPLICA sync: Resuming at byte {} of {}", bytesRead, bytes);
     }
-    try (MasterLink.Copy copy = resumer.copy(link, point.id(), start)) {
-      RdbPayload payload = RdbPayload.announcedBy(from.line(), from, _ -> heard.run());
+    try (MasterLink.Copy copy = resumer.beginFullSync(link, point.id(), start)) {
+      RdbPayload payload = RdbPayload.fromHeader(from.line(), from, _ -> onRead.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
         // A payload without a length is compressed, because the master always sends the length of
         // an uncompressed one. We cannot detect compression by zstd's magic bytes: a resumed
@@ -117,15 +117,15 @@ final class DatasetReceiver {
     }
   }
 
-  private void receiveUnannounced(MasterConnection from, DatasetPoint point, String header)
+  private void receiveNonResumable(MasterConnection from, DatasetPoint point, String header)
       throws IOException, InterruptedException {
-    RdbPayload payload = RdbPayload.announcedBy(header, from, this::progressed);
+    RdbPayload payload = RdbPayload.fromHeader(header, from, this::progressed);
     try (EnvelopeReader rdb = new EnvelopeReader(payload, Envelope.RDB)) {
       // Report the size of a compressed RDB as unknown, because its length says little about the
       // size of the dataset.
       boolean isCompressed = from.hasOfferedZstd() && rdb.detectFormat() && rdb.isCompressed();
       bytes = isCompressed ? -1 : payload.bytes();
-      try (MasterLink.Copy copy = follower.copy(link, point.id(), point.offset(), bytes)) {
+      try (MasterLink.Copy copy = follower.startFullSync(link, point.id(), point.offset(), bytes)) {
         copy.receive(rdb);
         copy.install();
       }
@@ -133,7 +133,7 @@ final class DatasetReceiver {
   }
 
   private void progressed(long received) {
-    heard.run();
+    onRead.run();
     bytesRead = received;
   }
 }

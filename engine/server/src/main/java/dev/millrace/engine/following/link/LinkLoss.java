@@ -10,20 +10,20 @@ import org.slf4j.LoggerFactory;
 /**
  * Records why the master link was lost, for the server log and INFO.
  *
- * <p>Owned by: the master link thread; any thread may call {@link #brokenOff} and {@link #reason}.
+ * <p>Owned by: the master link thread; any thread may call {@link #setCloseReason} and {@link #reason}.
  */
 final class LinkLoss {
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
 
   private volatile String reason = "";
-  private volatile @Nullable String brokenOff;
+  private volatile @Nullable String closeReason;
 
   /**
    * Records why we are closing the connection. This reason is reported instead of the resulting
    * socket error.
    */
-  void brokenOff(String why) {
-    brokenOff = why;
+  void setCloseReason(String why) {
+    closeReason = why;
   }
 
   /** The reason for the last disconnect or failed attempt; empty if there was none. */
@@ -32,9 +32,9 @@ final class LinkLoss {
   }
 
   /** Logs the failure with Redis's wording, which operators search for. */
-  void report(ReplicaOf master, MasterLink.State state, Exception end) {
+  void report(ReplicaOf master, MasterLink.State state, Exception failure) {
     String what = "Replication error with master";
-    if (end instanceof SocketTimeoutException) {
+    if (failure instanceof SocketTimeoutException) {
       what =
           switch (state) {
             case CONNECT, CONNECTING, HANDSHAKE -> "Timeout connecting to the MASTER...";
@@ -46,11 +46,11 @@ final class LinkLoss {
     } else if (state == MasterLink.State.CONNECTED) {
       what = "Connection with master lost.";
     }
-    String ours = brokenOff;
-    brokenOff = null;
+    String localReason = closeReason;
+    closeReason = null;
     String cause =
-        end instanceof UndecodableException ? String.valueOf(end.getMessage()) : end.toString();
-    if (end instanceof UnloadableCopyException copy) {
+        failure instanceof UndecodableException ? String.valueOf(failure.getMessage()) : failure.toString();
+    if (failure instanceof UnloadableCopyException copy) {
       what = "Cannot load the full sync from master";
       cause =
           copy.getMessage()
@@ -58,7 +58,7 @@ final class LinkLoss {
                   ? ". Delete or convert the keys of this type on the master; the full sync is retried"
                   : "");
     }
-    reason = (ours == null ? cause : ours).replaceAll("\\p{Cntrl}", " ");
+    reason = (localReason == null ? cause : localReason).replaceAll("\\p{Cntrl}", " ");
     LOG.warn("{} {}:{}: {}", what, master.host(), master.port(), reason);
   }
 }

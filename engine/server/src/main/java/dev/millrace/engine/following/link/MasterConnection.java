@@ -47,7 +47,7 @@ public final class MasterConnection implements AutoCloseable {
   private final ReplyReader replies;
   private final ReplicationCounters counters;
   private boolean hasOfferedZstd;
-  private String lastRefusal = "";
+  private String lastError = "";
   private volatile boolean closed;
 
   /**
@@ -97,7 +97,7 @@ public final class MasterConnection implements AutoCloseable {
   }
 
   /** The connection's addresses, stamped with the current time. */
-  LinkEnds ends() {
+  LinkEnds endpoints() {
     return new LinkEnds(
         NetUtil.toSocketAddressString(client.remoteAddress()),
         NetUtil.toSocketAddressString(client.localAddress()),
@@ -105,12 +105,12 @@ public final class MasterConnection implements AutoCloseable {
   }
 
   /** Sends one command. */
-  void send(String... words) throws IOException {
-    send(Stream.of(words).map(word -> word.getBytes(StandardCharsets.UTF_8)).toList());
+  void send(String... args) throws IOException {
+    send(Stream.of(args).map(word -> word.getBytes(StandardCharsets.UTF_8)).toList());
   }
 
-  private synchronized void send(List<byte[]> words) throws IOException {
-    requests.command(words);
+  private synchronized void send(List<byte[]> args) throws IOException {
+    requests.command(args);
     requests.flush();
   }
 
@@ -135,9 +135,9 @@ public final class MasterConnection implements AutoCloseable {
     }
     command.add(password);
     send(command);
-    String answer = line();
-    if (!answer.startsWith("+")) {
-      throw new IOException("Unable to AUTH to MASTER: " + answer);
+    String reply = line();
+    if (!reply.startsWith("+")) {
+      throw new IOException("Unable to AUTH to MASTER: " + reply);
     }
   }
 
@@ -145,7 +145,7 @@ public final class MasterConnection implements AutoCloseable {
    * Offers zstd compression for the data after PSYNC. A master without support ignores the offer.
    */
   void offerZstd() throws IOException {
-    String _ = ask("REPLCONF", "capa", "zstd", "capa", "millrace");
+    String _ = request("REPLCONF", "capa", "zstd", "capa", "millrace");
     hasOfferedZstd = true;
   }
 
@@ -154,8 +154,8 @@ public final class MasterConnection implements AutoCloseable {
   }
 
   /** Sends a command and returns the first line of its reply. */
-  public String ask(String... words) throws IOException {
-    send(words);
+  public String request(String... args) throws IOException {
+    send(args);
     return line();
   }
 
@@ -164,10 +164,10 @@ public final class MasterConnection implements AutoCloseable {
    *
    * @return null for an error, another reply type, or a string longer than {@code bytesMax}
    */
-  public @Nullable String askForText(int bytesMax, String... words) throws IOException {
-    String head = ask(words);
+  public @Nullable String requestText(int bytesMax, String... args) throws IOException {
+    String head = request(args);
     if (!head.matches("\\$\\d{1,18}")) {
-      lastRefusal = head;
+      lastError = head;
       return null;
     }
     long length = Long.parseLong(head.substring(1));
@@ -185,7 +185,7 @@ public final class MasterConnection implements AutoCloseable {
    * Sends HELLO and returns the reply, which lists the master's modules. ACL rules cannot forbid
    * HELLO.
    */
-  public Reply askForHello() throws IOException {
+  public Reply requestHello() throws IOException {
     send("HELLO", "2");
     return replies.read();
   }
@@ -193,8 +193,8 @@ public final class MasterConnection implements AutoCloseable {
   /**
    * Sends {@code INFO replication} and returns its fields; empty if the master rejects the command.
    */
-  Map<String, String> askForInfo() throws IOException {
-    String info = askForText(INFO_BYTES_MAX, "INFO", "replication");
+  Map<String, String> requestInfo() throws IOException {
+    String info = requestText(INFO_BYTES_MAX, "INFO", "replication");
     Map<String, String> fields = new HashMap<>();
     for (String line : info == null ? new String[0] : info.split("\r?\n", -1)) {
       int colon = line.indexOf(':');
@@ -205,9 +205,9 @@ public final class MasterConnection implements AutoCloseable {
     return fields;
   }
 
-  /** The last unexpected reply that {@link #askForText} received, usually an error. */
-  String lastRefusal() {
-    return lastRefusal;
+  /** The last unexpected reply that {@link #requestText} received, usually an error. */
+  String lastError() {
+    return lastError;
   }
 
   /**
@@ -215,8 +215,8 @@ public final class MasterConnection implements AutoCloseable {
    *
    * @return the elements; empty for any other reply
    */
-  List<String> askForLines(String... words) throws IOException {
-    String head = ask(words);
+  List<String> requestLines(String... args) throws IOException {
+    String head = request(args);
     return startsShortArray(head) ? lines(head) : List.of();
   }
 
@@ -247,11 +247,11 @@ public final class MasterConnection implements AutoCloseable {
    * @throws IOException on an I/O error, or if the reply is not such an array; the message then
    *     quotes the reply
    */
-  public List<String> askForWords(String... words) throws IOException {
-    String head = ask(words);
+  public List<String> requestStrings(String... args) throws IOException {
+    String head = request(args);
 
     if (!startsShortArray(head)) {
-      throw new IOException("the master replied to " + words[0] + " with " + head);
+      throw new IOException("the master replied to " + args[0] + " with " + head);
     }
     return lines(head);
   }

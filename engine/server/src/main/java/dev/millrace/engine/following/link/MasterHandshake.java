@@ -25,9 +25,9 @@ final class MasterHandshake {
    * @return whether the master agreed to skip the dataset (repl-sync-less)
    * @throws IOException on an I/O error, or with the master's reply if it rejects us
    */
-  static boolean shakeHands(
-      MasterConnection open, MasterLinkSettings settings, boolean resumesBases) throws IOException {
-    String pong = open.ask("PING");
+  static boolean perform(
+      MasterConnection connection, MasterLinkSettings settings, boolean resumesBases) throws IOException {
+    String pong = connection.request("PING");
     if (!pong.startsWith("+")
         && !pong.startsWith("-NOAUTH")
         && !pong.startsWith("-NOPERM")
@@ -36,30 +36,30 @@ final class MasterHandshake {
         && !pong.startsWith("-ERR operation not permitted")) {
       throw new IOException("the master replied to PING with " + pong);
     }
-    open.authenticate(settings.user(), settings.password());
-    settings.masterCheck().verify(open);
+    connection.authenticate(settings.user(), settings.password());
+    settings.masterCheck().verify(connection);
     // REPLCONF errors are ignored: old masters lack the command, and the information is optional.
-    tell(open, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
+    sendOptional(connection, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
     if (!settings.announcedAddress().isEmpty()) {
-      tell(open, "REPLCONF", "ip-address", settings.announcedAddress());
+      sendOptional(connection, "REPLCONF", "ip-address", settings.announcedAddress());
     }
     if (!settings.nodeName().isEmpty()) {
-      tell(open, "REPLCONF", "node-name", settings.nodeName());
+      sendOptional(connection, "REPLCONF", "node-name", settings.nodeName());
     }
-    announceVersion(open);
+    announceVersion(connection);
     if (settings.compresses()) {
-      open.offerZstd();
+      connection.offerZstd();
     }
-    boolean withoutDataset = settings.syncLess() && askForNoDataset(open);
-    List<String> words = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+    boolean withoutDataset = settings.syncLess() && requestSyncLess(connection);
+    List<String> args = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
     if (settings.rdbChannel()) {
       // Redis 8 and Millrace call this capability rdb-channel-repl; Valkey calls it dual-channel.
-      words.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
+      args.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
     }
     if (resumesBases) {
-      words.addAll(List.of("capa", BasePart.OPTION));
+      args.addAll(List.of("capa", BasePart.OPTION));
     }
-    tell(open, words.toArray(String[]::new));
+    sendOptional(connection, args.toArray(String[]::new));
     return withoutDataset;
   }
 
@@ -69,22 +69,22 @@ final class MasterHandshake {
    * command also includes {@code capa millrace}, so that a Millrace master still sends its own
    * format instead of Valkey's.
    */
-  static void announceVersion(MasterConnection open) throws IOException {
-    String _ = open.ask("REPLCONF", "version", "9.0.0", "capa", "millrace");
+  static void announceVersion(MasterConnection connection) throws IOException {
+    String _ = connection.request("REPLCONF", "version", "9.0.0", "capa", "millrace");
   }
 
-  private static boolean askForNoDataset(MasterConnection open) throws IOException {
-    String answer = open.ask("REPLCONF", "sync-less", "1");
-    if (answer.startsWith("-")) {
-      LOG.warn("the master refused repl-sync-less and will send its dataset as usual: {}", answer);
+  private static boolean requestSyncLess(MasterConnection connection) throws IOException {
+    String reply = connection.request("REPLCONF", "sync-less", "1");
+    if (reply.startsWith("-")) {
+      LOG.warn("the master refused repl-sync-less and will send its dataset as usual: {}", reply);
     }
-    return answer.startsWith("+");
+    return reply.startsWith("+");
   }
 
-  static void tell(MasterConnection open, String... words) throws IOException {
-    String answer = open.ask(words);
-    if (answer.startsWith("-")) {
-      LOG.info("the master does not understand {}: {}", String.join(" ", words), answer);
+  static void sendOptional(MasterConnection connection, String... args) throws IOException {
+    String reply = connection.request(args);
+    if (reply.startsWith("-")) {
+      LOG.info("the master does not understand {}: {}", String.join(" ", args), reply);
     }
   }
 }

@@ -19,13 +19,13 @@ import org.slf4j.LoggerFactory;
  * HISTORY}.
  *
  * @param history the master's replication IDs
- * @param heldFrom the oldest offset that the master can serve
+ * @param oldestOffset the oldest offset that the master can serve
  * @param offset the master's current offset
  * @param isReplica whether the master is itself a replica; if so, an offset below ours may just be
  *     lag
  */
 public record MasterHistory(
-    ReplicationHistory history, long heldFrom, long offset, boolean isReplica) {
+    ReplicationHistory history, long oldestOffset, long offset, boolean isReplica) {
   private static final Logger LOG = LoggerFactory.getLogger(MasterHistory.class);
 
   /** Number of replication IDs that INFO reports. */
@@ -38,7 +38,7 @@ public record MasterHistory(
      *
      * @throws IOException if we must not sync yet; the link then reconnects later
      */
-    default void vet(MasterLink link, MasterLink.Position here, MasterConnection open)
+    default void vet(MasterLink link, MasterLink.Position local, MasterConnection connection)
         throws IOException, InterruptedException {}
 
     /**
@@ -46,28 +46,28 @@ public record MasterHistory(
      * have writes that the master lacks, this method first rolls back to the divergence point,
      * which may take a long time.
      *
-     * @param here our current position
+     * @param local our current position
      * @return the position to request, or null to retry later
      */
-    MasterLink.@Nullable Position meet(
-        MasterLink link, MasterLink.Position here, MasterHistory master)
+    MasterLink.@Nullable Position choosePosition(
+        MasterLink link, MasterLink.Position local, MasterHistory master)
         throws InterruptedException;
   }
 
   /** Determines the position to request in PSYNC; null means retry later. */
-  static MasterLink.@Nullable Position positionBeside(
-      MasterConnection open, MasterLink link, MasterLink.Follower follower)
+  static MasterLink.@Nullable Position psyncPosition(
+      MasterConnection connection, MasterLink link, MasterLink.Follower follower)
       throws IOException, InterruptedException {
-    MasterLink.Position here = follower.position(link);
+    MasterLink.Position local = follower.position(link);
     if (link.asksForFailover()) {
-      return here;
+      return local;
     }
-    follower.vet(link, here, open);
-    if (here.nothing()) {
-      return here;
+    follower.vet(link, local, connection);
+    if (local.wantsFullSync()) {
+      return local;
     }
-    MasterHistory past = askedOf(open);
-    return past == null ? here : follower.meet(link, here, past);
+    MasterHistory masterHistory = query(connection);
+    return masterHistory == null ? local : follower.choosePosition(link, local, masterHistory);
   }
 
   /**
@@ -75,20 +75,20 @@ public record MasterHistory(
    *
    * @return null if the master does not report it, or has no usable replication stream yet
    */
-  public static @Nullable MasterHistory askedOf(MasterConnection open) throws IOException {
-    Map<String, String> fields = open.askForInfo();
+  public static @Nullable MasterHistory query(MasterConnection connection) throws IOException {
+    Map<String, String> fields = connection.requestInfo();
     if (fields.isEmpty()) {
       LOG.info(
           "Cannot read the master's replication IDs from INFO; if this replica has"
               + " diverged it needs a full sync");
       return null;
     }
-    MasterHistory told = of(fields);
-    if (told == null || number(fields, ReplicationStatus.IDS_FIELD) <= IDS_IN_INFO) {
-      return told;
+    MasterHistory reported = of(fields);
+    if (reported == null || number(fields, ReplicationStatus.IDS_FIELD) <= IDS_IN_INFO) {
+      return reported;
     }
-    ReplicationHistory all = historyOf(open.askForLines("MILLRACE", "HISTORY"));
-    return all == null ? told : new MasterHistory(all, told.heldFrom, told.offset, told.isReplica);
+    ReplicationHistory all = historyOf(connection.requestLines("MILLRACE", "HISTORY"));
+    return all == null ? reported : new MasterHistory(all, reported.oldestOffset, reported.offset, reported.isReplica);
   }
 
   /**
@@ -111,14 +111,14 @@ public record MasterHistory(
             ? List.of()
             : List.of(new Earlier(second, shared));
     ReplicationHistory history = new ReplicationHistory(id, earlier, false);
-    return new MasterHistory(history, heldFrom(fields), offset, isReplica);
+    return new MasterHistory(history, oldestOffset(fields), offset, isReplica);
   }
 
   /**
    * Returns the oldest offset that the master can serve, from its backlog or (for Millrace) from
    * its AOF.
    */
-  private static long heldFrom(Map<String, String> fields) {
+  private static long oldestOffset(Map<String, String> fields) {
     long memory = number(fields, "repl_backlog_first_byte_offset") - 1;
     long log = number(fields, "log_first_byte_offset") - 1;
     long held = memory < 0 ? log : log < 0 ? memory : Math.min(memory, log);
@@ -148,8 +148,8 @@ public record MasterHistory(
     if (all.isEmpty() || all.size() > ReplicationHistory.EARLIER_MAX + 1) {
       return null;
     }
-    ReplicationId present = all.removeFirst().id();
-    boolean again = all.stream().anyMatch(one -> one.id().equals(present));
-    return again ? null : new ReplicationHistory(present, all, false);
+    ReplicationId current = all.removeFirst().id();
+    boolean isRepeated = all.stream().anyMatch(one -> one.id().equals(current));
+    return isRepeated ? null : new ReplicationHistory(current, all, false);
   }
 }

@@ -51,10 +51,10 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /**
    * The replication ID and offset to request in PSYNC.
    *
-   * @param nothing true if the replica has no usable data to continue from, and asks for a full
+   * @param wantsFullSync true if the replica has no usable data to continue from, and asks for a full
    *     sync
    */
-  public record Position(ReplicationId id, long offset, boolean nothing) {}
+  public record Position(ReplicationId id, long offset, boolean wantsFullSync) {}
 
   /** A dataset that is being received. */
   public interface Copy extends AutoCloseable {
@@ -85,7 +85,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
      * Whether the link must reconnect after PSYNC FAILOVER, so that {@link #vet} can check the new
      * master. The failover handshake itself skips that check.
      */
-    default boolean mustVetAfterFailover(MasterConnection open) throws IOException {
+    default boolean mustVetAfterFailover(MasterConnection conn) throws IOException {
       return false;
     }
 
@@ -96,14 +96,14 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
      * Called after a successful partial resync. {@code id} is the master's current ID, or null if
      * unchanged.
      */
-    void continued(MasterLink link, @Nullable ReplicationId id) throws InterruptedException;
+    void onPartialResync(MasterLink link, @Nullable ReplicationId id) throws InterruptedException;
 
     /**
      * Starts receiving a full sync at {@code offset}.
      *
      * @param bytes the RDB size, or -1 if unknown
      */
-    Copy copy(MasterLink link, ReplicationId id, long offset, long bytes)
+    Copy startFullSync(MasterLink link, ReplicationId id, long offset, long bytes)
         throws IOException, InterruptedException;
 
     /** The callbacks for resuming an interrupted full sync, or null if that is not supported. */
@@ -141,14 +141,14 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile boolean hasReceivedData;
   private final LinkHistory history = new LinkHistory();
   private final LinkLoss loss = new LinkLoss();
-  private volatile @Nullable LinkEnds ends;
+  private volatile @Nullable LinkEnds endpoints;
   private final DatasetReceiver datasets;
   private final Acknowledgements acks;
   private final AtomicReference<@Nullable Map<String, String>> fullSync = new AtomicReference<>();
 
   // True if the master supports only legacy SYNC. We then send no REPLCONF ACK, because the master
   // would reply with an error in the middle of the replication stream.
-  private volatile boolean bySync;
+  private volatile boolean legacySync;
 
   // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
   private volatile boolean withoutDataset;
@@ -178,7 +178,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /** Begins to connect. */
   public void start() {
     thread.start();
-    environment.newThread("master-ack", this::acknowledgeRegularly).start();
+    environment.newThread("master-ack", this::ackLoop).start();
   }
 
   /**
@@ -204,7 +204,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   @Override
-  public String stateWord() {
+  public String stateName() {
     return state.word;
   }
 
@@ -220,8 +220,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /** The connection's endpoints, or null unless the link is connected. */
-  public @Nullable LinkEnds ends() {
-    return state == State.CONNECTED ? ends : null;
+  public @Nullable LinkEnds endpoints() {
+    return state == State.CONNECTED ? endpoints : null;
   }
 
   @Override
@@ -234,17 +234,17 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /** Size of the RDB being received, or -1 if unknown. */
-  public long copyBytes() {
+  public long rdbBytes() {
     return datasets.bytes();
   }
 
   /** Bytes of the RDB received so far. */
-  public long copyBytesRead() {
+  public long rdbBytesRead() {
     return datasets.bytesRead();
   }
 
   @Override
-  public long heardNanos() {
+  public long lastReceivedNanos() {
     return hasReceivedData ? lastIoNanos : 0;
   }
 
@@ -266,7 +266,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    breakOff();
+    disconnect();
     // Wake the link thread if it is waiting for a free buffer. That wait could be long, because the
     // executor frees no buffers while clients are paused.
     chunks.close();
@@ -297,14 +297,14 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
 
   /** Bytes of the replication stream that are buffered while a full sync loads. */
   public long streamAheadBytes() {
-    StreamAhead kept = channel.streamAhead();
-    return kept == null ? 0 : kept.bytesKept();
+    StreamAhead buffered = channel.streamAhead();
+    return buffered == null ? 0 : buffered.bufferedBytes();
   }
 
   /** Drops the connection and records the reason for {@link #downReason}. */
-  public void breakOff(String reason) {
-    loss.brokenOff(reason);
-    breakOff();
+  public void disconnect(String reason) {
+    loss.setCloseReason(reason);
+    disconnect();
   }
 
   /** The reason for the last disconnect or failed attempt; empty if there was none. */
@@ -313,16 +313,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /** Drops the connection; the link then reconnects. */
-  public void breakOff() {
-    ends = null;
+  public void disconnect() {
+    endpoints = null;
     close(connection);
     close(channel.connection());
   }
 
-  private static void close(@Nullable MasterConnection open) {
-    if (open != null) {
+  private static void close(@Nullable MasterConnection conn) {
+    if (conn != null) {
       try {
-        open.close();
+        conn.close();
       } catch (IOException e) {
         LOG.debug("closing the master link: {}", e.toString());
       }
@@ -334,7 +334,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     while (!closed) {
       try {
         history.attempted();
-        follow();
+        replicate();
       } catch (IOException | RuntimeException e) {
         needsFullSync |=
             state == State.CONNECTED
@@ -350,9 +350,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
           history.lost(environment.currentTimeMillis());
         }
         state = State.CONNECT;
-        breakOff();
+        disconnect();
         connection = null;
-        channel.forgetStreamAhead();
+        channel.closeStreamAhead();
         closeStream();
       }
       if (!pause(closing, datasets.retryMillis(settings.retryMillis()))) {
@@ -379,32 +379,32 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     }
   }
 
-  private void follow() throws IOException, InterruptedException {
+  private void replicate() throws IOException, InterruptedException {
     state = State.CONNECTING;
-    bySync = false;
-    try (MasterConnection open = connect()) {
-      connection = open;
+    legacySync = false;
+    try (MasterConnection conn = connect()) {
+      connection = conn;
       if (closed) {
         return;
       }
       state = State.HANDSHAKE;
-      withoutDataset = MasterHandshake.shakeHands(open, settings, follower.resumer() != null);
-      datasets.offerResumption(open);
-      StreamInput input = new StreamInput(open::read, open.hasOfferedZstd());
+      withoutDataset = MasterHandshake.perform(conn, settings, follower.resumer() != null);
+      datasets.offerResumption(conn);
+      StreamInput input = new StreamInput(conn::read, conn.hasOfferedZstd());
       stream = input;
-      if (resync(open, input)) {
-        StreamAhead kept = channel.streamAhead();
-        if (kept != null) {
-          kept.beLast();
+      if (resync(conn, input)) {
+        StreamAhead buffered = channel.streamAhead();
+        if (buffered != null) {
+          buffered.stopBuffering();
           receive((into, from, length) -> {
-            if (kept.bytesKept() == 0) {
-              connected(open);
+            if (buffered.bufferedBytes() == 0) {
+              connected(conn);
             }
-            return kept.take(into, from, length);
+            return buffered.take(into, from, length);
           });
-          channel.forgetStreamAhead();
+          channel.closeStreamAhead();
         }
-        connected(open);
+        connected(conn);
         receive(input::read);
       }
     }
@@ -414,9 +414,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
    * Marks the link as up. If the replication stream was buffered during a full sync, call this only
    * once the buffer is drained. Until then, the replica is still out of date.
    */
-  private void connected(MasterConnection open) {
+  private void connected(MasterConnection conn) {
     if (state != State.CONNECTED) {
-      ends = open.ends();
+      endpoints = conn.endpoints();
       history.up(environment.currentTimeMillis());
       state = State.CONNECTED;
       LOG.info("replicating from master {}:{}", master.host(), master.port());
@@ -430,54 +430,54 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /** Sends PSYNC and handles the reply; returns false if the link should retry later. */
-  private boolean resync(MasterConnection open, StreamInput input)
+  private boolean resync(MasterConnection conn, StreamInput input)
       throws IOException, InterruptedException {
-    Position position = MasterHistory.positionBeside(open, this, follower);
+    Position position = MasterHistory.psyncPosition(conn, this, follower);
     if (position == null) {
       return false;
     }
-    boolean reconnects = failover && follower.mustVetAfterFailover(open);
-    String answer = ask(open, position);
+    boolean reconnects = failover && follower.mustVetAfterFailover(conn);
+    String reply = sendPsync(conn, position);
     if (failover) {
       failover = false;
       boolean accepted =
-          answer.startsWith("+CONTINUE")
-              || answer.startsWith("+FULLRESYNC")
-              || answer.startsWith("+RDBCHANNELSYNC")
-              || answer.startsWith("+DUALCHANNELSYNC");
+          reply.startsWith("+CONTINUE")
+              || reply.startsWith("+FULLRESYNC")
+              || reply.startsWith("+RDBCHANNELSYNC")
+              || reply.startsWith("+DUALCHANNELSYNC");
       follower.failoverAnswered(this, accepted);
       if (!accepted) {
-        throw new IOException("the master replied to PSYNC FAILOVER with " + answer);
+        throw new IOException("the master replied to PSYNC FAILOVER with " + reply);
       }
       if (reconnects) {
         return false;
       }
     }
-    String[] words = answer.split(" ", -1);
+    String[] words = reply.split(" ", -1);
     switch (words[0]) {
       case "+CONTINUE" -> {
         ReplicationId id = words.length > 1 ? ReplicationId.parse(words[1]) : null;
         LOG.info(
             "Successful partial resynchronization with master. Continuing at offset {}",
             position.offset());
-        follower.continued(this, id);
+        follower.onPartialResync(this, id);
         return true;
       }
       case "+FULLRESYNC" -> {
-        receiveCopy(open, DatasetPoint.announcedBy(answer));
+        receiveFullSync(conn, DatasetPoint.parseFullResync(reply));
         return true;
       }
       case "+RDBCHANNELSYNC", "+DUALCHANNELSYNC" -> {
-        channel.receive(open, connect(), input, answer, this::receiveCopy);
+        channel.receive(conn, connect(), input, reply, this::receiveFullSync);
         return true;
       }
       case "-NOMASTERLINK", "-LOADING" -> {
-        LOG.info("the master is not ready: {}", answer);
+        LOG.info("the master is not ready: {}", reply);
         return false;
       }
       default -> {
-        LOG.info("Master does not support PSYNC or is in error state (reply: {})", answer);
-        receiveByOldSync(open);
+        LOG.info("Master does not support PSYNC or is in error state (reply: {})", reply);
+        receiveByLegacySync(conn);
         return true;
       }
     }
@@ -487,28 +487,28 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
    * Falls back to SYNC for masters before Redis 2.8, which have no replication IDs, offsets or
    * ACKs. We generate a random ID, so a partial resync is never possible.
    */
-  private void receiveByOldSync(MasterConnection open) throws IOException, InterruptedException {
+  private void receiveByLegacySync(MasterConnection conn) throws IOException, InterruptedException {
     LOG.info("Retrying with SYNC...");
-    open.send("SYNC");
-    receiveCopy(open, new DatasetPoint(ReplicationId.random(environment.newRandom()), 0));
-    bySync = true;
+    conn.send("SYNC");
+    receiveFullSync(conn, new DatasetPoint(ReplicationId.random(environment.newRandom()), 0));
+    legacySync = true;
   }
 
-  private String ask(MasterConnection open, Position position) throws IOException {
+  private String sendPsync(MasterConnection conn, Position position) throws IOException {
     String id = position.id().toString();
     String firstByte = Long.toString(position.offset() + 1);
     if (failover) {
-      return open.ask("PSYNC", id, firstByte, "FAILOVER");
+      return conn.request("PSYNC", id, firstByte, "FAILOVER");
     }
-    return position.nothing() || needsFullSync
-        ? open.ask("PSYNC", "?", "-1")
-        : open.ask("PSYNC", id, firstByte);
+    return position.wantsFullSync() || needsFullSync
+        ? conn.request("PSYNC", "?", "-1")
+        : conn.request("PSYNC", id, firstByte);
   }
 
-  private void receiveCopy(MasterConnection open, DatasetPoint stands)
+  private void receiveFullSync(MasterConnection conn, DatasetPoint point)
       throws IOException, InterruptedException {
     state = State.SYNC;
-    datasets.receive(open, stands);
+    datasets.receive(conn, point);
     needsFullSync = false;
   }
 
@@ -544,15 +544,15 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     hasReceivedData = true;
   }
 
-  private void acknowledgeRegularly() {
+  private void ackLoop() {
     while (!closed) {
-      MasterConnection open = connection;
-      if (open != null) {
+      MasterConnection conn = connection;
+      if (conn != null) {
         try {
-          if (state == State.CONNECTED && !bySync) {
-            open.send(acks.command());
+          if (state == State.CONNECTED && !legacySync) {
+            conn.send(acks.command());
           } else if (state == State.SYNC) {
-            open.keepAlive();
+            conn.keepAlive();
           }
         } catch (IOException e) {
           // The reading thread will hit the same failure and report it.

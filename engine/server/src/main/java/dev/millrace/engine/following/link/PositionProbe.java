@@ -93,14 +93,14 @@ public final class PositionProbe implements AutoCloseable {
    */
   private long probeUntilFailure() throws InterruptedException {
 
-    try (MasterConnection open = connect()) {
-      connection = open;
-      open.authenticate(settings.user(), settings.password());
-      PositionQuery query = new PositionQuery(open, environment);
+    try (MasterConnection conn = connect()) {
+      connection = conn;
+      conn.authenticate(settings.user(), settings.password());
+      PositionQuery query = new PositionQuery(conn, environment);
       while (!closed) {
-        DataAge.Sample sample = query.ask(receivedOffset);
+        DataAge.Sample sample = query.sample(receivedOffset);
         if (sample == null) {
-          return refused(open.lastRefusal());
+          return refused(conn.lastError());
         }
         failuresInARow = 0;
         sampledNanos = environment.nanoTime();
@@ -108,13 +108,13 @@ public final class PositionProbe implements AutoCloseable {
         boolean _ = closing.await(PERIOD_MILLIS);
       }
     } catch (IOException | RuntimeException e) {
-      boolean isSilence =
+      boolean isTimeout =
           e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
       // Report a timeout only if the master link is still receiving data. If the link is silent
       // too, the master may be down, and the age of our data must keep growing. Reporting a failure
       // would stop that, by setting the age to "unknown".
-      if (!isSilence
-          || link.heardNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
+      if (!isTimeout
+          || link.lastReceivedNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
         failed(e.toString());
       }
     }
@@ -156,10 +156,10 @@ public final class PositionProbe implements AutoCloseable {
   public void close() {
     closed = true;
     closing.signal();
-    MasterConnection open = connection;
-    if (open != null) {
+    MasterConnection conn = connection;
+    if (conn != null) {
       try {
-        open.close();
+        conn.close();
       } catch (IOException e) {
         LOG.debug("Closing the second connection to the master: {}", e.toString());
       }

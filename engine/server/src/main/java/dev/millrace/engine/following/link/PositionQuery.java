@@ -35,15 +35,15 @@ public final class PositionQuery {
    * @param ownOffset this replica's offset; a Millrace master also reports how long ago it was at
    *     that offset
    */
-  public DataAge.@Nullable Sample ask(long ownOffset) throws IOException {
+  public DataAge.@Nullable Sample sample(long ownOffset) throws IOException {
     long askedNanos = environment.nanoTime();
     StreamPosition position = null;
     if (dialect == Dialect.REPLCONF) {
-      position = StreamPosition.parse(master.ask("REPLCONF", "position", Long.toString(ownOffset)));
+      position = StreamPosition.parse(master.request("REPLCONF", "position", Long.toString(ownOffset)));
     }
     if (position == null) {
       dialect = Dialect.INFO;
-      position = of(master.askForInfo());
+      position = of(master.requestInfo());
     }
     return position == null ? null : new DataAge.Sample(position, ownOffset, askedNanos);
   }

@@ -26,19 +26,19 @@ final class RdbChannel {
 
   private final MasterLinkSettings settings;
   private final BooleanSupplier isLinkClosed;
-  private final Runnable heard;
+  private final Runnable onRead;
   private volatile @Nullable MasterConnection connection;
   private volatile @Nullable StreamAhead ahead;
 
   /**
    * Creates an unconnected channel.
    *
-   * @param heard called after each read of the replication stream
+   * @param onRead called after each read of the replication stream
    */
-  RdbChannel(MasterLinkSettings settings, BooleanSupplier isLinkClosed, Runnable heard) {
+  RdbChannel(MasterLinkSettings settings, BooleanSupplier isLinkClosed, Runnable onRead) {
     this.settings = settings;
     this.isLinkClosed = isLinkClosed;
-    this.heard = heard;
+    this.onRead = onRead;
   }
 
   /** The connection that carries the RDB, or null if no transfer is running. */
@@ -47,7 +47,7 @@ final class RdbChannel {
   }
 
   /**
-   * The replication stream buffered during the RDB transfer; null after {@link #forgetStreamAhead}.
+   * The replication stream buffered during the RDB transfer; null after {@link #closeStreamAhead}.
    */
   @Nullable StreamAhead streamAhead() {
     return ahead;
@@ -57,13 +57,13 @@ final class RdbChannel {
    * Receives the RDB on the {@code second} connection and then closes that connection.
    *
    * @param stream the replication stream on the first connection
-   * @param invitation the master's reply to PSYNC
+   * @param psyncReply the master's reply to PSYNC
    */
   void receive(
       MasterConnection first,
       MasterConnection second,
       StreamInput stream,
-      String invitation,
+      String psyncReply,
       Receiver receiver)
       throws IOException, InterruptedException {
     try (second) {
@@ -76,20 +76,20 @@ final class RdbChannel {
         second.offerZstd();
       }
       DatasetPoint point =
-          DatasetPoint.askedFor(first, second, invitation, settings.listeningPort());
+          DatasetPoint.requestOnRdbChannel(first, second, psyncReply, settings.listeningPort());
       LOG.info("receiving the dataset on the RDB channel while buffering the replication stream");
-      StreamAhead kept =
+      StreamAhead buffered =
           new StreamAhead(
               settings.machine().environment(),
               stream::read,
               settings.directory(),
               settings.streamAheadBytesMax(),
-              heard);
-      ahead = kept;
-      kept.start();
+              onRead);
+      ahead = buffered;
+      buffered.start();
       receiver.receive(second, point);
       LOG.info(
-          "buffered {} bytes of the replication stream during the full sync", kept.bytesKept());
+          "buffered {} bytes of the replication stream during the full sync", buffered.bufferedBytes());
     } finally {
       connection = null;
     }
@@ -99,11 +99,11 @@ final class RdbChannel {
    * Frees the buffered replication stream. Call only after buffering has ended or the main
    * connection has been closed.
    */
-  void forgetStreamAhead() {
-    StreamAhead kept = ahead;
+  void closeStreamAhead() {
+    StreamAhead buffered = ahead;
     ahead = null;
-    if (kept != null) {
-      kept.close();
+    if (buffered != null) {
+      buffered.close();
     }
   }
 }

@@ -41,7 +41,7 @@ final class RdbPayload implements ReadableByteChannel {
    *
    * @param received called after each read with the total number of bytes received
    */
-  static RdbPayload announcedBy(String line, MasterConnection from, LongConsumer received)
+  static RdbPayload fromHeader(String line, MasterConnection from, LongConsumer received)
       throws IOException {
     if (line.startsWith(MARK_PREFIX) && line.length() == MARK_PREFIX.length() + MARK_BYTES) {
       byte[] mark = line.substring(MARK_PREFIX.length()).getBytes(StandardCharsets.ISO_8859_1);

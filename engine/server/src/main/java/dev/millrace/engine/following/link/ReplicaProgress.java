@@ -21,7 +21,7 @@ public final class ReplicaProgress {
 
   // The offset to acknowledge as soon as it is fsynced.
   private long awaited = NOT_AWAITED;
-  private boolean asked;
+  private boolean ackRequested;
   private volatile boolean isWritable = true;
 
   /**
@@ -36,38 +36,38 @@ public final class ReplicaProgress {
   /** Records the applied offset; returns true if the master has requested an ACK. */
   public boolean applied(long offset) {
     appliedOffset = offset;
-    boolean wanted = asked;
-    asked = false;
+    boolean wanted = ackRequested;
+    ackRequested = false;
     return wanted;
   }
 
   /** Records the fsynced offset; returns true if the master is waiting for it. */
   public boolean durable(long offset) {
-    boolean isNews = offset > durableOffset && acksEveryFsync.getAsBoolean();
+    boolean hasAdvanced = offset > durableOffset && acksEveryFsync.getAsBoolean();
     durableOffset = offset;
     if (awaited == AS_APPLIED) {
       awaited = appliedOffset;
     }
-    boolean isThere = offset >= awaited;
-    if (isThere) {
+    boolean isReached = offset >= awaited;
+    if (isReached) {
       awaited = NOT_AWAITED;
     }
-    return isThere || isNews;
+    return isReached || hasAdvanced;
   }
 
   /**
    * Records whether this replica could accept writes if it were promoted. Returns true if the value
    * has changed.
    */
-  boolean writable(boolean now) {
+  boolean writable(boolean value) {
     boolean before = isWritable;
-    isWritable = now;
-    return now != before;
+    isWritable = value;
+    return value != before;
   }
 
   /** Requests an ACK now, and another once the currently applied offset is fsynced. */
-  public void asked() {
-    asked = true;
+  public void requestAck() {
+    ackRequested = true;
     awaited = AS_APPLIED;
   }
 

@@ -41,7 +41,7 @@ final class StreamAhead implements AutoCloseable {
   // positions, which are reset to 0 whenever the buffer is drained.
   private long written;
   private long taken;
-  private boolean last;
+  private boolean stopping;
   private boolean ended;
   private boolean closed;
   private @Nullable IOException failure;
@@ -67,13 +67,13 @@ final class StreamAhead implements AutoCloseable {
   }
 
   /** The number of buffered bytes not yet consumed. */
-  synchronized long bytesKept() {
+  synchronized long bufferedBytes() {
     return written - taken;
   }
 
   /** Stops buffering after the read in progress. Called once the RDB is loaded. */
-  synchronized void beLast() {
-    last = true;
+  synchronized void stopBuffering() {
+    stopping = true;
   }
 
   /**
@@ -107,7 +107,7 @@ final class StreamAhead implements AutoCloseable {
     byte[] chunk = new byte[CHUNK_BYTES];
     try {
       int n = firstBytes(chunk);
-      while (keep(chunk, n)) {
+      while (append(chunk, n)) {
         n = from.read(chunk, 0, chunk.length);
         onRead.run();
       }
@@ -147,7 +147,7 @@ final class StreamAhead implements AutoCloseable {
   }
 
   /** Buffers a chunk, waiting for space if needed; returns whether to continue reading. */
-  private synchronized boolean keep(byte[] chunk, int length)
+  private synchronized boolean append(byte[] chunk, int length)
       throws IOException, InterruptedException {
     while (written > 0 && written + length > bytesMax && !closed) {
       wait();
@@ -160,7 +160,7 @@ final class StreamAhead implements AutoCloseable {
       written += file.write(bytes, written);
     }
     notifyAll();
-    return !last;
+    return !stopping;
   }
 
   private synchronized void end(@Nullable IOException why) {

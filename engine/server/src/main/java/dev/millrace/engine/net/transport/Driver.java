@@ -85,7 +85,7 @@ public abstract class Driver {
     free();
   }
 
-  final void begun(SocketLink link) {
+  final void register(SocketLink link) {
     links.add(link);
   }
 

@@ -100,8 +100,8 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
         long address = input.address();
         receiveReturned(address, RECV.call(errno, descriptor, address, RECEIVE_BYTES, 0));
       }
-      if ((ready & (Linux.OUT | BROKEN)) != 0 && awaitsRoom()) {
-        roomAppeared();
+      if ((ready & (Linux.OUT | BROKEN)) != 0 && awaitsWritable()) {
+        onWritable();
       }
     }
 
@@ -110,7 +110,7 @@ final class EpollDriver extends NativeDriver<EpollDriver.EpollLink> {
       int wanted =
           (awaitsInput() ? Linux.IN : 0)
               | (awaitsHangUp() ? Linux.RDHUP : 0)
-              | (awaitsRoom() ? Linux.OUT : 0);
+              | (awaitsWritable() ? Linux.OUT : 0);
       if (wanted != interest) {
         long result =
             control(interest == 0 ? ADD : wanted == 0 ? DELETE : MODIFY, descriptor, wanted);

@@ -32,7 +32,7 @@ public interface Link {
    * {@link #close} ends the connection for both descriptors. Returns empty if direct writes are
    * impossible, as with TLS or NIO.
    */
-  OptionalInt lendDescriptor() throws IOException;
+  OptionalInt duplicateDescriptor() throws IOException;
 
   /**
    * Closes the socket. Output from an earlier {@link #send} still gets one write attempt, but the

@@ -30,7 +30,7 @@ final class Linux {
    * Whether this is Linux on x86-64 or arm64, the platforms whose struct layouts and constants this
    * package uses.
    */
-  static boolean isThisSystem() {
+  static boolean isSupported() {
     return System.getProperty("os.name").equals("Linux")
         && Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"));
   }

@@ -38,7 +38,7 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
    */
   final int wakeUp;
 
-  private final MemorySegment wakersErrno = SystemCall.newCallState();
+  private final MemorySegment wakeErrno = SystemCall.newCallState();
   private final Region message;
   private @Nullable NativeLink[] links = new @Nullable NativeLink[256];
 
@@ -91,7 +91,7 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
 
   @Override
   final void signal() {
-    EVENTFD_WRITE.call(wakersErrno, wakeUp, 1, 0, 0);
+    EVENTFD_WRITE.call(wakeErrno, wakeUp, 1, 0, 0);
   }
 
   @Override

@@ -16,7 +16,7 @@ abstract class NativeLink extends SocketLink {
 
   final int descriptor;
   private final NativeDriver<?> driver;
-  private boolean lent;
+  private boolean duplicated;
 
   NativeLink(NativeDriver<?> driver, AcceptedSocket socket) {
     super(driver, socket);
@@ -25,11 +25,11 @@ abstract class NativeLink extends SocketLink {
   }
 
   @Override
-  public final OptionalInt lendDescriptor() throws IOException {
+  public final OptionalInt duplicateDescriptor() throws IOException {
     if (isClosing()) {
       throw new ClosedChannelException();
     }
-    lent = true;
+    duplicated = true;
     return OptionalInt.of((int) Linux.require("dup", FCNTL.call(descriptor, F_DUPFD_CLOEXEC, 0)));
   }
 
@@ -58,7 +58,7 @@ abstract class NativeLink extends SocketLink {
   }
 
   final void closeDescriptor() {
-    if (lent) {
+    if (duplicated) {
       // Shut down explicitly, because the duplicate descriptor would keep the connection open.
       shutdown(Linux.SHUT_RDWR);
     }

@@ -105,14 +105,14 @@ final class NioDriver extends Driver {
     }
 
     @Override
-    public OptionalInt lendDescriptor() {
+    public OptionalInt duplicateDescriptor() {
       return OptionalInt.empty();
     }
 
     @Override
     void watch() {
       int interest =
-          (awaitsInput() ? SelectionKey.OP_READ : 0) | (awaitsRoom() ? SelectionKey.OP_WRITE : 0);
+          (awaitsInput() ? SelectionKey.OP_READ : 0) | (awaitsWritable() ? SelectionKey.OP_WRITE : 0);
       try {
         if (registration == null) {
           registration = selector.register(new Readiness());
@@ -170,8 +170,8 @@ final class NioDriver extends Driver {
         if ((events & SelectionKey.OP_READ) != 0 && awaitsInput()) {
           receive();
         }
-        if ((events & SelectionKey.OP_WRITE) != 0 && awaitsRoom()) {
-          roomAppeared();
+        if ((events & SelectionKey.OP_WRITE) != 0 && awaitsWritable()) {
+          onWritable();
         }
       }
 

@@ -43,10 +43,10 @@ final class Probe implements Endpoint {
    *
    * @throws IOException if the driver does not work on this system
    */
-  static void exchangeAByte(Driver driver) throws IOException {
+  static void test(Driver driver) throws IOException {
     try {
       CompletableFuture.runAsync(
-              () -> use(driver), Thread.ofPlatform().daemon().name("transport-probe")::start)
+              () -> exercise(driver), Thread.ofPlatform().daemon().name("transport-probe")::start)
           .join();
     } catch (CompletionException e) {
       Throwable cause = e;
@@ -57,7 +57,7 @@ final class Probe implements Endpoint {
     }
   }
 
-  private static void use(Driver driver) {
+  private static void exercise(Driver driver) {
     try {
       driver.start();
       driver.poll(Driver.Wait.NEVER);

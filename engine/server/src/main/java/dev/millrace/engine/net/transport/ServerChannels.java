@@ -49,7 +49,7 @@ public final class ServerChannels {
    * option.
    */
   private static void restrictToIpv6(ServerSocketChannel channel) throws IOException {
-    if (!Linux.isThisSystem()) {
+    if (!Linux.isSupported()) {
       throw new IOException("an IPv6-only wildcard needs Linux; list the IPv6 addresses instead");
     }
     try {

@@ -69,7 +69,7 @@ abstract class SocketLink implements Link {
   @Override
   public final void begin(Endpoint user) {
     endpoint = user;
-    driver.begun(this);
+    driver.register(this);
     watch();
   }
 
@@ -130,7 +130,7 @@ abstract class SocketLink implements Link {
     return input == Input.PAUSED && !hungUp && !closing;
   }
 
-  final boolean awaitsRoom() {
+  final boolean awaitsWritable() {
     return output == Output.BLOCKED && !closing;
   }
 
@@ -151,7 +151,7 @@ abstract class SocketLink implements Link {
     }
   }
 
-  final void roomAppeared() {
+  final void onWritable() {
     output = Output.IDLE;
     send();
     watchIfOpen();

@@ -50,14 +50,14 @@ public final class Spans {
   }
 
   /**
-   * Copies up to {@code most} bytes to {@code target}, skipping the first {@code skip} bytes.
+   * Copies up to {@code maxBytes} bytes to {@code target}, skipping the first {@code skip} bytes.
    * Returns the number copied.
    */
-  public int copy(int skip, long target, int most) {
+  public int copy(int skip, long target, int maxBytes) {
     int toSkip = skip;
     int copied = 0;
-    for (int i = 0; i < count && copied < most; i++) {
-      int n = Math.min(lengths[i] - toSkip, most - copied);
+    for (int i = 0; i < count && copied < maxBytes; i++) {
+      int n = Math.min(lengths[i] - toSkip, maxBytes - copied);
       if (n > 0) {
         MemorySegment.copy(ALL, addresses[i] + toSkip, ALL, target + copied, n);
         copied += n;

@@ -29,7 +29,7 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
    */
   public static Transport open(TransportChoice choice, int loops) throws IOException {
     if (choice == TransportChoice.AUTO) {
-      return firstThatWorks(loops);
+      return firstAvailable(loops);
     }
     try {
       return openExactly(choice, loops);
@@ -48,7 +48,7 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
     }
   }
 
-  private static Transport firstThatWorks(int loops) throws IOException {
+  private static Transport firstAvailable(int loops) throws IOException {
     for (TransportChoice kind : List.of(TransportChoice.IO_URING, TransportChoice.EPOLL)) {
       try {
         return openExactly(kind, loops);
@@ -60,11 +60,11 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
   }
 
   private static Transport openExactly(TransportChoice kind, int loops) throws IOException {
-    if (kind != TransportChoice.NIO && !Linux.isThisSystem()) {
+    if (kind != TransportChoice.NIO && !Linux.isSupported()) {
       throw new IOException("it needs Linux on x86-64 or arm64");
     }
     if (kind != TransportChoice.NIO) {
-      Probe.exchangeAByte(newDriver(kind));
+      Probe.test(newDriver(kind));
     }
     List<Driver> drivers = new ArrayList<>();
     try {

@@ -66,10 +66,10 @@ final class UringDriver extends NativeDriver<UringLink> {
    * sockets only in {@link #enter}, which we call only when no completions are left. If the busy
    * socket resubmitted at once, there would always be another completion.
    */
-  private final ArrayDeque<UringLink> turns = new ArrayDeque<>();
+  private final ArrayDeque<UringLink> receiveQueue = new ArrayDeque<>();
 
   private Receives receives;
-  private boolean timerRuns;
+  private boolean timerArmed;
 
   UringDriver(Receives receives) throws IOException {
     this.receives = receives;
@@ -138,14 +138,14 @@ final class UringDriver extends NativeDriver<UringLink> {
     // All completions have been processed, so every receive buffer is free. Let the waiting sockets
     // submit their receives.
     int left = RECEIVES_PER_POLL;
-    while (left > 0 && !turns.isEmpty()) {
-      left -= turns.remove().takeTurn();
+    while (left > 0 && !receiveQueue.isEmpty()) {
+      left -= receiveQueue.remove().takeTurn();
     }
-    if (wait == Wait.BRIEFLY && !timerRuns) {
-      timerRuns = true;
+    if (wait == Wait.BRIEFLY && !timerArmed) {
+      timerArmed = true;
       submitTimer();
     }
-    ring.submitAndWait(wait == Wait.NEVER || !turns.isEmpty() ? 0 : 1);
+    ring.submitAndWait(wait == Wait.NEVER || !receiveQueue.isEmpty() ? 0 : 1);
   }
 
   private void complete(Request request, int descriptor, int result, int flags) {
@@ -163,7 +163,7 @@ final class UringDriver extends NativeDriver<UringLink> {
         watchWakeUp();
       }
     } else if (request == Request.TIMER) {
-      timerRuns = false;
+      timerArmed = false;
     } else if (request != Request.CANCEL) {
       link(descriptor).completed(request, result, flags);
     }
@@ -227,7 +227,7 @@ final class UringDriver extends NativeDriver<UringLink> {
   }
 
   void enqueue(UringLink link) {
-    turns.add(link);
+    receiveQueue.add(link);
   }
 
   @Override

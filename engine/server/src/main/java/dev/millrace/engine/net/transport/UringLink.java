@@ -65,7 +65,7 @@ final class UringLink extends NativeLink {
         submitReceive();
       }
     }
-    if (awaitsRoom() && !isInFlight(Request.ROOM)) {
+    if (awaitsWritable() && !isInFlight(Request.ROOM)) {
       inFlight |= bit(Request.ROOM);
       driver.submitPoll(Request.ROOM, descriptor, Linux.OUT);
     }
@@ -164,7 +164,7 @@ final class UringLink extends NativeLink {
           sendReturned(result);
           send();
         }
-        case ROOM -> roomAppeared();
+        case ROOM -> onWritable();
         default -> hangUpCompleted();
       }
     }

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: one transfer thread.
  */
 public final class Transfer implements Runnable {
-  private static final int VERIFYING_IS_CHEAPER = 4;
+  private static final int VERIFY_COST_DIVISOR = 4;
 
   /**
    * Caps the delay that the rate limit adds to verifying a segment: 2 s for 64 MB. The replica
@@ -46,7 +46,7 @@ public final class Transfer implements Runnable {
   private final Pin pin;
   private final Backlog backlog;
   private final SegmentedLog log;
-  private final TransferThreads.Terms terms;
+  private final TransferThreads.Settings settings;
   private final ReplicationCounters counters;
 
   /**
@@ -64,7 +64,7 @@ public final class Transfer implements Runnable {
       Start start,
       Backlog backlog,
       SegmentedLog log,
-      TransferThreads.Terms terms,
+      TransferThreads.Settings settings,
       ReplicationCounters counters) {
     this.environment = log.environment();
     this.sender = sender;
@@ -74,7 +74,7 @@ public final class Transfer implements Runnable {
     this.pin = start.pin();
     this.backlog = backlog;
     this.log = log;
-    this.terms = terms;
+    this.settings = settings;
     this.counters = counters;
   }
 
@@ -99,14 +99,14 @@ public final class Transfer implements Runnable {
 
   private @Nullable BacklogReader send() throws IOException {
     try (pin;
-        SegmentSource opened = log.openTransfer(offset, this::keepPaceWhileVerifying)) {
+        SegmentSource opened = log.openTransfer(offset, this::throttleVerification)) {
       if (opened == null) {
         throw new IOException(log.retention().lastLimit().lossAt(offset));
       }
       // The SegmentSource now protects the unread part of the AOF from deletion, so release the pin
       // that did so until now (laws L3, L4).
       pin.close();
-      TransferSocket out = new TransferSocket(environment, socket, sender, opened, terms, counters);
+      TransferSocket out = new TransferSocket(environment, socket, sender, opened, settings, counters);
       LinkCompression link = sender.compression();
       try (TransferEncoder encoder = link == null ? null : new TransferEncoder(out, link)) {
         if (base != null) {
@@ -123,7 +123,7 @@ public final class Transfer implements Runnable {
 
   private void sendBase(BaseFile from, TransferSocket out, @Nullable TransferEncoder encoder)
       throws IOException {
-    boolean whole = false;
+    boolean complete = false;
     try (SegmentFile file = from.open()) {
       awaitCommit(from.offset(), out);
       BaseTransfer rdb = new BaseTransfer(environment, file, from, out, counters);
@@ -132,10 +132,10 @@ public final class Transfer implements Runnable {
       } else {
         rdb.sendPlain(sender.readsValkeyFormat());
       }
-      whole = true;
+      complete = true;
     } finally {
       from.close();
-      sender.baseEnded(whole);
+      sender.baseEnded(complete);
     }
   }
 
@@ -157,7 +157,7 @@ public final class Transfer implements Runnable {
    * data.
    */
   private void awaitCommit(long end, TransferSocket out) throws IOException {
-    while (sender.shownUpTo() < end) {
+    while (sender.sendLimit() < end) {
       out.requireOpen();
       environment.parkNanos(JOURNAL_WAIT_NANOS);
     }
@@ -185,7 +185,7 @@ public final class Transfer implements Runnable {
       if (reader != null) {
         return reader;
       }
-      if (!sender.isWrittenTo(log)) {
+      if (!sender.isCurrentLog(log)) {
         // The replica reconnects and continues from the new AOF.
         throw new IOException(
             "the replication stream continues in a new AOF at offset " + source.offset());
@@ -201,7 +201,7 @@ public final class Transfer implements Runnable {
    */
   private long sendNext(SegmentSource source, TransferSocket out, @Nullable TransferEncoder encoder)
       throws IOException {
-    long committed = Math.max(source.offset() + 1, sender.shownUpTo());
+    long committed = Math.max(source.offset() + 1, sender.sendLimit());
     if (encoder != null) {
       StoredFrames frames = source.nextFrames(out.step(Long.MAX_VALUE), committed);
       if (frames != null) {
@@ -219,8 +219,8 @@ public final class Transfer implements Runnable {
    * Throttles the verification of a segment by the transfer rate limit. Only a fraction of the
    * verified bytes counts toward the limit, because verifying is cheaper than sending.
    */
-  private void keepPaceWhileVerifying(long bytes) {
-    long costMax = terms.pace().bytesIn(bytes * VERIFYING_NANOS_PER_BYTE_MAX);
-    terms.pace().keep(Math.min(bytes / VERIFYING_IS_CHEAPER, costMax), sender::isClosed);
+  private void throttleVerification(long bytes) {
+    long costMax = settings.rateLimit().bytesIn(bytes * VERIFYING_NANOS_PER_BYTE_MAX);
+    settings.rateLimit().throttle(Math.min(bytes / VERIFY_COST_DIVISOR, costMax), sender::isClosed);
   }
 }

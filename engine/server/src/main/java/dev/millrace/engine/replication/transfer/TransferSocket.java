@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: one transfer thread.
  */
 final class TransferSocket implements Wire {
-  private static final long PIECE_BYTES_MAX = 1 << 20;
+  private static final long CHUNK_BYTES_MAX = 1 << 20;
 
   /**
    * How often a blocked write checks for cancellation. Kept short, because a deleted segment
@@ -35,7 +35,7 @@ final class TransferSocket implements Wire {
   private final TakenSocket socket;
   private final TransferTarget sender;
   private final SegmentSource source;
-  private final TransferThreads.Terms terms;
+  private final TransferThreads.Settings settings;
   private final ReplicationCounters counters;
   private @Nullable ByteBuffer decoded;
 
@@ -44,19 +44,19 @@ final class TransferSocket implements Wire {
       TakenSocket socket,
       TransferTarget sender,
       SegmentSource source,
-      TransferThreads.Terms terms,
+      TransferThreads.Settings settings,
       ReplicationCounters counters) {
     this.environment = environment;
     this.socket = socket;
     this.sender = sender;
     this.source = source;
-    this.terms = terms;
+    this.settings = settings;
     this.counters = counters;
   }
 
   /** How much of {@code bytes} to send in one step. */
   long step(long bytes) {
-    return terms.pace().step(Math.min(PIECE_BYTES_MAX, bytes));
+    return settings.rateLimit().step(Math.min(CHUNK_BYTES_MAX, bytes));
   }
 
   @Override
@@ -105,11 +105,11 @@ final class TransferSocket implements Wire {
 
   private void wrote(long bytes) {
     counters.wrote(bytes);
-    terms.pace().keep(bytes, sender::isClosed);
+    settings.rateLimit().throttle(bytes, sender::isClosed);
   }
 
   private long sendfile(SegmentFile file, long position, long bytes) throws IOException {
-    Patience patience = new Patience();
+    IdleTimeout timeout = new IdleTimeout();
     while (true) {
       requireOpen();
       long count =
@@ -118,12 +118,12 @@ final class TransferSocket implements Wire {
         counters.wroteBySendfile(count);
         return count;
       }
-      patience.check();
+      timeout.check();
     }
   }
 
   private long await(Future<Long> sending) throws IOException {
-    Patience patience = new Patience();
+    IdleTimeout timeout = new IdleTimeout();
     while (true) {
       requireOpen();
       try {
@@ -131,7 +131,7 @@ final class TransferSocket implements Wire {
       } catch (ExecutionException e) {
         throw new IOException("cannot send the file to the socket", e.getCause());
       } catch (TimeoutException e) {
-        patience.check();
+        timeout.check();
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();
         throw new InterruptedIOException("interrupted while sending");
@@ -143,19 +143,19 @@ final class TransferSocket implements Wire {
    * Times out a replica that neither reads nor sends. A replica may stop reading while it loads the
    * RDB, but it then sends newlines.
    */
-  private final class Patience {
-    private long bytesSeen = sender.bytesHeard();
+  private final class IdleTimeout {
+    private long bytesSeen = sender.bytesReceived();
     private long sinceNanos = environment.nanoTime();
 
     void check() throws IOException {
       long nowNanos = environment.nanoTime();
-      long heardNow = sender.bytesHeard();
-      if (heardNow != bytesSeen) {
-        bytesSeen = heardNow;
+      long received = sender.bytesReceived();
+      if (received != bytesSeen) {
+        bytesSeen = received;
         sinceNanos = nowNanos;
-      } else if (nowNanos - sinceNanos > TimeUnit.SECONDS.toNanos(terms.timeoutSeconds())) {
+      } else if (nowNanos - sinceNanos > TimeUnit.SECONDS.toNanos(settings.timeoutSeconds())) {
         throw new IOException(
-            "the replica neither read nor sent any data for " + terms.timeoutSeconds() + " s");
+            "the replica neither read nor sent any data for " + settings.timeoutSeconds() + " s");
       }
     }
   }

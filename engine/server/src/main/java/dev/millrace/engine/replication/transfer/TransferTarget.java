@@ -16,11 +16,11 @@ public interface TransferTarget {
 
   boolean hasAcknowledged();
 
-  long bytesHeard();
+  long bytesReceived();
 
-  long shownUpTo();
+  long sendLimit();
 
-  boolean isWrittenTo(SegmentedLog log);
+  boolean isCurrentLog(SegmentedLog log);
 
   boolean isClosed();
 

@@ -28,14 +28,14 @@ public final class TransferThreads implements AutoCloseable {
   private final ExecutorService threads;
   private final ExecutorService lookups;
   private final ExecutorService compressors;
-  private final Terms terms;
+  private final Settings settings;
 
   /**
    * The settings shared by all transfers.
    *
-   * @param pace their combined rate limit
+   * @param rateLimit their combined rate limit
    */
-  record Terms(RateLimit pace, IntSupplier timeout) {
+  record Settings(RateLimit rateLimit, IntSupplier timeout) {
     /** The current inactivity timeout for replicas. */
     int timeoutSeconds() {
       return timeout.getAsInt();
@@ -52,13 +52,13 @@ public final class TransferThreads implements AutoCloseable {
       Environment environment, LongSupplier bytesPerSecond, IntSupplier timeoutSeconds) {
     this.environment = environment;
 
-    this.terms = new Terms(new RateLimit(environment, bytesPerSecond), timeoutSeconds);
+    this.settings = new Settings(new RateLimit(environment, bytesPerSecond), timeoutSeconds);
     this.threads =
         environment.newPool(
             TRANSFERS_MAX,
             new LinkedBlockingQueue<>(),
             work ->
-                ThreadPriority.threadGivingWay(
+                ThreadPriority.newLowPriorityThread(
                     environment, "transfer-" + number.incrementAndGet(), NICE, work));
     this.lookups = environment.newWorker("transfer-look");
     this.compressors =
@@ -68,8 +68,8 @@ public final class TransferThreads implements AutoCloseable {
             work -> environment.newThread("link-compress", work));
   }
 
-  public Terms terms() {
-    return terms;
+  public Settings settings() {
+    return settings;
   }
 
   /** Runs a transfer when a thread is free. Any thread; a replica has one transfer at a time. */
@@ -81,7 +81,7 @@ public final class TransferThreads implements AutoCloseable {
    * Runs a short task, such as an AOF lookup. It uses a separate thread, so that slow transfers
    * cannot delay the task.
    */
-  public void look(Runnable work) {
+  public void runShortTask(Runnable work) {
     lookups.execute(work);
   }
 
@@ -89,13 +89,13 @@ public final class TransferThreads implements AutoCloseable {
    * Runs a task that compresses and sends a replica's pending data. The task runs on a shared
    * compression thread, and must not block. Any thread.
    */
-  public void compress(Runnable round) {
+  public void compress(Runnable task) {
     try {
-      compressors.execute(round);
+      compressors.execute(task);
     } catch (RejectedExecutionException e) {
       // The server is stopping, and the thread pool is shut down. Run the task on this thread, so
       // that it still releases its backlog blocks.
-      round.run();
+      task.run();
     }
   }
 

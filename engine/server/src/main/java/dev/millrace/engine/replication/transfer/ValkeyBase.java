@@ -17,7 +17,7 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: one transfer thread.
  */
 final class ValkeyBase {
-  private static final int PIECE_BYTES = 256 << 10;
+  private static final int BUFFER_BYTES = 256 << 10;
   private static final long KEEPALIVE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Environment environment;
@@ -39,7 +39,7 @@ final class ValkeyBase {
 
   /** Writes the converted RDB. */
   void convert(Wire to) throws IOException {
-    OutputStream out = new BufferedOutputStream(new Output(to), PIECE_BYTES);
+    OutputStream out = new BufferedOutputStream(new Output(to), BUFFER_BYTES);
     ValkeyRdb.convert(new Reader(() -> {}), new Reader(() -> {}), out);
     out.flush();
   }

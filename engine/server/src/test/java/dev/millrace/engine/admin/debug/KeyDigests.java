@@ -63,15 +63,15 @@ public final class KeyDigests {
             byte[] value = new byte[payload.length()];
             Memory.get(payload.address(), value, 0, value.length);
             long expiry = Entry.hasExpiry(entry) ? Entry.expireAt(entry) : 0;
-            commands.add(List.of(word("SELECT"), word(database)));
+            commands.add(List.of(argument("SELECT"), argument(database)));
             commands.add(
-                List.of(word("RESTORE"), Entry.key(entry), word(expiry), value, word("ABSTTL")));
+                List.of(argument("RESTORE"), Entry.key(entry), argument(expiry), value, argument("ABSTTL")));
           });
     }
     return commands;
   }
 
-  private static byte[] word(Object text) {
+  private static byte[] argument(Object text) {
     return text.toString().getBytes(StandardCharsets.US_ASCII);
   }
 

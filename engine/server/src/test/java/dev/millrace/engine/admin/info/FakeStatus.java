@@ -107,12 +107,12 @@ public final class FakeStatus
   }
 
   @Override
-  public long cuts() {
+  public long snapshotsStarted() {
     return 0;
   }
 
   @Override
-  public long lastCutNanos() {
+  public long lastSnapshotPauseNanos() {
     return 0;
   }
 
@@ -214,7 +214,7 @@ public final class FakeStatus
   }
 
   @Override
-  public boolean isLogOn() {
+  public boolean isAofEnabled() {
     return true;
   }
 
@@ -254,12 +254,12 @@ public final class FakeStatus
   }
 
   @Override
-  public boolean lastLogWriteOk() {
+  public boolean lastAofWriteOk() {
     return true;
   }
 
   @Override
-  public long logBytes() {
+  public long aofBytes() {
     return 0;
   }
 
@@ -312,7 +312,7 @@ public final class FakeStatus
   }
 
   @Override
-  public void writeLog(InfoWriter out) {}
+  public void writeAofFields(InfoWriter out) {}
 
   @Override
   public DiskStatus disk() {

@@ -56,30 +56,30 @@ class LatencyTest {
     for (long micros : new long[] {1, 1, 3, 100}) {
       histogram.record(micros * 1000);
     }
-    Map<Long, Long> told = new LinkedHashMap<>();
+    Map<Long, Long> reported = new LinkedHashMap<>();
 
-    int powers = histogram.powers(told::put);
+    int powers = histogram.powers(reported::put);
 
-    assertThat(powers).isEqualTo(told.size());
-    assertThat(told).containsExactly(Map.entry(1L, 2L), Map.entry(4L, 3L), Map.entry(132L, 4L));
+    assertThat(powers).isEqualTo(reported.size());
+    assertThat(reported).containsExactly(Map.entry(1L, 2L), Map.entry(4L, 3L), Map.entry(132L, 4L));
   }
 
   @Test
   void shouldKeepABoundedHistoryOfPerSecondMaxima() throws Exception {
-    monitor.took("command", 50_000_000);
+    monitor.recordEvent("command", 50_000_000);
     assertThat(monitor.events()).as("off until there is a threshold").isEmpty();
 
     config.set(List.of("latency-monitor-threshold", "5"), false);
-    monitor.took("command", 4_000_000);
+    monitor.recordEvent("command", 4_000_000);
     assertThat(monitor.events()).isEmpty();
-    monitor.took("command", 10_000_000);
-    monitor.took("command", 30_000_000);
-    monitor.took("command", 20_000_000);
+    monitor.recordEvent("command", 10_000_000);
+    monitor.recordEvent("command", 30_000_000);
+    monitor.recordEvent("command", 20_000_000);
     assertThat(event().samples()).containsExactly(new LatencyMonitor.Sample(1000, 30));
 
     for (int i = 0; i < 500; i++) {
       nowMillis += 1000;
-      monitor.took("command", 6_000_000);
+      monitor.recordEvent("command", 6_000_000);
     }
     LatencyMonitor.Event event = event();
     assertThat(event.samples()).hasSize(160);
@@ -91,7 +91,7 @@ class LatencyTest {
   void theGraphShouldHaveOneColumnPerSample() throws Exception {
     config.set(List.of("latency-monitor-threshold", "1"), false);
     for (long millis : new long[] {10, 20, 55}) {
-      monitor.took("command", millis * 1_000_000);
+      monitor.recordEvent("command", millis * 1_000_000);
       nowMillis += 1000;
     }
 

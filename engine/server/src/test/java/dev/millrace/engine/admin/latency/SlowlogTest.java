@@ -87,11 +87,11 @@ class SlowlogTest {
   }
 
   private List<String> newest() {
-    List<String> words = new ArrayList<>();
+    List<String> args = new ArrayList<>();
     for (byte[] argument : log.slow.newestFirst().next().arguments()) {
-      words.add(new String(argument, StandardCharsets.ISO_8859_1));
+      args.add(new String(argument, StandardCharsets.ISO_8859_1));
     }
-    return words;
+    return args;
   }
 
   @Test
@@ -130,11 +130,11 @@ class SlowlogTest {
 
   @Test
   void shouldTruncateLongArgumentsAndArgumentLists() {
-    List<Object> words = new ArrayList<>(List.of("mget"));
+    List<Object> args = new ArrayList<>(List.of("mget"));
     for (int i = 1; i <= 40; i++) {
-      words.add("k" + i);
+      args.add("k" + i);
     }
-    ran(SLOW_NANOS, words.toArray());
+    ran(SLOW_NANOS, args.toArray());
     assertThat(newest()).hasSize(32).endsWith("k30", "... (10 more arguments)");
 
     ran(SLOW_NANOS, "set", "k", "a".repeat(300));

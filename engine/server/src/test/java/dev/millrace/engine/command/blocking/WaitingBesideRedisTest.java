@@ -122,7 +122,7 @@ class WaitingBesideRedisTest {
         0 LPOP|a
         0 EXEC
         """);
-    assertThat(talk.waits(1)).isFalse();
+    assertThat(talk.blocked(1)).isFalse();
   }
 
   @Test
@@ -236,7 +236,7 @@ class WaitingBesideRedisTest {
     talk.play("0 SELECT|0");
     talk.play("0 DEL|k");
     talk.play("1* BLPOP|k|0");
-    talk.say(0, "RESTORE", "k", "0", dump);
+    talk.call(0, "RESTORE", "k", "0", dump);
   }
 
   @Test
@@ -300,9 +300,9 @@ class WaitingBesideRedisTest {
   @Test
   @Tag("long")
   void shouldBlockForAtLeastTheTimeout() {
-    long begun = System.nanoTime();
+    long startNanos = System.nanoTime();
     talk.ours(1).call("BLPOP", "a", "0.0501");
-    assertThat(System.nanoTime() - begun).isBetween(50_000_000L, 5_000_000_000L);
+    assertThat(System.nanoTime() - startNanos).isBetween(50_000_000L, 5_000_000_000L);
   }
 
   @Test
@@ -323,9 +323,9 @@ class WaitingBesideRedisTest {
       "0x"
     };
     for (String timeout : timeouts) {
-      talk.say(1, "BLPOP", "none", timeout);
-      talk.say(1, "BLMOVE", "none", "a", "LEFT", "LEFT", timeout);
-      talk.say(1, "BLMPOP", timeout, "1", "none", "LEFT");
+      talk.call(1, "BLPOP", "none", timeout);
+      talk.call(1, "BLMOVE", "none", "a", "LEFT", "LEFT", timeout);
+      talk.call(1, "BLMPOP", timeout, "1", "none", "LEFT");
     }
   }
 
@@ -362,7 +362,7 @@ class WaitingBesideRedisTest {
         """);
     talk.disconnect(1);
     talk.play("0 RPUSH|a|1");
-    assertThat(talk.waits(2)).isFalse();
+    assertThat(talk.blocked(2)).isFalse();
     talk.play("3* BLPOP|a|0");
     talk.disconnect(3);
     talk.play("0 RPUSH|a|1");
@@ -393,7 +393,7 @@ class WaitingBesideRedisTest {
         0 RPUSH|a|1
         1* BLPOP|a|0.3
         """);
-    talk.awaitEnd(1);
+    talk.awaitTimeout(1);
     talk.play("1* BLPOP|a|0");
     unblock(1, "ERROR");
     talk.play("1* BLPOP|a|0");
@@ -414,26 +414,26 @@ class WaitingBesideRedisTest {
   void shouldMatchRedisForALongRandomCommandSequence() {
     long seed = Long.getLong("millrace.seed", 1);
     SplittableRandom random = new SplittableRandom(seed);
-    List<String> said = new ArrayList<>();
+    List<String> history = new ArrayList<>();
     try {
       for (int i = 0; i < Integer.getInteger("millrace.differential", 700); i++) {
         int client = random.nextInt(CLIENTS);
-        if (talk.waits(client)) {
+        if (talk.blocked(client)) {
           continue;
         }
         // Clients 0 and 1 never block, so that they can unblock the others.
         String command = client < 2 ? producerCommand(random) : consumerCommand(random);
-        said.add(client + " " + command);
+        history.add(client + " " + command);
         if (client < 2) {
-          talk.say(client, (Object[]) command.split("\\|", -1));
+          talk.call(client, (Object[]) command.split("\\|", -1));
         } else {
-          talk.begin(client, (Object[]) command.split("\\|", -1));
+          talk.sendBlocking(client, (Object[]) command.split("\\|", -1));
         }
       }
     } catch (AssertionError | RuntimeException e) {
-      int from = Math.max(0, said.size() - 30);
+      int from = Math.max(0, history.size() - 30);
       throw new AssertionError(
-          "seed " + seed + "; the end was " + said.subList(from, said.size()), e);
+          "seed " + seed + "; the end was " + history.subList(from, history.size()), e);
     }
   }
 

@@ -177,26 +177,26 @@ class WaitingForEntriesBesideRedisTest {
         0* XREAD|BLOCK|30|STREAMS|k|$
         5* XREAD|BLOCK|40|STREAMS|k|$
         """);
-    talk.awaitEnd(0);
-    talk.awaitEnd(5);
+    talk.awaitTimeout(0);
+    talk.awaitTimeout(5);
     talk.play(
         """
         2 XGROUP|CREATE|k|g|$|MKSTREAM
         0* XREADGROUP|GROUP|g|c|BLOCK|30|STREAMS|k|>
         """);
-    talk.awaitEnd(0);
+    talk.awaitTimeout(0);
     talk.play("1* XREAD|BLOCK|0|STREAMS|k|$\n2 XINFO|CONSUMERS|k|g");
     talk.ours(2).send("CLIENT", "UNBLOCK", talk.ourId(1));
     talk.real(2).send("CLIENT", "UNBLOCK", talk.realId(1));
     talk.ours(2).readWire();
     talk.real(2).readWire();
-    talk.awaitEnd(1);
+    talk.awaitTimeout(1);
     talk.play("1* XREADGROUP|GROUP|g|c|BLOCK|0|STREAMS|k|>");
     talk.ours(2).send("CLIENT", "UNBLOCK", talk.ourId(1), "ERROR");
     talk.real(2).send("CLIENT", "UNBLOCK", talk.realId(1), "ERROR");
     talk.ours(2).readWire();
     talk.real(2).readWire();
-    talk.awaitEnd(1);
+    talk.awaitTimeout(1);
     talk.play(
         """
         3 MULTI

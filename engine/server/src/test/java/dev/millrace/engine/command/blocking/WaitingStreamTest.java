@@ -48,7 +48,7 @@ class WaitingStreamTest {
           0 DEL|gone
           0 EXEC
           """);
-      talk.say(0, "SET", "marker", MARKER);
+      talk.call(0, "SET", "marker", MARKER);
       assertThat(LoggedCommands.ours(directory, MARKER))
           .isEqualTo(LoggedCommands.real(talk.real(), MARKER));
       talk.play("0 RPUSH|gone|1");
@@ -84,13 +84,13 @@ class WaitingStreamTest {
           0 SELECT|0
           0 RPUSH|k|world
           """);
-      talk.say(0, "SET", "marker", MARKER);
+      talk.call(0, "SET", "marker", MARKER);
       assertThat(withoutTimes(LoggedCommands.ours(directory, MARKER)))
           .isEqualTo(withoutTimes(LoggedCommands.real(talk.real(), MARKER)));
     }
   }
 
-  private static List<String> withoutTimes(List<String> words) {
-    return words.stream().map(word -> word.replaceAll("^[0-9]{13}$", "time")).toList();
+  private static List<String> withoutTimes(List<String> args) {
+    return args.stream().map(arg -> arg.replaceAll("^[0-9]{13}$", "time")).toList();
   }
 }

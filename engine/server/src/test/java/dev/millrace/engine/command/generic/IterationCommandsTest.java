@@ -84,11 +84,11 @@ class IterationCommandsTest {
   @Test
   void randomkeyShouldEventuallyReturnEveryKey() {
     fill(20);
-    Set<String> named = new HashSet<>();
+    Set<String> returned = new HashSet<>();
     for (int i = 0; i < 1000; i++) {
-      named.add(runner.wire("RANDOMKEY"));
+      returned.add(runner.wire("RANDOMKEY"));
     }
-    assertThat(named).hasSize(20);
+    assertThat(returned).hasSize(20);
   }
 
   @Test

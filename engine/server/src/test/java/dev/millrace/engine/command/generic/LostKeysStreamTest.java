@@ -87,13 +87,13 @@ class LostKeysStreamTest {
   }
 
   private void assertSameAof() throws IOException {
-    talk.say(0, "SET", "marker", MARKER);
-    assertThat(withoutOrder(LoggedCommands.ours(directory, MARKER)))
-        .isEqualTo(withoutOrder(LoggedCommands.real(talk.real(), MARKER)));
+    talk.call(0, "SET", "marker", MARKER);
+    assertThat(withoutKeyNames(LoggedCommands.ours(directory, MARKER)))
+        .isEqualTo(withoutKeyNames(LoggedCommands.real(talk.real(), MARKER)));
   }
 
   /** Masks key names, because their order depends on the hash table. */
-  private static List<String> withoutOrder(List<String> words) {
-    return words.stream().map(word -> word.replaceAll("^x[0-9]$", "x")).toList();
+  private static List<String> withoutKeyNames(List<String> args) {
+    return args.stream().map(arg -> arg.replaceAll("^x[0-9]$", "x")).toList();
   }
 }

@@ -84,13 +84,13 @@ class OnceCommandTest {
     assertThat(once(1, "FLUSHALL", "ASYNC"))
         .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     assertThat(once(1, "NONE", "n")).startsWith("-ERR unknown command 'NONE'");
-    Object[] withinItself = new Object[400_000];
-    for (int i = 0; i < withinItself.length; i += 4) {
-      System.arraycopy(new Object[] {"MILLRACE", "ONCE", session, 1}, 0, withinItself, i, 4);
+    Object[] nested = new Object[400_000];
+    for (int i = 0; i < nested.length; i += 4) {
+      System.arraycopy(new Object[] {"MILLRACE", "ONCE", session, 1}, 0, nested, i, 4);
     }
     client.text("ACL", "SETUSER", "app", "on", "nopass", "~app:*", "+@all");
     client.text("AUTH", "app", "");
-    assertThat(once(1, withinItself))
+    assertThat(once(1, nested))
         .startsWith("-ERR MILLRACE ONCE supports only non-blocking write commands");
     client.text("AUTH", "default", "");
     client.text("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru");
@@ -133,12 +133,12 @@ class OnceCommandTest {
   @Tag("long")
   void shouldApplyEachIncrementOnceDespiteCrashesAndLostReplies() {
     SplittableRandom random = new SplittableRandom(20261222);
-    int wanted = 600;
-    int asked = 0;
-    for (int i = 1; i <= wanted; i++) {
-      boolean known = false;
-      while (!known) {
-        asked++;
+    int increments = 600;
+    int attempts = 0;
+    for (int i = 1; i <= increments; i++) {
+      boolean acknowledged = false;
+      while (!acknowledged) {
+        attempts++;
         try {
           client.send("MILLRACE", "ONCE", session, i, "INCR", "n");
           if (random.nextInt(100) == 0) {
@@ -149,14 +149,14 @@ class OnceCommandTest {
             // Simulate a lost reply.
             client = server.connect();
           } else {
-            known = Long.valueOf(i).equals(client.read());
+            acknowledged = Long.valueOf(i).equals(client.read());
           }
         } catch (UncheckedIOException e) {
           client = server.client();
         }
       }
     }
-    assertThat(client.text("GET", "n")).isEqualTo(Integer.toString(wanted));
-    assertThat(asked).isGreaterThan(wanted);
+    assertThat(client.text("GET", "n")).isEqualTo(Integer.toString(increments));
+    assertThat(attempts).isGreaterThan(increments);
   }
 }

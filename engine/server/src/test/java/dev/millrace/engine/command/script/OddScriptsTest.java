@@ -95,9 +95,9 @@ class OddScriptsTest {
     "redis.acl_check_cmd('\0')"
   };
 
-  private static String text(SplittableRandom random, String begin, String[] pieces, int most) {
+  private static String text(SplittableRandom random, String begin, String[] pieces, int maxPieces) {
     StringBuilder text = new StringBuilder(begin);
-    for (int i = random.nextInt(most); i > 0; i--) {
+    for (int i = random.nextInt(maxPieces); i > 0; i--) {
       text.append(pieces[random.nextInt(pieces.length)]);
     }
     return text.toString();

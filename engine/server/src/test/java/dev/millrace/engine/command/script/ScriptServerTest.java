@@ -27,7 +27,7 @@ class ScriptServerTest {
       "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE.";
   private static final String FUNCTION_BUSY =
       "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
-  private static final String UNTIL_GO =
+  private static final String BUSY_LOOP =
       "while redis.call('exists', 'never') == 0 do if redis.call('time')[1] - ARGV[1] > 3 then"
           + " return 'ended' end end";
 
@@ -115,7 +115,7 @@ class ScriptServerTest {
     try (InProcessServer server = start();
         RespClient slow = RespClient.connect(server.port());
         RespClient other = RespClient.connect(server.port())) {
-      slow.send("EVAL", "redis.call('set', 'k', 'v') " + UNTIL_GO, 0, seconds());
+      slow.send("EVAL", "redis.call('set', 'k', 'v') " + BUSY_LOOP, 0, seconds());
       awaitBusy(other);
       assertThat(text(other, "SCRIPT", "KILL")).startsWith("UNKILLABLE Sorry the script already");
       assertThat(line(slow.read())).isEqualTo("ended");
@@ -146,7 +146,7 @@ class ScriptServerTest {
     try (InProcessServer server = start();
         RespClient other = RespClient.connect(server.port())) {
       try (RespClient slow = RespClient.connect(server.port())) {
-        slow.send("EVAL", "redis.call('set', 'k', 'v') " + UNTIL_GO, 0, seconds());
+        slow.send("EVAL", "redis.call('set', 'k', 'v') " + BUSY_LOOP, 0, seconds());
         awaitBusy(other);
       }
       await().until(() -> text(other, "GET", "k").equals("v"));
@@ -295,8 +295,8 @@ class ScriptServerTest {
         assertThat(client.call("EVAL", script, 0, i)).isEqualTo(1000L);
       }
       client.call("EVAL", "collectgarbage() return 1", 0);
-      long taken = field(client, "used_memory_lua");
-      assertThat(taken).isBetween(20_000L, 1_000_000L);
+      long usedBytes = field(client, "used_memory_lua");
+      assertThat(usedBytes).isBetween(20_000L, 1_000_000L);
       for (int i = 0; i < 500; i++) {
         client.call("EVAL", "return " + i, 0);
       }

@@ -59,11 +59,11 @@ class ScriptStateTest {
             () -> {
               throw new IOException("no place for it");
             })) {
-      assertThat(state.isOver()).isFalse();
-      CompletableFuture<Boolean> told = new CompletableFuture<>();
-      state.whenOver(() -> told.complete(true));
-      assertThat(told.join()).isTrue();
-      assertThat(state.isOver()).isTrue();
+      assertThat(state.isDone()).isFalse();
+      CompletableFuture<Boolean> notified = new CompletableFuture<>();
+      state.whenDone(() -> notified.complete(true));
+      assertThat(notified.join()).isTrue();
+      assertThat(state.isDone()).isTrue();
       assertThatThrownBy(state::get)
           .isInstanceOfSatisfying(
               CommandError.class,

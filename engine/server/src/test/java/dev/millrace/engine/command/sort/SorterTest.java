@@ -17,15 +17,15 @@ class SorterTest {
   void shouldSortWithoutAllocatingElementsOnTheHeap() {
     ThreadMXBean threads = (ThreadMXBean) ManagementFactory.getThreadMXBean();
     try (SlabAllocator memory = new SlabAllocator()) {
-      long least = Long.MAX_VALUE;
+      long minAllocated = Long.MAX_VALUE;
       // Repeat until the sort is JIT-compiled. Until then, each memory access allocates short-lived
       // objects.
-      for (int round = 0; round < 8 && least > 16 * ELEMENTS; round++) {
+      for (int round = 0; round < 8 && minAllocated > 16 * ELEMENTS; round++) {
         long before = threads.getCurrentThreadAllocatedBytes();
         sort(memory);
-        least = Math.min(least, threads.getCurrentThreadAllocatedBytes() - before);
+        minAllocated = Math.min(minAllocated, threads.getCurrentThreadAllocatedBytes() - before);
       }
-      assertThat(least).isLessThanOrEqualTo(16 * ELEMENTS);
+      assertThat(minAllocated).isLessThanOrEqualTo(16 * ELEMENTS);
       assertThat(memory.usedBytes()).isZero();
     }
   }
@@ -40,7 +40,7 @@ class SorterTest {
       element.number(i);
       sorter.add(element);
       weight.number(random.nextInt(1000));
-      sorter.weighByNumber(i, weight);
+      sorter.setNumericWeight(i, weight);
     }
     sorter.sort(false, true, false, false);
     assertThat(sorter.size()).isEqualTo(ELEMENTS);

@@ -109,11 +109,11 @@ class ClaimOrderTest {
         run("XDEL s " + id);
         deleted.add(id);
       }
-      default -> changeMuch(random, consumer);
+      default -> bulkChange(random, consumer);
     }
   }
 
-  private void changeMuch(SplittableRandom random, String consumer) {
+  private void bulkChange(SplittableRandom random, String consumer) {
     switch (random.nextInt(8)) {
       case 0 -> {
         run("XGROUP DELCONSUMER s g " + consumer);

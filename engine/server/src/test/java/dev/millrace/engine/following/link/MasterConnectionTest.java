@@ -28,8 +28,8 @@ class MasterConnectionTest {
         Socket master = listener.accept()) {
       String replies = "\n*5\r\n$0\r\n\r\n$1\r\na\r\n:7\r\n$-1\r\n$0\r\n\r\n+PONG\r\n";
       master.getOutputStream().write(replies.getBytes(StandardCharsets.US_ASCII));
-      assertThat(connection.askForWords("LIST")).containsExactly("", "a", "7", "", "");
-      assertThat(connection.ask("PING")).isEqualTo("+PONG");
+      assertThat(connection.requestStrings("LIST")).containsExactly("", "a", "7", "", "");
+      assertThat(connection.request("PING")).isEqualTo("+PONG");
     }
   }
 }

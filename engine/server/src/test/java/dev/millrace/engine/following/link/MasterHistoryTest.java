@@ -42,12 +42,12 @@ class MasterHistoryTest {
   void shouldFindTheOldestOffsetInBacklogOrAof() {
     Map<String, String> fields = info(NONE, "-1");
     fields.put("log_first_byte_offset", "11");
-    assertThat(MasterHistory.of(fields)).extracting(MasterHistory::heldFrom).isEqualTo(10L);
+    assertThat(MasterHistory.of(fields)).extracting(MasterHistory::oldestOffset).isEqualTo(10L);
     // Simulate the INFO reply of a stock server that has no backlog.
     fields.remove("log_first_byte_offset");
     fields.put("repl_backlog_first_byte_offset", "0");
     assertThat(MasterHistory.of(fields))
-        .extracting(MasterHistory::heldFrom)
+        .extracting(MasterHistory::oldestOffset)
         .isEqualTo(Long.MAX_VALUE);
   }
 

@@ -58,7 +58,7 @@ class WakeupTest {
     ReplicaProgress progress = new ReplicaProgress(() -> false);
     assertThat(progress.applied(10)).isFalse();
 
-    progress.asked();
+    progress.requestAck();
 
     assertThat(progress.applied(20)).isTrue();
     assertThat(progress.applied(30)).isFalse();

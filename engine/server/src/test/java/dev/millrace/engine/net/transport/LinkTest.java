@@ -78,14 +78,14 @@ class LinkTest {
   }
 
   @AfterEach
-  void everyEndpointShouldHearOnceThatItIsClosed() throws IOException {
+  void assertEndpointsClosedOnce() throws IOException {
     listener.close();
     driver.closeLinks();
     pollUntil(() -> !driver.hasLinks());
     driver.close();
     for (Pair pair : pairs) {
       pair.client.close();
-      assertThat(pair.server.closings).isOne();
+      assertThat(pair.server.closeCalls).isOne();
     }
     assertThat(driver.wake()).isFalse();
   }
@@ -193,14 +193,14 @@ class LinkTest {
     pair.client.shutdownOutput();
     pollUntil(() -> pair.server.inputEnded);
     pair.server.send(new byte[MORE_THAN_A_SOCKET_HOLDS], MORE_THAN_A_SOCKET_HOLDS);
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean done = new AtomicBoolean();
     CompletableFuture.delayedExecutor(300, TimeUnit.MILLISECONDS)
         .execute(() -> {
-          over.set(true);
+          done.set(true);
           driver.wake();
         });
     int polls = 0;
-    for (; !over.get(); polls++) {
+    for (; !done.get(); polls++) {
       driver.poll(Wait.INDEFINITELY);
     }
     assertThat(polls).as("only those that fill the socket").isLessThan(50);
@@ -237,7 +237,7 @@ class LinkTest {
     driver.poll(Wait.NEVER);
     reset(after.client);
     for (Pair pair : List.of(before, after)) {
-      pollUntil(() -> pair.server.inputEnded || pair.server.closings > 0);
+      pollUntil(() -> pair.server.inputEnded || pair.server.closeCalls > 0);
     }
     assertThat(after.server.received.size()).isEqualTo(3);
   }
@@ -257,7 +257,7 @@ class LinkTest {
       driver.poll(Wait.NEVER);
     }
     pair.client.close();
-    pollUntil(() -> pair.server.closings > 0);
+    pollUntil(() -> pair.server.closeCalls > 0);
     assertThat(pair.server.hasSentAll()).isFalse();
   }
 
@@ -267,7 +267,7 @@ class LinkTest {
     byte[] bytes = randomBytes(100);
     pair.server.send(bytes, bytes.length);
     pair.server.link.close();
-    assertThat(pair.server.closings).isZero();
+    assertThat(pair.server.closeCalls).isZero();
     assertThat(clientReads(pair, bytes)).isTrue();
     pollUntil(() -> pair.client.read(ByteBuffer.allocate(1)) < 0);
   }

@@ -13,7 +13,7 @@ final class Recorder implements Endpoint {
   final ByteArrayOutputStream received = new ByteArrayOutputStream();
   boolean hungUp;
   boolean inputEnded;
-  int closings;
+  int closeCalls;
   private Region output = new Region(1);
   private int outputBytes;
   private int sentBytes;
@@ -24,13 +24,13 @@ final class Recorder implements Endpoint {
   }
 
   /** Sends the bytes. The previous send must have completed. */
-  void send(byte[] bytes, int inRangesOf) {
+  void send(byte[] bytes, int chunkBytes) {
     output.close();
     output = new Region(bytes.length);
     Memory.put(output.address(), bytes, 0, bytes.length);
     outputBytes = bytes.length;
     sentBytes = 0;
-    rangeBytes = inRangesOf;
+    rangeBytes = chunkBytes;
     link.send();
   }
 
@@ -69,7 +69,7 @@ final class Recorder implements Endpoint {
 
   @Override
   public void closed() {
-    closings++;
+    closeCalls++;
     output.close();
   }
 }

@@ -37,7 +37,7 @@ public final class SimulatedDriver extends Driver {
   @Override
   void pollSockets(Wait wait) {
     if (wait == Wait.NEVER) {
-      signal.pass();
+      signal.yieldCore();
     } else {
       signal.await(
           () -> woken || watched.stream().anyMatch(SimulatedLink::isReady),
@@ -81,7 +81,7 @@ public final class SimulatedDriver extends Driver {
         peerHungUp();
       }
       if (canSend()) {
-        roomAppeared();
+        onWritable();
       }
     }
 
@@ -90,7 +90,7 @@ public final class SimulatedDriver extends Driver {
     }
 
     private boolean canSend() {
-      return awaitsRoom() && socket.isWritable();
+      return awaitsWritable() && socket.isWritable();
     }
 
     private boolean hasHungUp() {
@@ -111,7 +111,7 @@ public final class SimulatedDriver extends Driver {
     }
 
     @Override
-    public OptionalInt lendDescriptor() {
+    public OptionalInt duplicateDescriptor() {
       return OptionalInt.empty();
     }
 

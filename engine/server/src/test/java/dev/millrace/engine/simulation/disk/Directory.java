@@ -60,10 +60,10 @@ final class Directory implements Inode {
 
   @Override
   public void cutPower(RandomGenerator random) {
-    int luck = random.nextInt(101);
+    int survivalPercent = random.nextInt(101);
     Set<String> lost = new HashSet<>();
     for (Change change : unsynced) {
-      if (random.nextInt(100) < luck && Collections.disjoint(lost, change.names().keySet())) {
+      if (random.nextInt(100) < survivalPercent && Collections.disjoint(lost, change.names().keySet())) {
         change.applyTo(synced);
       } else {
         lost.addAll(change.names().keySet());

@@ -122,7 +122,7 @@ final class RegularFile implements Inode {
   boolean evict() {
     if (hasDroppedPages) {
       int size = visible.size;
-      showSynced();
+      revertToSynced();
       unsynced.forEach(change -> apply(change, visible, _ -> true));
       visible.write(size, new byte[0], 0, 0);
     }
@@ -159,7 +159,7 @@ final class RegularFile implements Inode {
     }
     unsynced.clear();
     hasDroppedPages = false;
-    showSynced();
+    revertToSynced();
   }
 
   private void loseTail(RandomGenerator random) {
@@ -177,18 +177,18 @@ final class RegularFile implements Inode {
    * to that sector are lost too.
    */
   private void loseSectors(RandomGenerator random) {
-    int lossesInHundred = 1 << random.nextInt(7);
+    int lossPercent = 1 << random.nextInt(7);
     Set<Integer> lost = new HashSet<>();
     for (Change change : unsynced) {
       persist(
           change,
           sector ->
               !lost.contains(sector)
-                  && !(random.nextInt(100) < lossesInHundred && lost.add(sector)));
+                  && !(random.nextInt(100) < lossPercent && lost.add(sector)));
     }
   }
 
-  private void showSynced() {
+  private void revertToSynced() {
     visible = new Content();
     visible.write(0, synced.bytes, 0, synced.size);
   }

@@ -33,13 +33,13 @@ public final class SimulatedDisk {
   private final List<DiskChannel> open = new ArrayList<>();
   private long foreignBytes;
   private long usedBytes;
-  private long leastFreeBytes;
+  private long minFreeBytes;
 
   public SimulatedDisk(Device device, LongSupplier clockMillis, long capacityBytes) {
     this.device = device;
     this.clockMillis = clockMillis;
     this.capacityBytes = inBlocks(capacityBytes);
-    this.leastFreeBytes = capacityBytes;
+    this.minFreeBytes = capacityBytes;
   }
 
   public Device device() {
@@ -56,16 +56,16 @@ public final class SimulatedDisk {
   }
 
   /** Returns the minimum free space since the previous call. */
-  public long takeLeastFreeBytes() {
-    long least = Math.min(leastFreeBytes, freeBytes());
-    leastFreeBytes = freeBytes();
-    return least;
+  public long takeMinFreeBytes() {
+    long min = Math.min(minFreeBytes, freeBytes());
+    minFreeBytes = freeBytes();
+    return min;
   }
 
   /** Simulates another program filling the disk until only {@code freeBytes} remain. */
   public void fillUpTo(long freeBytes) {
     foreignBytes = Math.max(0, capacityBytes - usedBytes - inBlocks(freeBytes));
-    leastFreeBytes = Math.min(leastFreeBytes, freeBytes());
+    minFreeBytes = Math.min(minFreeBytes, freeBytes());
   }
 
   /** Releases the space taken by {@link #fillUpTo}. */
@@ -117,13 +117,13 @@ public final class SimulatedDisk {
   /**
    * Overwrites a sector of a file with garbage. Returns false if there is no fsynced sector.
    *
-   * @param isVisible whether to update the modification time, as a write by another program would
+   * @param updatesMtime whether to update the modification time, as a write by another program would
    */
-  public boolean corrupt(String directory, String name, boolean isVisible, RandomGenerator random) {
+  public boolean corrupt(String directory, String name, boolean updatesMtime, RandomGenerator random) {
     if (!(find(Path.of(directory, name)) instanceof RegularFile file && file.corrupt(random))) {
       return false;
     }
-    if (isVisible) {
+    if (updatesMtime) {
       file.touch(nowMillis());
     }
     return true;
@@ -184,7 +184,7 @@ public final class SimulatedDisk {
     from.get(bytes);
     file.write((int) position, bytes, nowMillis());
     usedBytes += inBlocks(file.size()) - before;
-    leastFreeBytes = Math.min(leastFreeBytes, freeBytes());
+    minFreeBytes = Math.min(minFreeBytes, freeBytes());
     return bytes.length;
   }
 

@@ -42,7 +42,7 @@ public final class BaseBreak {
 
   private final Place place;
   private final double fraction;
-  private final Runnable broken;
+  private final Runnable onBreak;
   private final Map<SimulatedSocket, Scan> scans = new HashMap<>();
   private boolean isDone;
 
@@ -51,12 +51,12 @@ public final class BaseBreak {
    *
    * @param fraction where to break within the chosen part of the transfer: 0 is its start, and 1 is
    *     its end
-   * @param broken called when the connection breaks
+   * @param onBreak called when the connection breaks
    */
-  public BaseBreak(Place place, double fraction, Runnable broken) {
+  public BaseBreak(Place place, double fraction, Runnable onBreak) {
     this.place = place;
     this.fraction = fraction;
-    this.broken = broken;
+    this.onBreak = onBreak;
   }
 
   public boolean isDone() {
@@ -67,12 +67,12 @@ public final class BaseBreak {
    * Returns how many bytes of this write reach the peer. Normally all of them do. A smaller result
    * means that the connection breaks after that many bytes.
    */
-  int passing(SimulatedSocket socket, ByteBuffer bytes) {
+  int deliveredBytes(SimulatedSocket socket, ByteBuffer bytes) {
     Scan scan = scans.computeIfAbsent(socket, _ -> new Scan());
     for (int i = 0; i < bytes.remaining() && !isDone; i++) {
       if (!scan.passes((char) (bytes.get(bytes.position() + i) & 0xff))) {
         isDone = true;
-        broken.run();
+        onBreak.run();
         return i;
       }
     }

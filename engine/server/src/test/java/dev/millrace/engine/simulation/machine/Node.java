@@ -139,7 +139,7 @@ public final class Node {
     ServerPart observer =
         new ServerPart() {
           @Override
-          public void settle(PartContext settled) {
+          public void initialize(PartContext settled) {
             context = settled;
           }
         };

@@ -35,7 +35,7 @@ public final class Route {
   public void bandwidth(long limitBytesPerSecond) {
     bytesPerSecond = limitBytesPerSecond;
     if (limitBytesPerSecond == Long.MAX_VALUE) {
-      sockets.forEach(SimulatedSocket::hurry);
+      sockets.forEach(SimulatedSocket::reschedule);
     }
   }
 
@@ -72,8 +72,8 @@ public final class Route {
    * Returns how many of the given bytes the route delivers to the peer. It delivers all of them,
    * unless a {@link BaseBreak} fault breaks the connection partway.
    */
-  int passing(SimulatedSocket socket, ByteBuffer bytes) {
-    return baseBreak == null ? bytes.remaining() : baseBreak.passing(socket, bytes);
+  int deliveredBytes(SimulatedSocket socket, ByteBuffer bytes) {
+    return baseBreak == null ? bytes.remaining() : baseBreak.deliveredBytes(socket, bytes);
   }
 
   boolean isStalled() {

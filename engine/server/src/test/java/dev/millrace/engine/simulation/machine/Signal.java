@@ -21,7 +21,7 @@ public final class Signal {
   }
 
   /** Simulates a non-blocking call, which still takes time and lets other threads run. */
-  public void pass() {
+  public void yieldCore() {
     scheduler.yieldCore();
   }
 

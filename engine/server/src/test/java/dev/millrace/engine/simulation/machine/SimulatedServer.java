@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * LiveServer}, but starts in milliseconds, and waiting for it costs no real time.
  */
 public final class SimulatedServer implements Peer {
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String DIRECTORY = "/data";
 
   public final Host host;
@@ -54,7 +54,7 @@ public final class SimulatedServer implements Peer {
   /** Waits until the condition holds. Fails after one minute of virtual time. */
   public static void eventually(World.Condition condition) {
     try {
-      World.current().await("the test's condition", PATIENCE, condition);
+      World.current().await("the test's condition", TIMEOUT, condition);
     } catch (Exception e) {
       throw new AssertionError(e);
     }
@@ -146,7 +146,7 @@ public final class SimulatedServer implements Peer {
   }
 
   /** Waits for an exit with status 0. */
-  public void awaitEnd() {
+  public void awaitCleanExit() {
     if (awaitExitStatus() != 0) {
       throw new AssertionError(host + " exited with status " + awaitExitStatus());
     }
@@ -154,6 +154,6 @@ public final class SimulatedServer implements Peer {
 
   public void stop() {
     terminate();
-    awaitEnd();
+    awaitCleanExit();
   }
 }

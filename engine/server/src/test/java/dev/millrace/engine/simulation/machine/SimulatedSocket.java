@@ -28,7 +28,7 @@ public final class SimulatedSocket {
   private final Scheduler scheduler;
   private final Route route;
   private final InetSocketAddress local;
-  private final ArrayDeque<Packet> underWay = new ArrayDeque<>();
+  private final ArrayDeque<Packet> inFlight = new ArrayDeque<>();
   private final ArrayDeque<ByteBuffer> arrived = new ArrayDeque<>();
   private @Nullable SimulatedSocket peer;
   private Signal signal;
@@ -122,16 +122,16 @@ public final class SimulatedSocket {
     }
     int taken = Math.clamp(route.bufferBytes() - unreadBytes, 0, from.remaining());
     unreadBytes += taken;
-    int passing = route.passing(this, from.slice(from.position(), taken));
-    for (int left = passing; left > 0; left -= PACKET_BYTES_MAX) {
+    int delivered = route.deliveredBytes(this, from.slice(from.position(), taken));
+    for (int left = delivered; left > 0; left -= PACKET_BYTES_MAX) {
       ByteBuffer bytes = ByteBuffer.allocate(Math.min(left, PACKET_BYTES_MAX));
       move(from, bytes, bytes.capacity());
       send(bytes.flip());
     }
-    if (passing < taken) {
+    if (delivered < taken) {
       // An injected fault breaks the connection in the middle of this write. Drop the remaining
       // bytes. The peer still receives all bytes before the break.
-      from.position(from.position() + taken - passing);
+      from.position(from.position() + taken - delivered);
       state = State.RESET;
       send(null);
       changed();
@@ -150,7 +150,7 @@ public final class SimulatedSocket {
   }
 
   void reset() {
-    underWay.clear();
+    inFlight.clear();
     arrived.clear();
     route.sockets.remove(this);
     if (state != State.CLOSED) {
@@ -168,7 +168,7 @@ public final class SimulatedSocket {
     sendingUntilNanos =
         Math.max(sendingUntilNanos, nowNanos) + (bytes == null ? 0 : route.nanosFor(bytes.limit()));
     long dueNanos = sendingUntilNanos + route.delayNanos();
-    underWay.add(new Packet(dueNanos, bytes));
+    inFlight.add(new Packet(dueNanos, bytes));
     scheduler.after(dueNanos - nowNanos, this::deliver);
   }
 
@@ -176,10 +176,10 @@ public final class SimulatedSocket {
    * Recomputes the delivery times of the packets in flight, so that they arrive sooner. Called when
    * the bandwidth limit is removed.
    */
-  void hurry() {
+  void reschedule() {
     sendingUntilNanos = scheduler.nanos();
-    List<Packet> waiting = List.copyOf(underWay);
-    underWay.clear();
+    List<Packet> waiting = List.copyOf(inFlight);
+    inFlight.clear();
     waiting.forEach(packet -> send(packet.bytes));
   }
 
@@ -187,9 +187,9 @@ public final class SimulatedSocket {
   void deliver() {
     SimulatedSocket to = peer();
     while (!route.isStalled()
-        && !underWay.isEmpty()
-        && underWay.getFirst().dueNanos <= scheduler.nanos()) {
-      ByteBuffer bytes = underWay.removeFirst().bytes;
+        && !inFlight.isEmpty()
+        && inFlight.getFirst().dueNanos <= scheduler.nanos()) {
+      ByteBuffer bytes = inFlight.removeFirst().bytes;
       if (bytes == null) {
         route.sockets.remove(this);
         to.state = to.state == State.OPEN ? State.INPUT_ENDED : to.state;
@@ -200,7 +200,7 @@ public final class SimulatedSocket {
       } else if (to.isBroken()) {
         // The peer has closed its socket, so drop the packet. Further writes on this socket fail,
         // but only once everything that the peer sent has arrived here.
-        if (to.underWay.isEmpty()) {
+        if (to.inFlight.isEmpty()) {
           breakOutput();
         }
       } else {

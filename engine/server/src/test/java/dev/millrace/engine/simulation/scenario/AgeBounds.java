@@ -26,21 +26,21 @@ final class AgeBounds {
     this.coverage = coverage;
   }
 
-  void observed(Member member, Info info, long askedNanos) {
+  void observed(Member member, Info info, long requestNanos) {
     if (!info.is("loading", "0")) {
       return;
     }
     if (info.isMaster()) {
-      sightings(info.text("master_replid")).putIfAbsent(info.offset(), world.nanos());
+      firstSeen(info.text("master_replid")).putIfAbsent(info.offset(), world.nanos());
     } else if (info.number("master_data_age_ms") >= 0) {
-      check(member, info, askedNanos);
+      check(member, info, requestNanos);
     }
   }
 
-  private void check(Member replica, Info info, long askedNanos) {
-    Map.Entry<Long, Long> beyond = sightings(info.text("master_replid")).higherEntry(info.offset());
+  private void check(Member replica, Info info, long requestNanos) {
+    Map.Entry<Long, Long> beyond = firstSeen(info.text("master_replid")).higherEntry(info.offset());
     long trueMillis =
-        beyond == null ? 0 : TimeUnit.NANOSECONDS.toMillis(askedNanos - beyond.getValue());
+        beyond == null ? 0 : TimeUnit.NANOSECONDS.toMillis(requestNanos - beyond.getValue());
     long reported = info.number("master_data_age_ms");
     replica.require(
         reported >= trueMillis,
@@ -54,7 +54,7 @@ final class AgeBounds {
     }
   }
 
-  private TreeMap<Long, Long> sightings(String id) {
+  private TreeMap<Long, Long> firstSeen(String id) {
     return seenNanos.computeIfAbsent(id, _ -> new TreeMap<>());
   }
 }

@@ -92,7 +92,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   /**
    * Returns the total size of the old segments and base snapshots, which a restart does not need.
    */
-  long spareBytes() {
+  long obsoleteBytes() {
     return Stream.of("stream", "base")
         .flatMap(kind -> byOffset(kind).headMap(newestBase()).values().stream())
         .mapToLong(SimulatedDisk.Length::bytes)
@@ -100,7 +100,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
   }
 
   /** Returns the total size of the old segments, which a restart does not need. */
-  long spareSegmentBytes() {
+  long obsoleteSegmentBytes() {
     return byOffset("stream").headMap(newestBase()).values().stream()
         .mapToLong(SimulatedDisk.Length::bytes)
         .sum();

@@ -52,10 +52,10 @@ final class Coverage {
     ROLLBACK("which the master never had"),
     FAILOVER("FAILOVER completed");
 
-    private final String sign;
+    private final String marker;
 
-    Mechanism(String sign) {
-      this.sign = sign;
+    Mechanism(String marker) {
+      this.marker = marker;
     }
   }
 
@@ -84,13 +84,13 @@ final class Coverage {
     return reached;
   }
 
-  void note(String logLine) {
-    Stream.of(Mechanism.values()).filter(each -> logLine.contains(each.sign)).forEach(reached::add);
+  void record(String logLine) {
+    Stream.of(Mechanism.values()).filter(each -> logLine.contains(each.marker)).forEach(reached::add);
   }
 
-  void note(Info info) {
+  void record(Info info) {
     Stream.of(Mechanism.values())
-        .filter(each -> !info.is(each.sign, "") && !info.is(each.sign, "0"))
+        .filter(each -> !info.is(each.marker, "") && !info.is(each.marker, "0"))
         .forEach(reached::add);
   }
 }

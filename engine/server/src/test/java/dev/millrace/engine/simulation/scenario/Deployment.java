@@ -25,7 +25,7 @@ final class Deployment {
       }
       member.trace("at " + member.address() + " has " + member.settings);
       members.forEach(
-          other -> world.route(member.host, other.host).buffers(draw.scale(4 << 10, 64 << 10)));
+          other -> world.route(member.host, other.host).buffers(draw.logUniform(4 << 10, 64 << 10)));
       members.add(member);
     }
   }
@@ -53,7 +53,7 @@ final class Deployment {
   }
 
   /** Configures all other servers as replicas of {@code master}. */
-  void lead(Member master) {
+  void setMaster(Member master) {
     members.forEach(
         member -> member.masterAddress(member.equals(master) ? null : master.address()));
   }

@@ -33,7 +33,7 @@ final class DiskAges {
    * It cannot check a DEL, for example, because expiry and eviction also propagate DEL and do not
    * wait for a slow disk.
    */
-  private static final Pattern OF_CLIENT =
+  private static final Pattern CLIENT_WRITE =
       Pattern.compile("\\*\\d+\r\n\\$\\d+\r\n(SET|MSET|RPUSH|HSET|SADD|ZADD|XADD)\r");
 
   private final World world;
@@ -94,8 +94,8 @@ final class DiskAges {
     String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
     if (due > knownWritten
         && member.settings.is("appendonly", "yes")
-        && OF_CLIENT.matcher(head).lookingAt()
-        && tally.judges(Check.UNWRITTEN_AGE, excuse(Duration.ZERO))) {
+        && CLIENT_WRITE.matcher(head).lookingAt()
+        && tally.shouldRun(Check.UNWRITTEN_AGE, skipReason(Duration.ZERO))) {
       knownWritten = AofFiles.of(member).writtenOffset();
       member.require(
           knownWritten >= due,
@@ -114,17 +114,17 @@ final class DiskAges {
     if (member.settings.is("appendfsync", "no") || member.settings.is("appendonly", "no")) {
       return;
     }
-    Duration lately = Duration.ofSeconds(4);
+    Duration window = Duration.ofSeconds(4);
     boolean isSlow =
         member.events.within(
-            lately, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, TIGHT_DISK, FAILING_DISK);
-    String excuse =
+            window, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, TIGHT_DISK, FAILING_DISK);
+    String skipReason =
         isSlow
             ? "a disk fault"
             : member.events.within(Duration.ofSeconds(2), RECONFIGURATION)
                 ? "a new setting"
-                : excuse(lately);
-    if (tally.judges(Check.UNSYNCED_AGE, excuse)) {
+                : skipReason(window);
+    if (tally.shouldRun(Check.UNSYNCED_AGE, skipReason)) {
       long due = endBefore(world.nanos() - UNSYNCED_NANOS_MAX);
       AofFiles files = AofFiles.of(member);
       member.require(
@@ -132,11 +132,11 @@ final class DiskAges {
     }
   }
 
-  private String excuse(Duration past) {
-    if (member.needsRestart() && member.events.within(past, AOF_ERROR)) {
+  private String skipReason(Duration window) {
+    if (member.needsRestart() && member.events.within(window, AOF_ERROR)) {
       return "a delayed replica needs a restart";
     }
-    if (member.events.within(past, NO_AOF, FILE_REMOVED)) {
+    if (member.events.within(window, NO_AOF, FILE_REMOVED)) {
       return "a new AOF, or a removed file";
     }
     return member.events.isOngoing(UNSETTLED) ? "the AOF is being replaced" : "";

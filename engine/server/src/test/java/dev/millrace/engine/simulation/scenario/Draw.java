@@ -14,18 +14,18 @@ record Draw(SplittableRandom random) {
     return random.nextInt(cases) == 0;
   }
 
-  /** Returns a uniformly distributed integer from {@code least} to {@code most}, inclusive. */
-  int between(int least, int most) {
-    return random.nextInt(least, most + 1);
+  /** Returns a uniformly distributed integer from {@code min} to {@code max}, inclusive. */
+  int between(int min, int max) {
+    return random.nextInt(min, max + 1);
   }
 
-  /** Returns a log-uniformly distributed integer from {@code least} to {@code most}, inclusive. */
-  int scale(int least, int most) {
-    return (int) Math.round(least * StrictMath.pow((double) most / least, random.nextDouble()));
+  /** Returns a log-uniformly distributed integer from {@code min} to {@code max}, inclusive. */
+  int logUniform(int min, int max) {
+    return (int) Math.round(min * StrictMath.pow((double) max / min, random.nextDouble()));
   }
 
-  Duration millis(int least, int most) {
-    return Duration.ofMillis(scale(least, most));
+  Duration millis(int min, int max) {
+    return Duration.ofMillis(logUniform(min, max));
   }
 
   <T> T of(List<T> choices) {

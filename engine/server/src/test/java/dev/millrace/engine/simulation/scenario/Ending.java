@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  * has stopped.
  */
 record Ending(World world, Deployment deployment, Draw draw) {
-  static final Duration BOUND = Duration.ofSeconds(30);
+  static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   /**
    * Performs the manual steps that the servers need in order to recover. Disables {@code
@@ -51,7 +51,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
   }
 
   void await(String what, BooleanSupplier condition) {
-    long deadlineNanos = world.nanos() + BOUND.toNanos();
+    long deadlineNanos = world.nanos() + TIMEOUT.toNanos();
     while (!condition.getAsBoolean()) {
       if (world.nanos() > deadlineNanos) {
         deployment.members().forEach(member -> member.trace("keeps " + AofFiles.of(member)));
@@ -79,7 +79,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
       await("the local writes are deleted", () -> flushLocalWrites(master));
     }
     // Freeze the dataset. CLIENT PAUSE also stops key expiry.
-    master.insist("CLIENT", "PAUSE", "3600000", "WRITE");
+    master.callWithRetry("CLIENT", "PAUSE", "3600000", "WRITE");
     String digest = digestOf(master);
     Info last = master.info().orElseThrow();
     for (Member replica : deployment.replicas()) {
@@ -123,7 +123,7 @@ record Ending(World world, Deployment deployment, Draw draw) {
       await(
           member + " keeps no more than aof-retention-size",
           () ->
-              AofFiles.of(member).spareSegmentBytes()
+              AofFiles.of(member).obsoleteSegmentBytes()
                   <= member.settings.number("aof-retention-size"));
     }
   }
@@ -134,10 +134,10 @@ record Ending(World world, Deployment deployment, Draw draw) {
     }
     await(member + " has started", () -> !member.events.isOngoing(DOWN));
     member.trace("is restarted for the last check");
-    long beganNanos = world.nanos();
+    long startNanos = world.nanos();
     member.isolate();
     member.terminate();
-    await(member + " has exited", () -> member.events.since(beganNanos + 1, DOWN));
+    await(member + " has exited", () -> member.events.since(startNanos + 1, DOWN));
     member.cutPower();
     await(member + " has started", () -> !member.events.isOngoing(DOWN));
     member.require(digestOf(member).equals(digest), "has other data after a restart");

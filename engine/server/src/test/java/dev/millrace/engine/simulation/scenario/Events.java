@@ -39,7 +39,7 @@ final class Events {
     return Stream.of(any).anyMatch(event -> lastNanos.getOrDefault(event, Long.MIN_VALUE) >= nanos);
   }
 
-  boolean within(Duration past, Event... any) {
-    return since(world.nanos() - past.toNanos(), any);
+  boolean within(Duration window, Event... any) {
+    return since(world.nanos() - window.toNanos(), any);
   }
 }

@@ -87,7 +87,7 @@ final class Faults {
     return draw.oneIn(2) ? deployment.master() : draw.of(deployment.members());
   }
 
-  private void lasting(Member member, Event event, String detail, Duration duration) {
+  private void sustain(Member member, Event event, String detail, Duration duration) {
     member.trace(event + " " + detail);
     member.events.begin(event);
     pacer.sleep(duration);
@@ -97,16 +97,16 @@ final class Faults {
 
   private void slowDisk() {
     Member member = victim();
-    int factor = draw.scale(10, 1000);
+    int factor = draw.logUniform(10, 1000);
     member.disk.device().slowDown(factor);
-    lasting(member, SLOW_DISK, "by " + factor, draw.millis(200, 8000));
+    sustain(member, SLOW_DISK, "by " + factor, draw.millis(200, 8000));
     member.disk.device().repair();
   }
 
   private void hangDisk() {
     Member member = victim();
     member.disk.device().hangAfter(draw.between(0, 10));
-    lasting(member, HUNG_DISK, "", draw.millis(200, 8000));
+    sustain(member, HUNG_DISK, "", draw.millis(200, 8000));
     member.disk.device().repair();
   }
 
@@ -123,7 +123,7 @@ final class Faults {
                 Operation.DELETE));
     operations.forEach(member.disk.device()::fail);
     member.events.begin(IO_ERRORS);
-    lasting(member, FAILING_DISK, operations.toString(), draw.millis(10, 3000));
+    sustain(member, FAILING_DISK, operations.toString(), draw.millis(10, 3000));
     member.events.end(IO_ERRORS);
     member.disk.device().repair();
   }
@@ -131,7 +131,7 @@ final class Faults {
   private void exhaustDescriptors() {
     Member member = victim();
     member.disk.device().exhaustDescriptors();
-    lasting(member, FAILING_DISK, "no descriptors", draw.millis(200, 4000));
+    sustain(member, FAILING_DISK, "no descriptors", draw.millis(200, 4000));
     member.disk.device().repair();
   }
 
@@ -142,7 +142,7 @@ final class Faults {
   private void crashDuringWrites() {
     Member master = deployment.master();
     Future<?> writes = world.spawn("last writes", () -> writeTransactions(master));
-    world.sleep(Duration.ofNanos(draw.scale(500_000, 20_000_000)));
+    world.sleep(Duration.ofNanos(draw.logUniform(500_000, 20_000_000)));
     cutPower(draw.oneIn(4) ? victim() : master);
     while (!writes.isDone()) {
       world.sleep(Duration.ofMillis(20));
@@ -154,7 +154,7 @@ final class Faults {
       for (int i = 0; i < 4; i++) {
         client.send("MULTI");
         for (int key = 0; key < 3; key++) {
-          client.send("SET", "torn" + key, "v".repeat(draw.scale(100, 6000)));
+          client.send("SET", "torn" + key, "v".repeat(draw.logUniform(100, 6000)));
         }
         client.send("EXEC");
       }
@@ -173,9 +173,9 @@ final class Faults {
   private void crashAtDiskOperation() {
     Member member = victim();
     Device device = member.disk.device();
-    device.hangAfter(draw.scale(1, 100));
+    device.hangAfter(draw.logUniform(1, 100));
     member.events.begin(BRIEFLY_HUNG_DISK);
-    while (!device.isHung() && pacer.goesOn()) {
+    while (!device.isHung() && pacer.isActive()) {
       world.sleep(Duration.ofMillis(20));
     }
     crash(member);
@@ -198,9 +198,9 @@ final class Faults {
   private void fillDisk() {
     Member member = victim();
     int freeBytes =
-        draw.of(List.of(0, 0, 8 * MB, 16 * MB)) + (draw.oneIn(3) ? 0 : draw.scale(4096, MB));
+        draw.of(List.of(0, 0, 8 * MB, 16 * MB)) + (draw.oneIn(3) ? 0 : draw.logUniform(4096, MB));
     member.disk.fillUpTo(freeBytes);
-    lasting(member, TIGHT_DISK, freeBytes + " bytes free", draw.millis(1000, 30_000));
+    sustain(member, TIGHT_DISK, freeBytes + " bytes free", draw.millis(1000, 30_000));
     member.disk.freeForeignSpace();
   }
 
@@ -213,15 +213,15 @@ final class Faults {
     }
     String name = draw.oneIn(10) ? "appendonlydir" : draw.of(names);
     member.trace("loses " + name);
-    harmed(member);
+    recordFileFault(member);
     member.disk.remove(names.contains(name) ? Member.AOF_DIRECTORY : "/data", name);
   }
 
-  private void harmed(Member member) {
+  private void recordFileFault(Member member) {
     member.events.begin(FILE_REMOVED);
     member.events.mark(REMOVAL);
     if (member.equals(deployment.master())) {
-      witness.distrustDisk();
+      witness.resetDiskGuarantees();
     }
   }
 
@@ -253,16 +253,16 @@ final class Faults {
       member.trace("has a corrupt sector in " + name);
       member.events.mark(CORRUPTION);
       member.events.mark(LOST_TAIL);
-      harmed(member);
+      recordFileFault(member);
     }
   }
 
   private void slowLink() {
     onLink((replica, route) -> {
-      int bytesPerSecond = draw.scale(2000, 50_000);
+      int bytesPerSecond = draw.logUniform(2000, 50_000);
       route.bandwidth(bytesPerSecond);
       route.delay(draw.millis(1, 200));
-      lasting(replica, BAD_LINK, bytesPerSecond + " bytes/s", draw.millis(1000, 20_000));
+      sustain(replica, BAD_LINK, bytesPerSecond + " bytes/s", draw.millis(1000, 20_000));
       route.bandwidth(Long.MAX_VALUE);
       route.delay(Duration.ofNanos(100_000));
     });
@@ -271,7 +271,7 @@ final class Faults {
   private void stallLink() {
     onLink((replica, route) -> {
       route.stall();
-      lasting(replica, BAD_LINK, "stalled", draw.millis(500, 15_000));
+      sustain(replica, BAD_LINK, "stalled", draw.millis(500, 15_000));
       route.resume();
     });
   }
@@ -296,7 +296,7 @@ final class Faults {
       route.stall();
       Future<?> burst = world.spawn("burst", this::writeBurst);
       Pacer stall = pacer.atMost(Duration.ofSeconds(2));
-      while (!burst.isDone() && stall.goesOn()) {
+      while (!burst.isDone() && stall.isActive()) {
         stall.sleep(Duration.ofMillis(20));
       }
       stall.sleep(draw.millis(20, 500));
@@ -311,7 +311,7 @@ final class Faults {
   private void writeBurst() {
     // Use incompressible data, so that a replica on a compressed link falls behind too.
     byte[] value = new byte[BURST_BYTES / BURST_WRITES];
-    for (int i = 0; i < BURST_WRITES && pacer.goesOn(); i++) {
+    for (int i = 0; i < BURST_WRITES && pacer.isActive(); i++) {
       draw.random().nextBytes(value);
       var _ =
           deployment.master().call("SET", "burst", new String(value, StandardCharsets.ISO_8859_1));
@@ -322,7 +322,7 @@ final class Faults {
   private void breakFullSync() {
     onLink((replica, route) -> {
       replica.wipe();
-      for (int left = draw.between(1, 4); left > 0 && pacer.goesOn(); left--) {
+      for (int left = draw.between(1, 4); left > 0 && pacer.isActive(); left--) {
         BaseBreak.Place place =
             draw.oneIn(2) ? BaseBreak.Place.BODY : draw.of(List.of(BaseBreak.Place.values()));
         BaseBreak next =
@@ -333,11 +333,11 @@ final class Faults {
                   String what = "loses its link in a base's " + place;
                   replica.trace(what);
                   replica.events.mark(BROKEN_LINK);
-                  coverage.note(what);
+                  coverage.record(what);
                 });
         route.baseBreak(next);
         Pacer wait = pacer.atMost(Duration.ofSeconds(6));
-        while (!next.isDone() && wait.goesOn()) {
+        while (!next.isDone() && wait.isActive()) {
           wait.sleep(Duration.ofMillis(50));
         }
         route.baseBreak(null);

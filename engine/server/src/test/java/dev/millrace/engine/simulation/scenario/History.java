@@ -24,11 +24,11 @@ final class History {
   private final List<Effect> effects = new ArrayList<>();
   private final @Nullable History parent;
   private long start;
-  private @Nullable List<List<byte[]>> firstKeys;
+  private @Nullable List<List<byte[]>> initialDataset;
 
   /**
    * Creates a history that continues {@code parent} from offset {@code start}. If there is no
-   * parent, call {@link #beginsWith} to set the initial dataset.
+   * parent, call {@link #setInitialDataset} to set the initial dataset.
    */
   History(@Nullable History parent, long start) {
     this.parent = parent;
@@ -37,10 +37,10 @@ final class History {
 
   /**
    * Returns whether the dataset at the start of this history is known. It is known if the history
-   * has a parent, or if {@link #beginsWith} was called.
+   * has a parent, or if {@link #setInitialDataset} was called.
    */
   boolean isRooted() {
-    return parent != null || firstKeys != null;
+    return parent != null || initialDataset != null;
   }
 
   /**
@@ -49,9 +49,9 @@ final class History {
    *
    * @param commands the commands that recreate the dataset
    */
-  void beginsWith(long offset, List<List<byte[]>> commands) {
+  void setInitialDataset(long offset, List<List<byte[]>> commands) {
     start = offset;
-    firstKeys = commands;
+    initialDataset = commands;
     effects.clear();
   }
 
@@ -92,7 +92,7 @@ final class History {
     if (parent != null) {
       Objects.requireNonNull(parent.at(start)).build(dataset, start);
     } else {
-      Objects.requireNonNull(firstKeys).forEach(command -> apply(dataset, command));
+      Objects.requireNonNull(initialDataset).forEach(command -> apply(dataset, command));
     }
     advance(dataset, start, offset);
   }

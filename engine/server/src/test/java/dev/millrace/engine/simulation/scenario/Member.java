@@ -85,7 +85,7 @@ final class Member {
   private @Nullable String masterAddress;
   private @Nullable Node node;
   private long startedNanos;
-  private boolean startedWithWholeAof;
+  private boolean startedWithCompleteAof;
   private boolean startedAfterCleanExit;
   private boolean isIsolated;
 
@@ -100,7 +100,7 @@ final class Member {
             1 << draw.between(12, 15),
             draw.oneIn(4) ? 1 << 20 : 256 << 20,
             draw.oneIn(4) ? 64 : 4096,
-            draw.oneIn(4) ? 1 << 20 : draw.scale(2 << 10, 16 << 10)));
+            draw.oneIn(4) ? 1 << 20 : draw.logUniform(2 << 10, 16 << 10)));
     events = new Events(world);
     disk =
         new SimulatedDisk(
@@ -108,7 +108,7 @@ final class Member {
             host::currentTimeMillis,
             DISK_BYTES);
     events.begin(DOWN);
-    noteSettings();
+    recordSettings();
     wipe();
   }
 
@@ -116,7 +116,7 @@ final class Member {
    * Records an {@link Event} for each setting that weakens the server's guarantees. For example,
    * {@code appendonly no} records NO_AOF. Call this method after each change to the settings.
    */
-  void noteSettings() {
+  void recordSettings() {
     if (settings.is("appendonly", "no")) {
       events.begin(NO_AOF);
     }
@@ -194,7 +194,7 @@ final class Member {
     FileSystem files = disk.mount();
     startedNanos = world.nanos();
     AofFiles found = AofFiles.of(this);
-    startedWithWholeAof = found.hasManifest() && !found.isBeingReplaced();
+    startedWithCompleteAof = found.hasManifest() && !found.isBeingReplaced();
     startedAfterCleanExit = node != null && node.exitStatus().equals(OptionalInt.of(0));
     Node started = host.start(files.getPath("/" + DIRECTORY), lines.toArray(String[]::new));
     node = started;
@@ -275,7 +275,7 @@ final class Member {
     } else {
       // A server must normally be able to start on a full disk. It may fail only if it has to
       // create a new AOF, or has to finish replacing its AOF.
-      boolean isNew = hasLogged("dump.rdb") || !startedWithWholeAof;
+      boolean isNew = hasLogged("dump.rdb") || !startedWithCompleteAof;
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
   }
@@ -343,21 +343,21 @@ final class Member {
    * Retries a configuration command until it succeeds or the server restarts. A restarted server no
    * longer needs the command, because its configuration file already contains the change.
    */
-  void insist(String... command) {
-    insist(() -> {}, command);
+  void callWithRetry(String... command) {
+    callWithRetry(() -> {}, command);
   }
 
   /**
-   * Retries a command until it succeeds or the server restarts, running {@code remedy} after each
+   * Retries a command until it succeeds or the server restarts, running {@code onError} after each
    * error.
    */
-  void insist(Runnable remedy, String... command) {
-    long began = world.nanos();
-    while (isRunning() && startedNanos <= began && call(command) instanceof Reply.Failure refusal) {
+  void callWithRetry(Runnable onError, String... command) {
+    long startNanos = world.nanos();
+    while (isRunning() && startedNanos <= startNanos && call(command) instanceof Reply.Failure refusal) {
       require(
-          world.nanos() - began < Duration.ofMinutes(2).toNanos(),
+          world.nanos() - startNanos < Duration.ofMinutes(2).toNanos(),
           "keeps refusing " + List.of(command) + ": " + refusal);
-      remedy.run();
+      onError.run();
       world.sleep(POLL);
     }
   }
@@ -375,9 +375,9 @@ final class Member {
   }
 
   /** Fails the run if the invariant does not hold. */
-  void require(boolean holds, String otherwise) {
+  void require(boolean holds, String failure) {
     if (!holds) {
-      throw new AssertionError(name + " " + otherwise);
+      throw new AssertionError(name + " " + failure);
     }
   }
 

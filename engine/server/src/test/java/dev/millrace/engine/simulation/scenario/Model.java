@@ -62,11 +62,11 @@ final class Model {
     }
   }
 
-  private record Sighting(Check check, String what, long offset, Claim claim) {}
+  private record Observation(Check check, String what, long offset, Claim claim) {}
 
   private final Tally tally;
   private final Map<String, History> histories = new HashMap<>();
-  private final Map<History, List<Sighting>> sightings = new LinkedHashMap<>();
+  private final Map<History, List<Observation>> observations = new LinkedHashMap<>();
 
   Model(Tally tally) {
     this.tally = tally;
@@ -76,7 +76,7 @@ final class Model {
    * Returns the {@link History} of a master's current replication ID. Creates the history if the ID
    * is new.
    */
-  History own(ReplicationHistory ids, long offset) {
+  History historyOf(ReplicationHistory ids, long offset) {
     return histories.computeIfAbsent(
         ids.id().hex(), _ -> new History(parentOf(ids, offset), offset));
   }
@@ -97,20 +97,20 @@ final class Model {
    *
    * @param what the prefix of the failure message
    */
-  void saw(Check check, String what, String id, long offset, Claim claim) {
+  void observe(Check check, String what, String id, long offset, Claim claim) {
     History named = histories.get(id);
     History history = named == null ? null : named.at(offset);
     if (history == null) {
-      tally.excused(check, "no stream has made the dataset");
+      tally.countSkipped(check, "no stream has made the dataset");
       return;
     }
     String where = what + " at offset " + offset + " of " + id.substring(0, 8) + " ";
     if (!history.isBetweenUnits(offset)) {
       throw new AssertionError(where + "a part of a command or of a transaction");
     }
-    sightings
+    observations
         .computeIfAbsent(history, _ -> new ArrayList<>())
-        .add(new Sighting(check, where, offset, claim));
+        .add(new Observation(check, where, offset, claim));
   }
 
   /** Checks all observations. Runs outside the simulation. */
@@ -118,24 +118,24 @@ final class Model {
     Expected expected = new Expected();
     try (Reference dataset = expected.dataset;
         Reference scratch = new Reference()) {
-      for (Map.Entry<History, List<Sighting>> each : sightings.entrySet()) {
-        each.getValue().sort(Comparator.comparingLong(Sighting::offset));
+      for (Map.Entry<History, List<Observation>> each : observations.entrySet()) {
+        each.getValue().sort(Comparator.comparingLong(Observation::offset));
         long offset = each.getValue().getFirst().offset;
         dataset.clear();
         each.getKey().build(dataset, offset);
         expected.keys = null;
-        for (Sighting sighting : each.getValue()) {
-          if (sighting.offset > offset) {
-            each.getKey().advance(dataset, offset, sighting.offset);
-            offset = sighting.offset;
+        for (Observation observation : each.getValue()) {
+          if (observation.offset > offset) {
+            each.getKey().advance(dataset, offset, observation.offset);
+            offset = observation.offset;
             expected.keys = null;
           }
-          String wrong = sighting.claim.against(expected, scratch);
-          if (!wrong.isEmpty()) {
-            throw new AssertionError(sighting.what + wrong);
+          String mismatch = observation.claim.against(expected, scratch);
+          if (!mismatch.isEmpty()) {
+            throw new AssertionError(observation.what + mismatch);
           }
-          if (sighting.check != Check.READ) {
-            tally.judged(sighting.check);
+          if (observation.check != Check.READ) {
+            tally.countRun(observation.check);
           }
         }
       }

@@ -50,7 +50,7 @@ final class Monitor {
 
   /**
    * The server's current problems, such as a link that is down, and the time at which each began.
-   * {@link #forbid} fails the simulation if a problem lasts too long.
+   * {@link #failIfPersists} fails the simulation if a problem lasts too long.
    */
   private final Map<String, Long> heldSinceNanos = new HashMap<>();
 
@@ -86,59 +86,59 @@ final class Monitor {
   }
 
   private void poll(RespClient client) throws IOException {
-    long askedNanos = world.nanos();
+    long requestNanos = world.nanos();
     Info info = Info.of(client.call(Info.COMMAND));
 
-    checks.coverage().note(info);
-    checks.ages().observed(member, info, askedNanos);
-    checks.resyncs().observed(member, info, askedNanos);
+    checks.coverage().record(info);
+    checks.ages().observed(member, info, requestNanos);
+    checks.resyncs().observed(member, info, requestNanos);
     member.require(!info.is("repl_stuck", "1"), "is stuck: " + info.text("repl_stuck_reason"));
     checkLink(info);
-    if (!info.isSettled() || member.events.since(askedNanos, DOWN)) {
+    if (!info.isSettled() || member.events.since(requestNanos, DOWN)) {
       heldSinceNanos.keySet().removeIf(condition -> !condition.contains("link"));
       return;
     }
-    noteProgress(info, askedNanos);
-    checkAof(info, askedNanos);
+    recordProgress(info, requestNanos);
+    checkAof(info, requestNanos);
     checkMemory(info, client);
     diskAges.checkUnsynced();
-    reads.takeOne(client, world.nanos());
+    reads.checkOne(client, world.nanos());
     lastOffset = info.offset();
   }
 
-  private void noteProgress(Info info, long askedNanos) {
-    boolean isAofSound =
+  private void recordProgress(Info info, long requestNanos) {
+    boolean isAofHealthy =
         info.is("aof_enabled", "1")
             && info.is("aof_last_write_status", "ok")
             && AofFiles.of(member).hasManifest()
             && info.is("aof_rewrite_in_progress", "0")
             && info.is("aof_rewrite_scheduled", "0")
             && info.is("aof_needs_repair", "0");
-    if (isAofSound
+    if (isAofHealthy
         && member.settings.is("appendonly", "yes")
-        && !member.events.since(askedNanos, RECONFIGURATION)) {
+        && !member.events.since(requestNanos, RECONFIGURATION)) {
       member.events.end(NO_AOF);
     }
-    if (isAofSound
+    if (isAofHealthy
         && !member.events.within(REPAIR_TIME, REMOVAL, SLOW_DISK, HUNG_DISK, FAILING_DISK, DOWN)) {
       member.events.end(FILE_REMOVED);
     }
-    checks.resyncs().progressed(member, info, askedNanos);
+    checks.resyncs().progressed(member, info, requestNanos);
   }
 
-  private void checkAof(Info info, long askedNanos) {
+  private void checkAof(Info info, long requestNanos) {
     AofFiles files = AofFiles.of(member);
-    boolean hasAof = !member.events.since(askedNanos, NO_AOF, FILE_REMOVED);
+    boolean hasAof = !member.events.since(requestNanos, NO_AOF, FILE_REMOVED);
     // The checks below compare the offsets in INFO with the AOF files. They are valid only if the
     // server has not replaced those files since it replied to INFO. So skip replicas, where a full
     // sync or rollback can replace the files at any time. Also skip a master that was promoted
     // during a full sync or rollback, until it has recreated its AOF.
     boolean isRenewing =
-        member.events.since(askedNanos, RENEWAL)
+        member.events.since(requestNanos, RENEWAL)
             || (info.is("aof_rewrite_in_progress", "1")
                 && member.events.since(member.startedNanos(), ROLE_CHANGE))
             || info.is("aof_last_write_status", "err");
-    if (hasAof && info.isMaster() && !isRenewing && !member.events.since(askedNanos, ROLE_CHANGE)) {
+    if (hasAof && info.isMaster() && !isRenewing && !member.events.since(requestNanos, ROLE_CHANGE)) {
       long written = info.number("log_written_offset");
       long durable = info.number("log_durable_offset");
       member.require(
@@ -154,9 +154,9 @@ final class Monitor {
     }
     boolean isRecovering =
         member.events.within(RENEWAL_TIME, AOF_ERROR)
-            && checks.tally().judges(Check.AOF_LIVENESS, excuseOfAofError(info));
-    forbid("reports an AOF error on a healthy disk", 4, isFailing && isRecovering);
-    forbid(
+            && checks.tally().shouldRun(Check.AOF_LIVENESS, aofErrorSkipReason(info));
+    failIfPersists("reports an AOF error on a healthy disk", 4, isFailing && isRecovering);
+    failIfPersists(
         "hides that it cannot write its AOF",
         3,
         hasAof
@@ -167,17 +167,17 @@ final class Monitor {
             && info.number("log_written_offset") < lastOffset
             && info.is("write_stall_current_microseconds", "0")
             && !member.events.isOngoing(DISK_FAULTS));
-    forbid(
+    failIfPersists(
         "keeps files beyond the free-space limit",
         4,
         hasAof
-            && files.spareBytes() + member.disk.orphanedBytes()
+            && files.obsoleteBytes() + member.disk.orphanedBytes()
                 > member.disk.freeBytes() + (16 << 10)
             && !member.events.isOngoing(DISK_FAULTS)
             && !member.events.since(member.startedNanos(), FAILING_DISK));
   }
 
-  private String excuseOfAofError(Info info) {
+  private String aofErrorSkipReason(Info info) {
     if (member.needsRestart()) {
       return "a delayed replica needs a restart";
     }
@@ -193,7 +193,7 @@ final class Monitor {
         isBeyondMaxmemory(info)
             && client.call("SET", "probe", "") instanceof Reply.Status
             && isBeyondMaxmemory(Info.of(client.call(Info.COMMAND)));
-    forbid("accepts writes beyond maxmemory", 2, isExcessive);
+    failIfPersists("accepts writes beyond maxmemory", 2, isExcessive);
   }
 
   private static boolean isBeyondMaxmemory(Info info) {
@@ -207,7 +207,7 @@ final class Monitor {
    * prevents it. A full disk on the master must not prevent it.
    */
   private void checkLink(Info info) {
-    boolean isExcused =
+    boolean isSkipped =
         deployment.since(
                 world.nanos() - PERIOD.toNanos(),
                 BAD_LINK,
@@ -224,12 +224,12 @@ final class Monitor {
                 .anyMatch(any -> any.events.isOngoing(FAILING_DISK) || any.needsRestart())
             || deployment.replicas().stream()
                 .anyMatch(replica -> replica.events.isOngoing(TIGHT_DISK));
-    boolean judges =
+    boolean shouldCheck =
         !info.isMaster()
             && checks
                 .tally()
-                .judges(Check.LINK_LIVENESS, isExcused ? "a fault or an operator" : "");
-    forbid("cannot establish its link", 8, judges && !info.isLinkUp());
+                .shouldRun(Check.LINK_LIVENESS, isSkipped ? "a fault or an operator" : "");
+    failIfPersists("cannot establish its link", 8, shouldCheck && !info.isLinkUp());
   }
 
   /**
@@ -239,7 +239,7 @@ final class Monitor {
    * @param condition a description of the problem
    * @param holds whether the problem exists now
    */
-  private void forbid(String condition, int seconds, boolean holds) {
+  private void failIfPersists(String condition, int seconds, boolean holds) {
     if (!holds) {
       heldSinceNanos.remove(condition);
       return;

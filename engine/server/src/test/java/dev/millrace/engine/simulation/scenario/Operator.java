@@ -100,7 +100,7 @@ final class Operator {
     Member member = anyMember();
     String name = draw.of(Settings.names());
     if (!(name.equals("appendonly") && member.settings.isDelayed())) {
-      member.settings.redraw(name, draw);
+      member.settings.randomize(name, draw);
       apply(member, name);
     }
   }
@@ -117,12 +117,12 @@ final class Operator {
   /** Applies a changed setting with CONFIG SET. */
   void apply(Member member, String name) {
     member.trace("CONFIG SET " + name + " " + member.settings.get(name));
-    member.noteSettings();
+    member.recordSettings();
     if (name.equals("appendonly") && member.equals(deployment.master())) {
-      witness.distrustDisk();
+      witness.resetDiskGuarantees();
     }
     member.events.begin(RECONFIGURATION);
-    member.insist("CONFIG", "SET", name, member.settings.get(name));
+    member.callWithRetry("CONFIG", "SET", name, member.settings.get(name));
     member.events.end(RECONFIGURATION);
   }
 
@@ -147,11 +147,11 @@ final class Operator {
     Member replica = draw.of(deployment.replicas());
     replica.trace("is promoted");
     if (replica.settings.isDelayed()) {
-      witness.expectNothing();
+      witness.resetGuarantees();
     } else {
       witness.promoted();
     }
-    deployment.lead(replica);
+    deployment.setMaster(replica);
     changeRoles(FORCED_PROMOTION);
   }
 
@@ -169,13 +169,13 @@ final class Operator {
       // The operator cannot tell whether the failover succeeded. Abort it, and force the servers
       // back into their previous roles. Doing so may lose writes.
       send(master, "FAILOVER", "ABORT");
-      witness.expectNothing();
+      witness.resetGuarantees();
       changeRoles(FORCED_PROMOTION);
       return;
     }
     if (!outcome.get().isMaster()) {
-      witness.distrustDisk();
-      deployment.lead(target);
+      witness.resetDiskGuarantees();
+      deployment.setMaster(target);
     }
     changeRoles(ROLE_CHANGE);
   }
@@ -199,7 +199,7 @@ final class Operator {
     }
     promote(deployment.master());
     for (Member replica : deployment.replicas()) {
-      replica.insist("REPLICAOF", Objects.requireNonNull(replica.masterAddress()), Member.PORT);
+      replica.callWithRetry("REPLICAOF", Objects.requireNonNull(replica.masterAddress()), Member.PORT);
     }
     for (Member member : deployment.members()) {
       member.events.end(ROLE_CHANGE);
@@ -213,7 +213,7 @@ final class Operator {
    * to catch up, and retries.
    */
   private void promote(Member member) {
-    member.insist(
+    member.callWithRetry(
         () -> {
           String applied = member.info().map(info -> info.text("repl_applied_offset")).orElse("");
           if (!applied.isEmpty() && draw.oneIn(2)) {

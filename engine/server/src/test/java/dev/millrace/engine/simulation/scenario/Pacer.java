@@ -9,7 +9,7 @@ import java.util.List;
  * is the end of the fault injection period.
  */
 record Pacer(World world, long endNanos) {
-  boolean goesOn() {
+  boolean isActive() {
     return world.nanos() < endNanos;
   }
 
@@ -28,8 +28,8 @@ record Pacer(World world, long endNanos) {
 
   /** Runs randomly chosen actions, one at a time, until {@code endNanos}. */
   void repeat(List<Runnable> actions, Draw draw) {
-    int meanMillis = draw.scale(500, 8000);
-    for (sleep(pause(meanMillis, draw)); goesOn(); sleep(pause(meanMillis, draw))) {
+    int meanMillis = draw.logUniform(500, 8000);
+    for (sleep(pause(meanMillis, draw)); isActive(); sleep(pause(meanMillis, draw))) {
       draw.of(actions).run();
     }
   }

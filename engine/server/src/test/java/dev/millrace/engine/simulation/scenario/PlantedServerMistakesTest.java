@@ -40,7 +40,7 @@ class PlantedServerMistakesTest {
    * must produce, how many seeds to try, and which server methods to replace.
    */
   @SuppressWarnings("ImmutableEnumChecker") // The replacement method bodies are stateless.
-  enum Mistake {
+  enum Bug {
     EVERYSEC_NEVER_FSYNCS_ON_ITS_TIMER(
         "has not fsynced", DEFAULT_SEEDS, new Mutation("aof.Journal", "isFsyncOverdue", FALSE)),
     WRITERS_DO_NOT_WAIT_FOR_A_LATE_JOURNAL(
@@ -78,7 +78,7 @@ class PlantedServerMistakesTest {
     A_MISSING_SEGMENT_IS_OFFERED_AGAIN_AND_AGAIN(
         "has caught up|its link",
         SEEDS_MAX,
-        new Mutation("aof.FileChecks", "condemn", CodeBuilder::return_)),
+        new Mutation("aof.FileChecks", "markBad", CodeBuilder::return_)),
     A_MISSING_BASE_IS_NOT_REPAIRED(
         "has a sound AOF",
         SEEDS_MAX,
@@ -99,7 +99,7 @@ class PlantedServerMistakesTest {
     private final int seeds;
     private final List<Mutation> mutations;
 
-    Mistake(String failure, int seeds, Mutation... mutations) {
+    Bug(String failure, int seeds, Mutation... mutations) {
       this.failure = failure;
       this.seeds = seeds;
       this.mutations = List.of(mutations);
@@ -125,21 +125,21 @@ class PlantedServerMistakesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theSimulationShouldDetectTheInjectedBug(Mistake mistake)
+  void theSimulationShouldDetectTheInjectedBug(Bug bug)
       throws ReflectiveOperationException {
     LongFunction<?> mutated =
         (LongFunction<?>)
-            new MutatingLoader(mistake.mutations)
+            new MutatingLoader(bug.mutations)
                 .loadClass(Runner.class.getName())
                 .getConstructor()
                 .newInstance();
-    Pattern expected = Pattern.compile(mistake.failure);
+    Pattern expected = Pattern.compile(bug.failure);
     OptionalLong seed =
-        LongStream.range(0, mistake.seeds)
+        LongStream.range(0, bug.seeds)
             .filter(each -> expected.matcher(mutated.apply(each).toString()).find())
             .findFirst();
     assertThat(seed).as("a seed that finds the mistake").isPresent();
     assertThat(new Runner().apply(seed.getAsLong())).as("that seed without the mistake").isEmpty();
-    System.out.println(mistake + ": seed " + seed.getAsLong());
+    System.out.println(bug + ": seed " + seed.getAsLong());
   }
 }

@@ -26,9 +26,9 @@ record Reads(Checks checks, Member member, Draw draw) {
 
   private static final String[] POSITION = {"INFO", "persistence", "replication"};
 
-  void takeOne(RespClient client, long askedNanos) throws IOException {
+  void checkOne(RespClient client, long requestNanos) throws IOException {
     List<String> read =
-        List.of(draw.of(TEMPLATES).replace(":", ":" + draw.scale(1, 8)).split(" ", -1));
+        List.of(draw.of(TEMPLATES).replace(":", ":" + draw.logUniform(1, 8)).split(" ", -1));
     int database = draw.oneIn(2) ? draw.between(1, 2) : 0;
     client.send("SELECT", Integer.toString(database));
     client.send(POSITION);
@@ -41,10 +41,10 @@ record Reads(Checks checks, Member member, Draw draw) {
     Info after = Info.of(client.read());
     client.read();
     String id = before.text("master_replid");
-    String excuse =
+    String skipReason =
         !before.isSettled()
                 || !after.isSettled()
-                || member.events.since(askedNanos, Event.UNSETTLED, Event.DOWN)
+                || member.events.since(requestNanos, Event.UNSETTLED, Event.DOWN)
             ? "a load or a sync"
             : after.datasetOffset() != before.datasetOffset() || !after.is("master_replid", id)
                 ? "a write came between"
@@ -52,13 +52,13 @@ record Reads(Checks checks, Member member, Draw draw) {
     if (before.offset() == 0) {
       return;
     }
-    if (!excuse.isEmpty()) {
-      checks.tally().excused(Check.READ, excuse);
+    if (!skipReason.isEmpty()) {
+      checks.tally().countSkipped(Check.READ, skipReason);
       return;
     }
     checks
         .model()
-        .saw(
+        .observe(
             Check.READ,
             member + " replied to " + read + " in database " + database,
             id,
@@ -68,13 +68,13 @@ record Reads(Checks checks, Member member, Draw draw) {
 
   private String compare(Reference model, int database, List<String> read, Reply reply) {
     model.select(database);
-    String wanted = model.ask(read);
-    boolean isEqual = wanted.equals(encoded(reply));
-    boolean expires = !model.ask(List.of("PEXPIRETIME", read.get(1))).startsWith(":-");
+    String expectedReply = model.call(read);
+    boolean isEqual = expectedReply.equals(encoded(reply));
+    boolean expires = !model.call(List.of("PEXPIRETIME", read.get(1))).startsWith(":-");
     boolean isAbsent = List.of("$-1\r\n", ":0\r\n", "*0\r\n").contains(encoded(reply));
-    String excuse = !isEqual && expires && isAbsent ? "the key may have expired" : "";
-    return checks.tally().judges(Check.READ, excuse) && !isEqual
-        ? "otherwise than the model: %.60s instead of %.60s".formatted(encoded(reply), wanted)
+    String skipReason = !isEqual && expires && isAbsent ? "the key may have expired" : "";
+    return checks.tally().shouldRun(Check.READ, skipReason) && !isEqual
+        ? "otherwise than the model: %.60s instead of %.60s".formatted(encoded(reply), expectedReply)
         : "";
   }
 

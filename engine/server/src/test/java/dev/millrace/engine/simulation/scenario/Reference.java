@@ -36,7 +36,7 @@ final class Reference implements AutoCloseable {
   }
 
   /** Runs a command and returns the raw RESP reply. */
-  String ask(List<String> command) {
+  String call(List<String> command) {
     return run(command.stream().map(word -> word.getBytes(StandardCharsets.ISO_8859_1)).toList());
   }
 
@@ -56,7 +56,7 @@ final class Reference implements AutoCloseable {
   }
 
   private String run(List<byte[]> command) {
-    ReplyBuffer reply = dataset.answer(2, command);
+    ReplyBuffer reply = dataset.execute(2, command);
     String text = new String(reply.chainToArray(), StandardCharsets.ISO_8859_1);
     reply.discardChain();
     return text;

@@ -40,17 +40,17 @@ final class ResyncRules {
    * Records when a replica was last listed as online in its master's INFO reply, and which offset
    * the master had then.
    */
-  private record Sighting(Member master, long nanos, long offset) {}
+  private record LastSeen(Member master, long nanos, long offset) {}
 
-  private record Poll(Info info, long askedNanos) {}
+  private record Poll(Info info, long requestNanos) {}
 
   private final World world;
   private final Deployment deployment;
   private final Tally tally;
   private final Map<Member, Long> fullSyncNanos = new HashMap<>();
   private final Map<Member, Long> caughtUpNanos = new HashMap<>();
-  private final Map<Member, Sighting> sightings = new HashMap<>();
-  private @Nullable Poll lastOfMaster;
+  private final Map<Member, LastSeen> lastSeen = new HashMap<>();
+  private @Nullable Poll lastMasterPoll;
 
   ResyncRules(World world, Deployment deployment, Tally tally) {
     this.tally = tally;
@@ -63,21 +63,21 @@ final class ResyncRules {
    * Records when each replica was last caught up. A replica counts as caught up once it reaches the
    * offset in the master's latest INFO reply.
    */
-  void progressed(Member member, Info info, long askedNanos) {
+  void progressed(Member member, Info info, long requestNanos) {
     if (member.equals(deployment.master()) && info.isMaster()) {
-      lastOfMaster = new Poll(info, askedNanos);
-    } else if (lastOfMaster != null
+      lastMasterPoll = new Poll(info, requestNanos);
+    } else if (lastMasterPoll != null
         && info.isLinkUp()
-        && info.is("master_replid", lastOfMaster.info().text("master_replid"))
-        && info.offset() >= lastOfMaster.info().offset()) {
-      caughtUpNanos.put(member, lastOfMaster.askedNanos());
+        && info.is("master_replid", lastMasterPoll.info().text("master_replid"))
+        && info.offset() >= lastMasterPoll.info().offset()) {
+      caughtUpNanos.put(member, lastMasterPoll.requestNanos());
     }
   }
 
-  void observed(Member master, Info info, long askedNanos) {
+  void observed(Member master, Info info, long requestNanos) {
     for (Member replica : deployment.replicas()) {
       if (info.listsOnline(replica)) {
-        sightings.put(replica, new Sighting(master, askedNanos, info.offset()));
+        lastSeen.put(replica, new LastSeen(master, requestNanos, info.offset()));
       }
     }
   }
@@ -93,7 +93,7 @@ final class ResyncRules {
       }
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
-      tally.judged(Check.FULL_SYNC_CAUSE);
+      tally.countRun(Check.FULL_SYNC_CAUSE);
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
@@ -175,7 +175,7 @@ final class ResyncRules {
   }
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
-    Sighting last = sightings.get(replica);
+    LastSeen last = lastSeen.get(replica);
     // The check below needs the time and offset at which this master last saw the replica online.
     // If those are unknown, assume that the grace period is over. Assume the same if the master has
     // since received a full sync itself, because the recorded offset then belongs to a different

@@ -55,7 +55,7 @@ final class ServerScenario {
 
   private void play() {
     for (Member member : deployment.members()) {
-      member.onLogLine(checks.coverage()::note);
+      member.onLogLine(checks.coverage()::record);
       DiskAges ages = new DiskAges(world, member, checks.tally());
       Watcher _ = new Watcher(world, deployment, checks, member, ages);
       Reads reads = new Reads(checks, member, draw.split());
@@ -65,7 +65,7 @@ final class ServerScenario {
               "monitor of " + member,
               new Monitor(world, deployment, checks, member, ages, reads)::run);
     }
-    Duration duration = Duration.ofSeconds(draw.scale(4, 30));
+    Duration duration = Duration.ofSeconds(draw.logUniform(4, 30));
     Pacer pacer = new Pacer(world, duration.toNanos());
     Operator operator = new Operator(world, deployment, witness, draw.split());
     List<Future<?>> tasks = new ArrayList<>();
@@ -79,7 +79,7 @@ final class ServerScenario {
         tasks.add(world.spawn("disturbance", () -> pacer.repeat(actions, own)));
       }
     }
-    new Workload(world, deployment, draw.split(), duration, plugins).start(pacer::goesOn);
+    new Workload(world, deployment, draw.split(), duration, plugins).start(pacer::isActive);
     Future<?> writing = world.spawn("witness", witness::run);
     world.sleep(duration);
 

@@ -38,9 +38,9 @@ class ServerSimulationTest {
     assertThat(runs.get(Coverage.Mechanism.FALL_FROM_BACKLOG)).isGreaterThan(DEFAULT_SEEDS / 10);
     assertThat(runs.get(Coverage.Mechanism.RESUMED_BASE)).isGreaterThan(DEFAULT_SEEDS / 10);
     for (Tally.Check check : Tally.Check.values()) {
-      assertThat(tally.timesJudged(check))
+      assertThat(tally.timesRun(check))
           .as("how often %s has judged", check)
-          .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, tally.timesExcused(check) / 20));
+          .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, tally.timesSkipped(check) / 20));
     }
   }
 

@@ -21,37 +21,37 @@ final class Settings {
    * Maps the name of each randomized directive to a function that picks its value. All these
    * directives can be changed with CONFIG SET.
    */
-  private static final SortedMap<String, Function<Draw, Object>> DRAWN = new TreeMap<>();
+  private static final SortedMap<String, Function<Draw, Object>> GENERATORS = new TreeMap<>();
 
   static {
-    DRAWN.put("appendonly", draw -> draw.oneIn(5) ? "no" : "yes");
-    DRAWN.put("appendfsync", draw -> draw.of("always", "everysec", "everysec", "no"));
-    DRAWN.put("aof-write-before-reply", draw -> draw.of("no", "no", "yes"));
-    DRAWN.put("aof-segment-size", draw -> draw.scale(4 * KB, 64 * KB));
-    DRAWN.put("aof-retention-size", draw -> draw.oneIn(4) ? "auto" : draw.scale(4 * KB, 256 * KB));
-    DRAWN.put("aof-retention-time", draw -> draw.oneIn(6) ? draw.between(1, 5) : 0);
-    DRAWN.put("aof-retention-grace", draw -> draw.of("0", "3", "600", "600"));
-    DRAWN.put("auto-aof-rewrite-min-size", draw -> draw.scale(8 * KB, 256 * KB));
-    DRAWN.put("auto-aof-rewrite-percentage", draw -> draw.of("0", "20", "100", "100"));
-    DRAWN.put("save", draw -> draw.of("", "2 1", "3600 1"));
-    DRAWN.put("snapshot-max-rate", draw -> draw.oneIn(3) ? draw.scale(256 * KB, 2048 * KB) : 0);
-    DRAWN.put("repl-backlog-size", draw -> draw.scale(16 * KB, 64 * KB));
-    DRAWN.put("repl-log-max-gap-percent", draw -> draw.oneIn(8) ? 50 : 0);
-    DRAWN.put(
-        "repl-transfer-max-rate", draw -> draw.oneIn(4) ? draw.scale(512 * KB, 2048 * KB) : 0);
+    GENERATORS.put("appendonly", draw -> draw.oneIn(5) ? "no" : "yes");
+    GENERATORS.put("appendfsync", draw -> draw.of("always", "everysec", "everysec", "no"));
+    GENERATORS.put("aof-write-before-reply", draw -> draw.of("no", "no", "yes"));
+    GENERATORS.put("aof-segment-size", draw -> draw.logUniform(4 * KB, 64 * KB));
+    GENERATORS.put("aof-retention-size", draw -> draw.oneIn(4) ? "auto" : draw.logUniform(4 * KB, 256 * KB));
+    GENERATORS.put("aof-retention-time", draw -> draw.oneIn(6) ? draw.between(1, 5) : 0);
+    GENERATORS.put("aof-retention-grace", draw -> draw.of("0", "3", "600", "600"));
+    GENERATORS.put("auto-aof-rewrite-min-size", draw -> draw.logUniform(8 * KB, 256 * KB));
+    GENERATORS.put("auto-aof-rewrite-percentage", draw -> draw.of("0", "20", "100", "100"));
+    GENERATORS.put("save", draw -> draw.of("", "2 1", "3600 1"));
+    GENERATORS.put("snapshot-max-rate", draw -> draw.oneIn(3) ? draw.logUniform(256 * KB, 2048 * KB) : 0);
+    GENERATORS.put("repl-backlog-size", draw -> draw.logUniform(16 * KB, 64 * KB));
+    GENERATORS.put("repl-log-max-gap-percent", draw -> draw.oneIn(8) ? 50 : 0);
+    GENERATORS.put(
+        "repl-transfer-max-rate", draw -> draw.oneIn(4) ? draw.logUniform(512 * KB, 2048 * KB) : 0);
 
-    DRAWN.put("repl-timeout", draw -> draw.of("3", "5", "60"));
-    DRAWN.put("repl-diskless-load", draw -> draw.of("swapdb", "on-empty-db", "disabled"));
-    DRAWN.put("repl-rdb-channel", draw -> draw.of("yes", "no"));
-    DRAWN.put("repl-compression", draw -> draw.of("no", "no", "zstd"));
-    DRAWN.put("aof-compression", draw -> draw.of("no", "no", "yes"));
-    DRAWN.put(
+    GENERATORS.put("repl-timeout", draw -> draw.of("3", "5", "60"));
+    GENERATORS.put("repl-diskless-load", draw -> draw.of("swapdb", "on-empty-db", "disabled"));
+    GENERATORS.put("repl-rdb-channel", draw -> draw.of("yes", "no"));
+    GENERATORS.put("repl-compression", draw -> draw.of("no", "no", "zstd"));
+    GENERATORS.put("aof-compression", draw -> draw.of("no", "no", "yes"));
+    GENERATORS.put(
         "client-output-buffer-limit",
         draw ->
             draw.of("normal 0 0 0", "normal 16kb 0 0")
                 + draw.of(" replica 0 0 0", " replica 32kb 0 0"));
-    DRAWN.put("maxmemory", draw -> draw.oneIn(3) ? draw.scale(128 * KB, 1024 * KB) : 0);
-    DRAWN.put(
+    GENERATORS.put("maxmemory", draw -> draw.oneIn(3) ? draw.logUniform(128 * KB, 1024 * KB) : 0);
+    GENERATORS.put(
         "maxmemory-policy",
         draw ->
             draw.of(
@@ -61,12 +61,12 @@ final class Settings {
                 "allkeys-random",
                 "volatile-lru",
                 "volatile-ttl"));
-    DRAWN.put("activedefrag", draw -> draw.of("yes", "yes", "no"));
-    DRAWN.put("hash-max-listpack-entries", draw -> draw.of("4", "128"));
-    DRAWN.put("zset-max-listpack-entries", draw -> draw.of("4", "128"));
-    DRAWN.put("list-max-listpack-size", draw -> draw.of("4", "-2"));
-    DRAWN.put("lazyfree-lazy-user-flush", draw -> draw.of("yes", "no"));
-    DRAWN.put("shutdown-timeout", draw -> draw.of("0", "2"));
+    GENERATORS.put("activedefrag", draw -> draw.of("yes", "yes", "no"));
+    GENERATORS.put("hash-max-listpack-entries", draw -> draw.of("4", "128"));
+    GENERATORS.put("zset-max-listpack-entries", draw -> draw.of("4", "128"));
+    GENERATORS.put("list-max-listpack-size", draw -> draw.of("4", "-2"));
+    GENERATORS.put("lazyfree-lazy-user-flush", draw -> draw.of("yes", "no"));
+    GENERATORS.put("shutdown-timeout", draw -> draw.of("0", "2"));
   }
 
   private static final List<String> FIXED =
@@ -80,7 +80,7 @@ final class Settings {
   private final Map<String, String> values = new TreeMap<>();
 
   Settings(Draw draw) {
-    DRAWN.keySet().forEach(name -> redraw(name, draw));
+    GENERATORS.keySet().forEach(name -> randomize(name, draw));
     set(DELAY, "0");
   }
 
@@ -89,11 +89,11 @@ final class Settings {
   }
 
   static List<String> names() {
-    return List.copyOf(DRAWN.keySet());
+    return List.copyOf(GENERATORS.keySet());
   }
 
-  void redraw(String name, Draw draw) {
-    set(name, Objects.requireNonNull(DRAWN.get(name)).apply(draw).toString());
+  void randomize(String name, Draw draw) {
+    set(name, Objects.requireNonNull(GENERATORS.get(name)).apply(draw).toString());
   }
 
   void set(String name, String value) {

@@ -71,9 +71,9 @@ record StockLoader(Map<String, byte[]> files) {
   private List<String> listed(String types) {
     List<String> names = new ArrayList<>();
     for (String line : manifest().lines().toList()) {
-      String[] words = line.split(" ", -1);
-      if (words[5].matches(types)) {
-        names.add(words[1]);
+      String[] fields = line.split(" ", -1);
+      if (fields[5].matches(types)) {
+        names.add(fields[1]);
       }
     }
     return names;

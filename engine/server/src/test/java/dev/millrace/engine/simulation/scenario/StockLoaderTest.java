@@ -35,7 +35,7 @@ class StockLoaderTest {
   @TempDir Path directory;
 
   private final TreeMap<String, byte[]> files = new TreeMap<>();
-  private String millracesDigest = "";
+  private String millraceDigest = "";
 
   /**
    * Runs a replica until its AOF has several segments. Then stops the replica and collects its AOF
@@ -43,7 +43,7 @@ class StockLoaderTest {
    *
    * @param end stops the replica, either cleanly or by killing it
    */
-  private void leave(int database, Consumer<SimulatedServer> end) {
+  private void writeReplicaAof(int database, Consumer<SimulatedServer> end) {
     World.run(
         1,
         _ -> {
@@ -57,7 +57,7 @@ class StockLoaderTest {
             sleepMillis(50);
           }
           eventually(() -> replica.digest().equals(master.digest()));
-          millracesDigest = replica.digest();
+          millraceDigest = replica.digest();
           end.accept(replica);
           for (String name : replica.disk.list(Member.AOF_DIRECTORY).keySet()) {
             files.put(name, replica.disk.read(Member.AOF_DIRECTORY, name));
@@ -102,47 +102,47 @@ class StockLoaderTest {
 
   @Test
   void shouldLoadTheAofOfACleanlyStoppedReplica() throws IOException {
-    leave(3, SimulatedServer::stop);
+    writeReplicaAof(3, SimulatedServer::stop);
 
-    assertThat(bothLoad()).isEqualTo(millracesDigest);
+    assertThat(bothLoad()).isEqualTo(millraceDigest);
   }
 
   @Test
   void shouldLoadTheAofOfACrashedReplicaThatUsedDatabaseZero() throws IOException {
-    leave(0, SimulatedServer::kill);
+    writeReplicaAof(0, SimulatedServer::kill);
 
-    assertThat(bothLoad()).isEqualTo(millracesDigest);
+    assertThat(bothLoad()).isEqualTo(millraceDigest);
   }
 
   @Test
   void shouldRefuseTheAofOfACrashedReplicaThatUsedANonZeroDatabase() throws IOException {
-    leave(3, SimulatedServer::kill);
+    writeReplicaAof(3, SimulatedServer::kill);
 
     bothRefuse();
   }
 
   @Test
   void removingTheSafeguardFromTheManifestShouldMakeRedisLoadWrongData() throws IOException {
-    leave(3, SimulatedServer::kill);
+    writeReplicaAof(3, SimulatedServer::kill);
     String manifest = new String(files.get(StockLoader.MANIFEST), StandardCharsets.US_ASCII);
     files.put(
         StockLoader.MANIFEST,
         manifest.replaceAll("(?m)^.*/.*\n", "").getBytes(StandardCharsets.US_ASCII));
 
-    assertThat(bothLoad()).isNotEqualTo(millracesDigest);
+    assertThat(bothLoad()).isNotEqualTo(millraceDigest);
   }
 
   @Test
   void aTruncatedLastSegmentShouldLoadPartially() throws IOException {
-    leave(0, SimulatedServer::kill);
+    writeReplicaAof(0, SimulatedServer::kill);
     truncate(files.lastKey());
 
-    assertThat(bothLoad()).isNotEqualTo(millracesDigest);
+    assertThat(bothLoad()).isNotEqualTo(millraceDigest);
   }
 
   @Test
   void aTruncatedMiddleSegmentShouldBeRefused() throws IOException {
-    leave(0, SimulatedServer::kill);
+    writeReplicaAof(0, SimulatedServer::kill);
     truncate(files.lowerKey(files.lastKey()));
 
     bothRefuse();
@@ -150,7 +150,7 @@ class StockLoaderTest {
 
   @Test
   void aMissingFileShouldBeRefused() throws IOException {
-    leave(0, SimulatedServer::kill);
+    writeReplicaAof(0, SimulatedServer::kill);
     files.remove(files.lastKey());
 
     bothRefuse();
@@ -158,7 +158,7 @@ class StockLoaderTest {
 
   @Test
   void withoutAManifestRedisShouldStartEmpty() throws IOException {
-    leave(0, SimulatedServer::kill);
+    writeReplicaAof(0, SimulatedServer::kill);
     files.remove(StockLoader.MANIFEST);
 
     assertThat(bothLoad()).matches("0+");

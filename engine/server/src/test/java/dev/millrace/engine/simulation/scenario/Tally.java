@@ -27,37 +27,37 @@ final class Tally {
     AOF_LIVENESS
   }
 
-  private final Map<Check, Long> judged = new EnumMap<>(Check.class);
-  private final Map<Check, Map<String, Long>> excused = new EnumMap<>(Check.class);
+  private final Map<Check, Long> runs = new EnumMap<>(Check.class);
+  private final Map<Check, Map<String, Long>> skips = new EnumMap<>(Check.class);
 
-  void judged(Check check) {
-    judged.merge(check, 1L, Long::sum);
+  void countRun(Check check) {
+    runs.merge(check, 1L, Long::sum);
   }
 
-  void excused(Check check, String reason) {
-    excused.computeIfAbsent(check, _ -> new TreeMap<>()).merge(reason, 1L, Long::sum);
+  void countSkipped(Check check, String reason) {
+    skips.computeIfAbsent(check, _ -> new TreeMap<>()).merge(reason, 1L, Long::sum);
   }
 
   /**
    * Returns whether the caller should run the check, and counts the check as run or skipped.
    *
-   * @param excuse the reason to skip the check, or an empty string to run it
+   * @param skipReason the reason to skip the check, or an empty string to run it
    */
-  boolean judges(Check check, String excuse) {
-    if (excuse.isEmpty()) {
-      judged(check);
+  boolean shouldRun(Check check, String skipReason) {
+    if (skipReason.isEmpty()) {
+      countRun(check);
     } else {
-      excused(check, excuse);
+      countSkipped(check, skipReason);
     }
-    return excuse.isEmpty();
+    return skipReason.isEmpty();
   }
 
-  long timesJudged(Check check) {
-    return judged.getOrDefault(check, 0L);
+  long timesRun(Check check) {
+    return runs.getOrDefault(check, 0L);
   }
 
-  long timesExcused(Check check) {
-    return excused.getOrDefault(check, Map.of()).values().stream().mapToLong(n -> n).sum();
+  long timesSkipped(Check check) {
+    return skips.getOrDefault(check, Map.of()).values().stream().mapToLong(n -> n).sum();
   }
 
   @Override
@@ -67,9 +67,9 @@ final class Tally {
             "%s: judged %d, excused %d %s"
                 .formatted(
                     check,
-                    timesJudged(check),
-                    timesExcused(check),
-                    excused.getOrDefault(check, Map.of())))
+                    timesRun(check),
+                    timesSkipped(check),
+                    skips.getOrDefault(check, Map.of())))
         .collect(Collectors.joining("\n"));
   }
 }

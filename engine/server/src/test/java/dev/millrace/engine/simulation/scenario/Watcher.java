@@ -37,10 +37,10 @@ final class Watcher {
   /**
    * The state of a server after its latest executor loop iteration.
    *
-   * @param isPlain whether the AOF matched the dataset and was not being replaced
+   * @param isAofStable whether the AOF matched the dataset and was not being replaced
    * @param durable the offset reported as fsynced, or -1
    */
-  private record LastRound(String id, boolean isPlain, long durable, long written) {}
+  private record LastRound(String id, boolean isAofStable, long durable, long written) {}
 
   private final World world;
   private final Deployment deployment;
@@ -56,7 +56,7 @@ final class Watcher {
    */
   private long promisedOffset = -1;
 
-  private String noPromise = "";
+  private String noPromiseReason = "";
   private boolean isOnNewVolume = true;
   private boolean hadManifestAtLastEnd = true;
   private long attachedNanos;
@@ -99,7 +99,7 @@ final class Watcher {
       return;
     } else if (member.events.isOngoing(NO_AOF, FILE_REMOVED)) {
       promiseNothing("a new AOF, or a removed file");
-    } else if (!round.isPlain) {
+    } else if (!round.isAofStable) {
       promiseNothing("the AOF was being replaced");
       if (end != Member.End.POWER_CUT) {
         checkStockDoesNotStartEmpty();
@@ -114,12 +114,12 @@ final class Watcher {
 
   private void promiseNothing(String why) {
     promisedOffset = -1;
-    noPromise = why;
+    noPromiseReason = why;
   }
 
   private void checkStockDoesNotStartEmpty() {
     member.require(AofFiles.of(member).hasManifest(), "leaves no manifest, so Redis starts empty");
-    tally.excused(Check.STOCK_AFTER_CRASH, "the AOF was being replaced");
+    tally.countSkipped(Check.STOCK_AFTER_CRASH, "the AOF was being replaced");
   }
 
   private void checkStock(LastRound round, boolean isClean) {
@@ -128,7 +128,7 @@ final class Watcher {
     if (!files.hasManifest()
         && member.events.since(hadManifestAtLastEnd ? member.startedNanos() : 0, REMOVAL)
         && member.events.within(Duration.ofSeconds(1), TIGHT_DISK, FAILING_DISK)) {
-      tally.excused(check, "a removed manifest could not be written again");
+      tally.countSkipped(check, "a removed manifest could not be written again");
       return;
     }
     StockLoader loader = new StockLoader(files.contentsForRestart(member));
@@ -136,7 +136,7 @@ final class Watcher {
       boolean ignoresLocal = hasLocalWrites();
       boolean mayBeCorrupt = member.events.since(0, CORRUPTION);
 
-      model.saw(
+      model.observe(
           check,
           "Redis loads from " + when(),
           round.id,
@@ -152,13 +152,13 @@ final class Watcher {
             return expected.differenceTo(scratch.keys(), ignoresLocal);
           });
     } else if (!isClean) {
-      tally.judged(check);
-    } else if (tally.judges(check, excuseOfRefusal())) {
+      tally.countRun(check);
+    } else if (tally.shouldRun(check, refusalSkipReason())) {
       member.require(false, "has stopped cleanly, and Redis refuses it: " + loader.refusal());
     }
   }
 
-  private String excuseOfRefusal() {
+  private String refusalSkipReason() {
     if (member.settings.isDelayed()) {
       return "a delayed replica";
     }
@@ -195,15 +195,15 @@ final class Watcher {
       attachedNanos = world.nanos();
       endBefore = stream.offset();
       if (position.history().idIsOwn()) {
-        History _ = model.own(position.history(), endBefore);
+        History _ = model.historyOf(position.history(), endBefore);
       }
-      String excuse =
+      String skipReason =
           member.events.since(member.startedNanos(), NO_AOF, FILE_REMOVED)
               ? "a new AOF, or a removed file"
-              : promisedOffset < 0 ? noPromise : "";
+              : promisedOffset < 0 ? noPromiseReason : "";
       if (!isOnNewVolume
           && member.settings.is("appendonly", "yes")
-          && tally.judges(Check.RECOVERED_OFFSET, excuse)) {
+          && tally.shouldRun(Check.RECOVERED_OFFSET, skipReason)) {
         member.require(
             endBefore >= promisedOffset,
             "has recovered up to " + endBefore + ", and had promised " + promisedOffset);
@@ -218,7 +218,7 @@ final class Watcher {
 
     private History ownHistory() {
       ReplicationHistory ids = position.history();
-      return model.own(ids, ids.earlier().isEmpty() ? stream.offset() : ids.previousValidUpTo());
+      return model.historyOf(ids, ids.earlier().isEmpty() ? stream.offset() : ids.previousValidUpTo());
     }
 
     private void record(int database, long address, long length) {
@@ -235,7 +235,7 @@ final class Watcher {
         ages.reset();
       }
       ages.roundEnded(stream.offset());
-      boolean isLoading = server.core().loading().isUnderWay();
+      boolean isLoading = server.core().loading().isInProgress();
       if (!hasLoaded && isLoading) {
         return;
       }
@@ -248,10 +248,10 @@ final class Watcher {
       String id = position.history().id().hex();
       SegmentedLog log = server.storage().store().log().log();
       long durable = server.storage().keptLog().durableOffset();
-      boolean isPlain = log != null && durable >= 0 && server.storage().keeper().maySendBase();
+      boolean isAofStable = log != null && durable >= 0 && server.storage().keeper().maySendBase();
       last =
           new LastRound(
-              id, isPlain, durable, log == null ? -1 : ages.roundEndUpTo(log.writtenOffset()));
+              id, isAofStable, durable, log == null ? -1 : ages.roundEndUpTo(log.writtenOffset()));
       if (isAtItsOffset || !stream.isFollowing()) {
         sampleDataset(id);
       }
@@ -272,11 +272,11 @@ final class Watcher {
         boolean ignoresLocal = !isMaster && hasLocalWrites();
         String what = when() + (hasLoaded ? " has" : " has recovered");
         if (offset > 0) {
-          model.saw(
+          model.observe(
               check, what, id, offset, (expected, _) -> expected.differenceTo(keys, ignoresLocal));
         }
         if (own != null && !own.isRooted()) {
-          own.beginsWith(offset, KeyDigests.dump(keyspace));
+          own.setInitialDataset(offset, KeyDigests.dump(keyspace));
         }
         seenId = id;
         seenRestarts = stream.restarts();

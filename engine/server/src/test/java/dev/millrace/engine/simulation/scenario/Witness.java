@@ -87,7 +87,7 @@ final class Witness {
   }
 
   void run() {
-    int pauseMillisMax = draw.scale(100, 1000);
+    int pauseMillisMax = draw.logUniform(100, 1000);
     while (verifiedNanos < finishNanos) {
       Member master = deployment.master();
       try (RespClient client = master.connect()) {
@@ -126,20 +126,20 @@ final class Witness {
       durable(number);
     }
     if (draw.oneIn(10)) {
-      secure(master, client, number, sentNanos);
+      awaitDurability(master, client, number, sentNanos);
     }
   }
 
   private void verify(Member master, Reply previous) {
-    long least = safeFrom(Threat.NONE);
+    long minExpected = safeFrom(Threat.NONE);
     if (previous instanceof Reply.Text text) {
       master.require(
-          Long.parseLong(text.text()) >= least,
-          "has lost the acknowledged write " + least + " and has " + text.text());
+          Long.parseLong(text.text()) >= minExpected,
+          "has lost the acknowledged write " + minExpected + " and has " + text.text());
     } else {
       master.require(
-          lastFlush >= least || deployment.since(0, EVICTS_ANY_KEY),
-          "has lost the acknowledged write " + least + " and all before it");
+          lastFlush >= minExpected || deployment.since(0, EVICTS_ANY_KEY),
+          "has lost the acknowledged write " + minExpected + " and all before it");
     }
   }
 
@@ -166,7 +166,7 @@ final class Witness {
    * successful WAIT, the write must survive a promotion. After a successful WAITAOF or SAVE, it
    * must survive a kill or a power failure.
    */
-  private void secure(Member master, RespClient client, long number, long sentNanos)
+  private void awaitDurability(Member master, RespClient client, long number, long sentNanos)
       throws IOException {
     int replicas = deployment.replicas().size();
     if (draw.oneIn(2)) {
@@ -209,17 +209,17 @@ final class Witness {
         if ((hasAof || hasSaved) && member.hadBeenReady()) {
           durable(safeFrom(Threat.NONE));
         }
-        suffer(Threat.KILL);
+        applyFailure(Threat.KILL);
       }
       case FAILURE -> {
         raiseByAge(member, Threat.KILL, KILL_WINDOW_NANOS);
         if (member.settings.is("appendfsync", "everysec")) {
           raiseByAge(member, Threat.POWER_CUT, EVERYSEC_WINDOW_NANOS);
         }
-        suffer(Threat.KILL);
+        applyFailure(Threat.KILL);
       }
-      case POWER_CUT -> suffer(Threat.POWER_CUT);
-      case WIPE -> expectNothing();
+      case POWER_CUT -> applyFailure(Threat.POWER_CUT);
+      case WIPE -> resetGuarantees();
     }
   }
 
@@ -246,7 +246,7 @@ final class Witness {
    * Records that the writes made so far may be missing from the master's disk. The master must
    * still have them in memory while it runs, but is allowed to lose them in a restart.
    */
-  void distrustDisk() {
+  void resetDiskGuarantees() {
     if (deployment.master().events.isOngoing(DOWN)) {
       safe.clear();
     }
@@ -261,16 +261,16 @@ final class Witness {
    * WAIT has not confirmed.
    */
   void promoted() {
-    suffer(Threat.PROMOTION);
-    distrustDisk();
+    applyFailure(Threat.PROMOTION);
+    resetDiskGuarantees();
   }
 
-  void expectNothing() {
+  void resetGuarantees() {
     safe.clear();
-    distrustDisk();
+    resetDiskGuarantees();
   }
 
-  private void suffer(Threat threat) {
+  private void applyFailure(Threat threat) {
     long survivor = safeFrom(threat);
     safe.replaceAll((_, number) -> Math.min(number, survivor));
     logged.clear();

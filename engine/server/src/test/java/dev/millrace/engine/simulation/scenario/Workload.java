@@ -49,9 +49,9 @@ final class Workload {
         Stream.concat(families.stream().flatMap(Commands::pipelines), plugins.pipelines().stream())
             .toList();
     churns = draw.oneIn(6);
-    keys = draw.scale(2, 200);
-    valueBytesMax = draw.scale(2000, 60_000);
-    bytesPerSecond = (int) (draw.scale(150_000, 1_200_000) / duration.toSeconds());
+    keys = draw.logUniform(2, 200);
+    valueBytesMax = draw.logUniform(2000, 60_000);
+    bytesPerSecond = (int) (draw.logUniform(150_000, 1_200_000) / duration.toSeconds());
     world.trace(
         "workload: "
             + families
@@ -64,18 +64,18 @@ final class Workload {
             + " bytes/s");
   }
 
-  void start(BooleanSupplier goesOn) {
+  void start(BooleanSupplier isActive) {
     int clients = draw.between(1, 3);
     for (int i = 0; i < clients; i++) {
-      var _ = world.spawn("client", () -> run(goesOn, bytesPerSecond / clients));
+      var _ = world.spawn("client", () -> run(isActive, bytesPerSecond / clients));
     }
   }
 
-  private void run(BooleanSupplier goesOn, int rate) {
-    while (goesOn.getAsBoolean()) {
+  private void run(BooleanSupplier isActive, int rate) {
+    while (isActive.getAsBoolean()) {
       Member master = deployment.master();
       try (RespClient client = master.connect()) {
-        while (goesOn.getAsBoolean() && master.equals(deployment.master())) {
+        while (isActive.getAsBoolean() && master.equals(deployment.master())) {
           world.sleep(Duration.ofMillis(burst(master, client) * 1000 / rate));
         }
       } catch (IOException e) {
@@ -90,7 +90,7 @@ final class Workload {
    */
   private long burst(Member master, RespClient client) throws IOException {
     List<String[]> commands = churns && draw.oneIn(60) ? churn() : new ArrayList<>();
-    for (int i = draw.scale(1, 16); i > 0; i--) {
+    for (int i = draw.logUniform(1, 16); i > 0; i--) {
       for (String template : draw.of(pipelines).split(" ; ", -1)) {
         commands.add(Stream.of(template.split(" ", -1)).map(this::expand).toArray(String[]::new));
       }
@@ -131,11 +131,11 @@ final class Workload {
   }
 
   private void check(Member master, long startedNanos, String command, String error) {
-    boolean isExcused =
+    boolean isTolerated =
         error.startsWith("MISCONF")
             && master.events.since(startedNanos, TIGHT_DISK, FAILING_DISK, FILE_REMOVED);
     master.require(
-        isExcused
+        isTolerated
             || EXPECTED.matcher(error).lookingAt()
             || plugins.errors().stream().anyMatch(error::startsWith),
         "replied to " + command + " with " + error);
@@ -143,18 +143,18 @@ final class Workload {
 
   private String expand(String word) {
     return switch (word) {
-      case "$v" -> value(draw.scale(Math.max(1, valueBytesMax / 100), valueBytesMax));
+      case "$v" -> value(draw.logUniform(Math.max(1, valueBytesMax / 100), valueBytesMax));
       case "$j" ->
           "["
-              + ("{\"n\":" + draw.between(10, 99) + "},").repeat(draw.scale(1, valueBytesMax / 9))
+              + ("{\"n\":" + draw.between(10, 99) + "},").repeat(draw.logUniform(1, valueBytesMax / 9))
               + "0]";
-      case "$m" -> "m" + draw.scale(1, 40);
+      case "$m" -> "m" + draw.logUniform(1, 40);
       case "$n" -> Integer.toString(draw.between(1, 50));
-      case "$t" -> Integer.toString(draw.scale(1, 10_000));
+      case "$t" -> Integer.toString(draw.logUniform(1, 10_000));
       case "$d" -> Integer.toString(draw.between(0, 2));
       case "@*" ->
-          PREFIXES.charAt(draw.between(0, PREFIXES.length() - 1)) + ":" + draw.scale(1, keys);
-      default -> word.startsWith("@") ? word.substring(1) + ":" + draw.scale(1, keys) : word;
+          PREFIXES.charAt(draw.between(0, PREFIXES.length() - 1)) + ":" + draw.logUniform(1, keys);
+      default -> word.startsWith("@") ? word.substring(1) + ":" + draw.logUniform(1, keys) : word;
     };
   }
 

@@ -21,11 +21,11 @@ final class Agreement {
    * Describes the first disagreement or unhealthy state among the live nodes; null if they have
    * converged.
    */
-  static @Nullable String missing(List<SimulatedNode> living) {
+  static @Nullable String firstProblem(List<SimulatedNode> liveNodes) {
     BitSet served = new BitSet();
     Map<Long, SimulatedNode> epochs = new HashMap<>();
-    for (SimulatedNode node : living) {
-      if (!node.answers()) {
+    for (SimulatedNode node : liveNodes) {
+      if (!node.isResponsive()) {
         return node + " does not answer";
       }
       if (!node.cluster().isOk()) {
@@ -44,23 +44,23 @@ final class Agreement {
       if (other != null) {
         return node + " has the same epoch as " + other;
       }
-      String wrong = self.isMaster() ? null : replicaProblem(node, living);
-      for (SimulatedNode witness : living) {
-        wrong = wrong == null ? viewMismatch(witness, node, slots) : wrong;
+      String problem = self.isMaster() ? null : replicaProblem(node, liveNodes);
+      for (SimulatedNode witness : liveNodes) {
+        problem = problem == null ? viewMismatch(witness, node, slots) : problem;
       }
-      if (wrong != null) {
-        return wrong;
+      if (problem != null) {
+        return problem;
       }
     }
     return served.cardinality() == SlotTable.SLOTS ? null : "slots are served by nobody";
   }
 
-  private static @Nullable String replicaProblem(SimulatedNode node, List<SimulatedNode> living) {
+  private static @Nullable String replicaProblem(SimulatedNode node, List<SimulatedNode> liveNodes) {
     Node master = node.self().master();
     SimulatedNode followed = node.server.master();
     return master == null
             || followed == null
-            || !living.contains(followed)
+            || !liveNodes.contains(followed)
             || !followed.self().id().equals(master.id())
             || !followed.self().isMaster()
         ? node + " does not follow a master"

@@ -60,8 +60,8 @@ final class CountingWriters {
     int counter = network.random.nextInt(COUNTERS);
     int slot = slot(counter);
     for (SimulatedNode node : network.nodes) {
-      if (node.answers()
-          && node.server.takesWrites()
+      if (node.isResponsive()
+          && node.server.acceptsWrites()
           && node.cluster().slots().isServedHere(slot)
           && (ignorePause || !node.cluster().handoffs().isPaused(slot))) {
         long value = node.server.counter(slot) + 1;
@@ -115,7 +115,7 @@ final class CountingWriters {
    */
   void requireProgress(long millis) {
     int[] before = safe.stream().mapToInt(BitSet::length).toArray();
-    network.timeline.pass(millis);
+    network.timeline.advance(millis);
     for (int i = 0; i < COUNTERS; i++) {
       Broken.unless(safe.get(i).length() > before[i], "slot %d accepts no writes", slot(i));
     }

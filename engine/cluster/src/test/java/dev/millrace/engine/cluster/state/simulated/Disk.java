@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
 final class Disk {
   private static final int QUICK_MILLIS = 8;
   private static final int SLOW_MILLIS = 4_000;
-  private static final int HASTY_MILLIS = 3_000;
+  private static final int LATE_PERSIST_MILLIS = 3_000;
 
   private final SimulatedNode node;
   private final Network network;
   private String file = "";
-  private @Nullable String underway;
+  private @Nullable String pendingContent;
   private boolean slow;
   private boolean full;
 
@@ -44,19 +44,19 @@ final class Disk {
 
   /** Rewrites the file, and calls {@code then} with an error message, or null on success. */
   void write(String content, Consumer<@Nullable String> then) {
-    if (network.planted == Mistake.HASTY_DISK) {
+    if (network.injectedBug == Mistake.HASTY_DISK) {
       node.after(1, () -> then.accept(null));
-      node.after(HASTY_MILLIS, () -> persist(content));
+      node.after(LATE_PERSIST_MILLIS, () -> persist(content));
       return;
     }
-    if (network.planted == Mistake.FORGETFUL_DISK && network.random.nextBoolean()) {
+    if (network.injectedBug == Mistake.FORGETFUL_DISK && network.random.nextBoolean()) {
       node.after(1, () -> then.accept(null));
       return;
     }
-    underway = content;
-    int keptMillis = network.random.nextInt(slow ? SLOW_MILLIS : QUICK_MILLIS);
+    pendingContent = content;
+    int persistMillis = network.random.nextInt(slow ? SLOW_MILLIS : QUICK_MILLIS);
     node.after(
-        keptMillis,
+        persistMillis,
         () -> {
           boolean fails = full;
           if (!fails || network.random.nextBoolean()) {
@@ -68,15 +68,15 @@ final class Disk {
 
   private void persist(String content) {
     file = content;
-    underway = null;
-    node.observer.kept(node, content);
+    pendingContent = null;
+    node.observer.onPersisted(node, content);
   }
 
   /** Called when the process dies. Randomly persists or drops the write in progress. */
-  void abandoned() {
-    if (underway != null && network.random.nextBoolean()) {
-      persist(underway);
+  void onCrash() {
+    if (pendingContent != null && network.random.nextBoolean()) {
+      persist(pendingContent);
     }
-    underway = null;
+    pendingContent = null;
   }
 }

@@ -1,4 +1,4 @@
 package dev.millrace.engine.cluster.state.simulated;
 
 /** An injected fault: its description, the affected node, and the action that repairs it. */
-record Fault(String what, SimulatedNode who, Runnable mended) {}
+record Fault(String description, SimulatedNode node, Runnable repair) {}

@@ -9,7 +9,7 @@ import java.util.function.Function;
 /** Injects and repairs faults. */
 final class Faults {
   /** The critical points at which a node can be crashed. */
-  private enum Moment {
+  private enum CrashPoint {
     NONE,
     ASKS_FOR_VOTES,
     VOTES,
@@ -24,9 +24,9 @@ final class Faults {
 
   private final Network network;
   private final SplittableRandom random;
-  private final List<Fault> present = new ArrayList<>();
-  private Moment moment = Moment.NONE;
-  private int deaths;
+  private final List<Fault> active = new ArrayList<>();
+  private CrashPoint crashPoint = CrashPoint.NONE;
+  private int crashesLeft;
 
   Faults(Network network) {
     this.network = network;
@@ -34,27 +34,27 @@ final class Faults {
   }
 
   /** Injects a random fault now, and repairs it within {@code withinMillis}. */
-  void strike(int withinMillis) {
-    begin(any(), withinMillis);
+  void injectRandom(int withinMillis) {
+    inject(randomFault(), withinMillis);
   }
 
-  private void begin(Fault fault, int withinMillis) {
-    network.tell(fault.who(), "--- " + fault.what());
-    present.add(fault);
-    network.timeline.after(random.nextInt(withinMillis), () -> mend(fault));
+  private void inject(Fault fault, int withinMillis) {
+    network.trace(fault.node(), "--- " + fault.description());
+    active.add(fault);
+    network.timeline.after(random.nextInt(withinMillis), () -> repair(fault));
   }
 
-  private void mend(Fault fault) {
-    if (present.remove(fault)) {
-      network.tell(fault.who(), "--- no longer " + fault.what());
-      fault.mended().run();
+  private void repair(Fault fault) {
+    if (active.remove(fault)) {
+      network.trace(fault.node(), "--- no longer " + fault.description());
+      fault.repair().run();
     }
   }
 
   /** Repairs all faults and restarts all stopped nodes. */
-  void mendAll() {
-    moment = Moment.NONE;
-    List.copyOf(present).forEach(this::mend);
+  void repairAll() {
+    crashPoint = CrashPoint.NONE;
+    List.copyOf(active).forEach(this::repair);
     network.nodes.forEach(SimulatedNode::start);
   }
 
@@ -68,37 +68,37 @@ final class Faults {
     for (SimulatedNode replica : replicas) {
       List<Fault> cuts =
           replicas.stream().filter(other -> other != replica).map(o -> cut(o, replica)).toList();
-      begin(together("hears no replica", replica, cuts), withinMillis);
+      inject(combine("hears no replica", replica, cuts), withinMillis);
     }
-    moment = Moment.VOTES;
-    deaths = 1 + random.nextInt(12);
+    crashPoint = CrashPoint.VOTES;
+    crashesLeft = 1 + random.nextInt(12);
   }
 
   /** Crashes {@code count} nodes right after they acknowledge an operator's command. */
-  void killObedient(int count) {
-    moment = Moment.OBEYS;
-    deaths = count;
+  void crashAfterCommands(int count) {
+    crashPoint = CrashPoint.OBEYS;
+    crashesLeft = count;
   }
 
   /** Kills a node permanently. */
-  void lose(SimulatedNode node) {
-    network.tell(node, "--- lost");
+  void killPermanently(SimulatedNode node) {
+    network.trace(node, "--- lost");
     if (random.nextBoolean()) {
       isolated(node);
     }
     node.kill();
   }
 
-  private Fault any() {
-    SimulatedNode node = one();
+  private Fault randomFault() {
+    SimulatedNode node = randomNode();
     return switch (random.nextInt(18)) {
       case 0, 1, 2 -> killed(node);
       case 3 -> crashAtCriticalPoint(node);
       case 4, 5 -> stopped(node);
       case 6, 7 -> isolated(node);
-      case 8 -> together("heard by nobody", node, others(node, other -> cut(node, other)));
-      case 9 -> deaf(node);
-      case 10 -> cut(node, one());
+      case 8 -> combine("heard by nobody", node, others(node, other -> cut(node, other)));
+      case 9 -> inboundBlocked(node);
+      case 10 -> cut(node, randomNode());
       case 11, 12 -> split(node);
       case 13 -> {
         node.disk.slow(true);
@@ -123,17 +123,17 @@ final class Faults {
     };
   }
 
-  private SimulatedNode one() {
+  private SimulatedNode randomNode() {
     return network.nodes.get(random.nextInt(network.nodes.size()));
   }
 
   private Fault killed(SimulatedNode node) {
     node.kill();
-    return new Fault("killed", node, () -> startAgain(node));
+    return new Fault("killed", node, () -> restart(node));
   }
 
-  private void startAgain(SimulatedNode node) {
-    if (!node.runs() && random.nextInt(5) == 0) {
+  private void restart(SimulatedNode node) {
+    if (!node.isAlive() && random.nextInt(5) == 0) {
       node.move();
     }
     node.start();
@@ -141,11 +141,11 @@ final class Faults {
 
   private Fault stopped(SimulatedNode node) {
     node.stop();
-    return new Fault("stopped", node, node::goOn);
+    return new Fault("stopped", node, node::resume);
   }
 
-  private Fault deaf(SimulatedNode node) {
-    return together("deaf", node, others(node, other -> cut(other, node)));
+  private Fault inboundBlocked(SimulatedNode node) {
+    return combine("deaf", node, others(node, other -> cut(other, node)));
   }
 
   private Fault isolated(SimulatedNode node) {
@@ -159,7 +159,7 @@ final class Faults {
         network.nodes.stream().filter(each -> random.nextBoolean()).toList());
   }
 
-  private Fault partition(String what, SimulatedNode who, List<SimulatedNode> side) {
+  private Fault partition(String what, SimulatedNode node, List<SimulatedNode> side) {
     List<Fault> cuts = new ArrayList<>();
     for (SimulatedNode here : side) {
       for (SimulatedNode there : network.nodes) {
@@ -169,65 +169,65 @@ final class Faults {
         }
       }
     }
-    return together(what + " " + side, who, cuts);
+    return combine(what + " " + side, node, cuts);
   }
 
   private List<Fault> others(SimulatedNode node, Function<SimulatedNode, Fault> fault) {
     return network.nodes.stream().filter(other -> other != node).map(fault).toList();
   }
 
-  private static Fault together(String what, SimulatedNode who, List<Fault> all) {
-    return new Fault(what, who, () -> all.forEach(one -> one.mended().run()));
+  private static Fault combine(String what, SimulatedNode node, List<Fault> all) {
+    return new Fault(what, node, () -> all.forEach(one -> one.repair().run()));
   }
 
   private Fault cut(SimulatedNode from, SimulatedNode to) {
     network.cut(from, to);
-    return new Fault("not heard by " + to, from, () -> network.mend(from, to));
+    return new Fault("not heard by " + to, from, () -> network.heal(from, to));
   }
 
   // Faults that crash a node at a critical point, such as right after a vote
 
   private Fault crashAtCriticalPoint(SimulatedNode node) {
-    moment = Moment.values()[1 + random.nextInt(Moment.values().length - 1)];
-    deaths = 1;
-    return new Fault("the next dies when it " + moment, node, () -> moment = Moment.NONE);
+    crashPoint = CrashPoint.values()[1 + random.nextInt(CrashPoint.values().length - 1)];
+    crashesLeft = 1;
+    return new Fault("the next dies when it " + crashPoint, node, () -> crashPoint = CrashPoint.NONE);
   }
 
-  void sends(SimulatedNode who, Packet packet) {
-    happened(
-        who,
+  void onSend(SimulatedNode node, Packet packet) {
+    crashIfArmed(
+        node,
         switch (packet.type()) {
-          case VOTE_REQUEST -> Moment.ASKS_FOR_VOTES;
-          case VOTE -> Moment.VOTES;
-          case HANDOVER -> Moment.HANDS_OVER;
-          case UPDATE -> Moment.CORRECTS;
-          default -> Moment.NONE;
+          case VOTE_REQUEST -> CrashPoint.ASKS_FOR_VOTES;
+          case VOTE -> CrashPoint.VOTES;
+          case HANDOVER -> CrashPoint.HANDS_OVER;
+          case UPDATE -> CrashPoint.CORRECTS;
+          default -> CrashPoint.NONE;
         });
   }
 
-  void kept(SimulatedNode who) {
-    happened(who, Moment.KEEPS);
+  void onPersisted(SimulatedNode node) {
+    crashIfArmed(node, CrashPoint.KEEPS);
   }
 
-  void obeyed(SimulatedNode who) {
-    happened(who, Moment.OBEYS);
+  void onCommandAcknowledged(SimulatedNode node) {
+    crashIfArmed(node, CrashPoint.OBEYS);
   }
 
-  void promoted(SimulatedNode who) {
-    happened(who, Moment.IS_PROMOTED);
+  void onPromoted(SimulatedNode node) {
+    crashIfArmed(node, CrashPoint.IS_PROMOTED);
   }
 
-  private void happened(SimulatedNode who, Moment what) {
-    if (who.runs() && deaths > 0 && what != Moment.NONE && what == moment) {
-      deaths--;
-      network.tell(who, "dies as it " + what);
-      int deadMillis = random.nextInt(20);
-      int awayMillis = 1 + random.nextInt(random.nextInt(4) > 0 ? 50 : 3_000);
-      network.timeline.after(deadMillis + awayMillis, () -> startAgain(who));
-      if (deadMillis % 2 == 0) {
-        who.killHere();
+  private void crashIfArmed(SimulatedNode node, CrashPoint what) {
+    if (node.isAlive() && crashesLeft > 0 && what != CrashPoint.NONE && what == crashPoint) {
+      crashesLeft--;
+      network.trace(node, "dies as it " + what);
+      int killDelayMillis = random.nextInt(20);
+      int downMillis = 1 + random.nextInt(random.nextInt(4) > 0 ? 50 : 3_000);
+      network.timeline.after(killDelayMillis + downMillis, () -> restart(node));
+      if (killDelayMillis % 2 == 0) {
+        node.killHere();
       }
-      network.timeline.after(deadMillis, who::kill);
+      network.timeline.after(killDelayMillis, node::kill);
     }
   }
 }

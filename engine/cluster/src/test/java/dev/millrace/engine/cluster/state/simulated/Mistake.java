@@ -28,13 +28,13 @@ enum Mistake {
   BOASTFUL_REPLICA(Trouble.HANDOVER, " by agreement, and has only write ");
 
   /** The scenario that exposes this bug. */
-  final Trouble trouble;
+  final Trouble scenario;
 
   /** A substring of the expected failure message. */
-  final String complaint;
+  final String expectedMessage;
 
-  Mistake(Trouble trouble, String complaint) {
-    this.trouble = trouble;
-    this.complaint = complaint;
+  Mistake(Trouble scenario, String expectedMessage) {
+    this.scenario = scenario;
+    this.expectedMessage = expectedMessage;
   }
 }

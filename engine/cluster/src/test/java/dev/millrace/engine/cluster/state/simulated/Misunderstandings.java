@@ -16,25 +16,25 @@ import java.util.List;
 final class Misunderstandings {
   private Misunderstandings() {}
 
-  static List<Packet> of(Packet said, SimulatedNode hearer) {
-    Header header = said.header();
+  static List<Packet> of(Packet packet, SimulatedNode receiver) {
+    Header header = packet.header();
     if (!header.flags().contains(NodeFlag.MASTER)) {
-      return List.of(said);
+      return List.of(packet);
     }
-    return switch (hearer.network.planted) {
+    return switch (receiver.network.injectedBug) {
       case GENEROUS_WIRE ->
-          said.type() == PacketType.PONG
-              ? List.of(said, new Packet(PacketType.VOTE, header, new Body.Nothing()))
-              : List.of(said);
+          packet.type() == PacketType.PONG
+              ? List.of(packet, new Packet(PacketType.VOTE, header, new Body.Nothing()))
+              : List.of(packet);
       case EPOCH_BLINDNESS ->
-          header.configEpoch() == hearer.self().configEpoch()
-              ? List.of(claimingBy(said, header.configEpoch() - 1))
-              : List.of(said);
+          header.configEpoch() == receiver.self().configEpoch()
+              ? List.of(withConfigEpoch(packet, header.configEpoch() - 1))
+              : List.of(packet);
       case CREDULITY ->
-          isOutdated(header, hearer.cluster())
-              ? List.of(claimingBy(said, hearer.cluster().currentEpoch() + 1))
-              : List.of(said);
-      default -> List.of(said);
+          isOutdated(header, receiver.cluster())
+              ? List.of(withConfigEpoch(packet, receiver.cluster().currentEpoch() + 1))
+              : List.of(packet);
+      default -> List.of(packet);
     };
   }
 
@@ -51,10 +51,10 @@ final class Misunderstandings {
         && owner.configEpoch() > header.configEpoch();
   }
 
-  private static Packet claimingBy(Packet said, long epoch) {
-    Header header = said.header();
+  private static Packet withConfigEpoch(Packet packet, long epoch) {
+    Header header = packet.header();
     return new Packet(
-        said.type(),
+        packet.type(),
         new Header(
             header.sender(),
             header.master(),
@@ -67,6 +67,6 @@ final class Misunderstandings {
             header.ok(),
             header.paused(),
             header.forced()),
-        said.body());
+        packet.body());
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 
 /** The simulated network between cluster nodes, including their IP addresses. */
 final class Network extends SimulatedNetwork {
-  final Mistake planted;
+  final Mistake injectedBug;
   final List<SimulatedNode> nodes = new ArrayList<>();
 
   /**
@@ -20,9 +20,9 @@ final class Network extends SimulatedNetwork {
 
   private int addressesGiven;
 
-  Network(SplittableRandom random, Mistake planted) {
+  Network(SplittableRandom random, Mistake injectedBug) {
     super(random, new Story(Integer.getInteger("cluster.story", 200)));
-    this.planted = planted;
+    this.injectedBug = injectedBug;
   }
 
   /** Returns a previously unused IP address. */

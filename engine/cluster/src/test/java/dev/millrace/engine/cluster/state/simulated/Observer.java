@@ -8,20 +8,20 @@ import dev.millrace.engine.cluster.wire.Packet;
  */
 interface Observer {
   /** Called when a node has started from its nodes.conf. */
-  void started(SimulatedNode who);
+  void onStarted(SimulatedNode node);
 
   /** Called when a node's volume is replaced. The node loses its persisted votes and epochs. */
-  default void restored(SimulatedNode who) {}
+  default void onRestored(SimulatedNode node) {}
 
   /** Called when a node sends a packet. */
-  void sends(SimulatedNode who, SimulatedNode to, Packet packet);
+  void onSend(SimulatedNode node, SimulatedNode to, Packet packet);
 
   /** Called when a node's nodes.conf has been persisted. */
-  void kept(SimulatedNode who, String file);
+  void onPersisted(SimulatedNode node, String file);
 
   /** Called when a node has acknowledged an operator's command. */
-  void obeyed(SimulatedNode who);
+  void onCommandAcknowledged(SimulatedNode node);
 
   /** Called after a node has processed any event. */
-  void happened(SimulatedNode who);
+  void afterEvent(SimulatedNode node);
 }

@@ -21,10 +21,10 @@ class PlantedMistakesTest {
 
   private static boolean breaks(long seed, Mistake mistake) {
     try {
-      new Simulation(seed, mistake).run(mistake.trouble);
+      new Simulation(seed, mistake).run(mistake.scenario);
       return false;
     } catch (AssertionError broken) {
-      return String.valueOf(broken.getMessage()).contains(mistake.complaint);
+      return String.valueOf(broken.getMessage()).contains(mistake.expectedMessage);
     }
   }
 }

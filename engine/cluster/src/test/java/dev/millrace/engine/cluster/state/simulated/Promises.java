@@ -32,18 +32,18 @@ final class Promises {
   /**
    * The epochs saved in a node's nodes.conf.
    *
-   * @param own the node's config epoch, or 0 if the node is a replica
+   * @param configEpoch the node's config epoch, or 0 if the node is a replica
    */
-  private record Epochs(long current, long lastVote, long own) {
+  private record Epochs(long current, long lastVote, long configEpoch) {
     static Epochs in(String file) {
-      long own = 0;
+      long configEpoch = 0;
       for (String line : file.split("\n", -1)) {
         String[] words = line.split(" ", -1);
         if (words[0].equals("vars")) {
-          return new Epochs(Long.parseLong(words[2]), Long.parseLong(words[4]), own);
+          return new Epochs(Long.parseLong(words[2]), Long.parseLong(words[4]), configEpoch);
         }
         if (words[2].startsWith("myself,master")) {
-          own = Long.parseLong(words[6]);
+          configEpoch = Long.parseLong(words[6]);
         }
       }
       throw new AssertionError("No epochs in " + file);
@@ -52,11 +52,11 @@ final class Promises {
     boolean mayFollow(Epochs before) {
       return current >= before.current
           && lastVote >= before.lastVote
-          && (own == 0 || own >= before.own);
+          && (configEpoch == 0 || configEpoch >= before.configEpoch);
     }
 
     Epochs after(Epochs before) {
-      return new Epochs(current, lastVote, Math.max(own, before.own));
+      return new Epochs(current, lastVote, Math.max(configEpoch, before.configEpoch));
     }
   }
 
@@ -65,13 +65,13 @@ final class Promises {
   private final Writes writes;
   private final Map<Ballot, SimulatedNode> votes = new HashMap<>();
   private final Map<Election, SimulatedNode> elected = new HashMap<>();
-  private final Map<SimulatedNode, Epochs> kept = new HashMap<>();
-  private final Map<SimulatedNode, Failover> ordered = new HashMap<>();
+  private final Map<SimulatedNode, Epochs> persisted = new HashMap<>();
+  private final Map<SimulatedNode, Failover> manualFailovers = new HashMap<>();
 
   private final Set<SimulatedNode> restored = new HashSet<>();
 
   /** The master ID of each replica. */
-  private final Map<SimulatedNode, String> followed = new HashMap<>();
+  private final Map<SimulatedNode, String> masterIds = new HashMap<>();
 
   Promises(Writes writes) {
     this.writes = writes;
@@ -81,118 +81,118 @@ final class Promises {
    * Called when a node starts. Forgets which master the node followed, because the node now takes
    * its role from nodes.conf.
    */
-  void started(SimulatedNode who) {
-    followed.remove(who);
+  void onStarted(SimulatedNode subject) {
+    masterIds.remove(subject);
   }
 
   /**
    * Relaxes the checks for a node that was restored from a backup. Its epochs may go backwards, and
    * it may resume a former role without an election.
    */
-  void restored(SimulatedNode who) {
-    kept.remove(who);
-    restored.add(who);
+  void onRestored(SimulatedNode subject) {
+    persisted.remove(subject);
+    restored.add(subject);
   }
 
   /** Records that an operator requested a manual failover. */
-  void ordered(SimulatedNode who, Failover how) {
-    ordered.put(who, how);
+  void onFailoverRequested(SimulatedNode subject, Failover mode) {
+    manualFailovers.put(subject, mode);
   }
 
-  void sends(SimulatedNode who, SimulatedNode to, Packet packet) {
+  void onSend(SimulatedNode subject, SimulatedNode to, Packet packet) {
     if (packet.type() == PacketType.VOTE) {
       long epoch = packet.header().currentEpoch();
-      SimulatedNode other = votes.putIfAbsent(new Ballot(who, epoch), to);
+      SimulatedNode other = votes.putIfAbsent(new Ballot(subject, epoch), to);
       Broken.unless(
           other == null || other == to,
           "%s votes for %s and for %s in epoch %d",
-          who,
+          subject,
           other,
           to,
           epoch);
     }
   }
 
-  void kept(SimulatedNode who, String file) {
-    Epochs before = kept.getOrDefault(who, NONE);
+  void onPersisted(SimulatedNode subject, String file) {
+    Epochs before = persisted.getOrDefault(subject, NONE);
     Epochs now = Epochs.in(file);
-    Broken.unless(now.mayFollow(before), "%s keeps %s after %s", who, now, before);
-    kept.put(who, now.after(before));
+    Broken.unless(now.mayFollow(before), "%s keeps %s after %s", subject, now, before);
+    persisted.put(subject, now.after(before));
   }
 
   /**
    * Returns whether the latest event promoted the node. If so, also verifies that the election was
    * valid.
    */
-  boolean replacesItsMaster(SimulatedNode who) {
-    Node self = who.self();
+  boolean checkPromotion(SimulatedNode subject) {
+    Node self = subject.self();
     Node master = self.master();
     if (master != null) {
-      followed.put(who, master.id());
+      masterIds.put(subject, master.id());
     }
-    String replaced = self.isMaster() ? followed.remove(who) : null;
-    Failover how = ordered.getOrDefault(who, Failover.FORCED);
-    if (how == Failover.TAKEN) {
+    String replaced = self.isMaster() ? masterIds.remove(subject) : null;
+    Failover mode = manualFailovers.getOrDefault(subject, Failover.FORCED);
+    if (mode == Failover.TAKEN) {
       // A takeover is immediate and needs no votes.
-      ordered.remove(who);
-    } else if (replaced != null && !resumesItsRole(who)) {
-      checkElection(who, replaced);
-      if (how == Failover.AGREED) {
-        checkHandover(who, replaced);
+      manualFailovers.remove(subject);
+    } else if (replaced != null && !resumesItsRole(subject)) {
+      checkElection(subject, replaced);
+      if (mode == Failover.AGREED) {
+        checkHandover(subject, replaced);
       }
     }
     return replaced != null;
   }
 
-  private boolean resumesItsRole(SimulatedNode who) {
-    return restored.remove(who)
+  private boolean resumesItsRole(SimulatedNode subject) {
+    return restored.remove(subject)
         && elected.entrySet().stream()
             .anyMatch(
-                won -> won.getValue() == who && won.getKey().epoch == who.self().configEpoch());
+                won -> won.getValue() == subject && won.getKey().epoch == subject.self().configEpoch());
   }
 
-  private void checkElection(SimulatedNode who, String replaced) {
-    long epoch = who.self().configEpoch();
+  private void checkElection(SimulatedNode subject, String replaced) {
+    long epoch = subject.self().configEpoch();
     long count =
         votes.entrySet().stream()
-            .filter(vote -> vote.getKey().epoch == epoch && vote.getValue() == who)
+            .filter(vote -> vote.getKey().epoch == epoch && vote.getValue() == subject)
             .count();
     Set<String> masters =
-        who.cluster().nodes().all().stream()
+        subject.cluster().nodes().all().stream()
             .filter(Node::hasSlots)
-            .map(node -> node == who.self() ? replaced : node.id())
+            .map(node -> node == subject.self() ? replaced : node.id())
             .collect(Collectors.toSet());
     Broken.unless(
         count > masters.size() / 2,
         "%s is elected in epoch %d with %d votes of %d",
-        who,
+        subject,
         epoch,
         count,
         masters.size());
-    SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), who);
-    Broken.unless(other == null, "%s and %s are elected in epoch %d", other, who, epoch);
+    SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), subject);
+    Broken.unless(other == null, "%s and %s are elected in epoch %d", other, subject, epoch);
     // The new master must not vote in the epoch in which it was elected. To check this, pretend
     // that it voted for itself. Any real vote in this epoch is then reported as a double vote.
-    votes.put(new Ballot(who, epoch), who);
+    votes.put(new Ballot(subject, epoch), subject);
   }
 
   /**
    * Checks that a manual failover lost no writes. Does nothing if the old master is marked as
    * failed: the failover was then an automatic one, which may lose writes.
    */
-  private void checkHandover(SimulatedNode who, String replaced) {
-    Node known = who.cluster().nodes().find(replaced);
+  private void checkHandover(SimulatedNode subject, String replaced) {
+    Node known = subject.cluster().nodes().find(replaced);
     if (known == null || known.hasFailed()) {
       return;
     }
-    SimulatedNode master = who.network.withId(replaced);
+    SimulatedNode master = subject.network.withId(replaced);
     if (master != null && master.server.isMaster()) {
       Broken.unless(
-          writes.has(who.server.dataset(), master.server.dataset()),
+          writes.has(subject.server.dataset(), master.server.dataset()),
           "%s replaces %s by agreement, and has only write %d of %d",
-          who,
+          subject,
           master,
-          who.server.dataset(),
+          subject.server.dataset(),
           master.server.dataset());
     }
   }

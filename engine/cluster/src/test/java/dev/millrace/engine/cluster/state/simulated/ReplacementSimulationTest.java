@@ -15,7 +15,7 @@ class ReplacementSimulationTest {
   private static final long SEEDS = Long.getLong("cluster.seeds", 12);
 
   @SuppressWarnings("ImmutableEnumChecker") // Method references have no state.
-  enum Situation {
+  enum Scenario {
     NODES_FIND_EACH_OTHER_AT_SHUFFLED_ADDRESSES(Replacements::shuffleAddresses),
     TWO_NODES_FIND_EACH_OTHER_AFTER_AN_EXCHANGE(Replacements::exchangeTheOnlyKnownAddresses),
     A_REPLICA_REPLACES_A_MASTER_THAT_LOST_ITS_VOLUME(Replacements::loseVolume),
@@ -31,28 +31,28 @@ class ReplacementSimulationTest {
 
     private final Consumer<Replacements> steps;
 
-    Situation(Consumer<Replacements> steps) {
+    Scenario(Consumer<Replacements> steps) {
       this.steps = steps;
     }
   }
 
   @ParameterizedTest
   @EnumSource
-  void shouldPassEachScenario(Situation situation) {
-    simulate(situation, 1, SEEDS / 4);
+  void shouldPassEachScenario(Scenario scenario) {
+    simulate(scenario, 1, SEEDS / 4);
   }
 
   @ParameterizedTest
   @EnumSource
   @Tag("long")
   @DisabledIfSystemProperty(named = "cluster.seed", matches = ".+")
-  void eachScenarioShouldPassInMoreRandomRuns(Situation situation) {
-    simulate(situation, SEEDS / 4 + 1, SEEDS);
+  void eachScenarioShouldPassInMoreRandomRuns(Scenario scenario) {
+    simulate(scenario, SEEDS / 4 + 1, SEEDS);
   }
 
-  private static void simulate(Situation situation, long firstSeed, long lastSeed) {
+  private static void simulate(Scenario scenario, long firstSeed, long lastSeed) {
     Long only = Long.getLong("cluster.seed");
     (only == null ? LongStream.rangeClosed(firstSeed, lastSeed) : LongStream.of(only))
-        .forEach(seed -> new Simulation(seed, Mistake.NONE).run(situation.steps));
+        .forEach(seed -> new Simulation(seed, Mistake.NONE).run(scenario.steps));
   }
 }

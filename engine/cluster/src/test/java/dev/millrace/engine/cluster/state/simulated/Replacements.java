@@ -24,27 +24,27 @@ final class Replacements {
   private final List<SimulatedNode> nodes;
   private final User user;
   private final Configuration configuration;
-  private final ObjLongConsumer<List<SimulatedNode>> agreement;
+  private final ObjLongConsumer<List<SimulatedNode>> convergence;
 
   /**
    * How long to wait for the cluster to recover. This is enough time to detect a failure, hold two
    * elections and clear the FAIL flag.
    */
-  private final long patienceMillis;
+  private final long timeoutMillis;
 
   Replacements(
       Network network,
       User user,
       Configuration configuration,
-      ObjLongConsumer<List<SimulatedNode>> agreement) {
+      ObjLongConsumer<List<SimulatedNode>> convergence) {
     this.network = network;
     this.timeline = network.timeline;
     this.random = network.random;
     this.nodes = network.nodes;
     this.user = user;
     this.configuration = configuration;
-    this.agreement = agreement;
-    patienceMillis = 15_000 + 6 * configuration.nodeTimeout();
+    this.convergence = convergence;
+    timeoutMillis = 15_000 + 6 * configuration.nodeTimeout();
   }
 
   // Addresses
@@ -103,7 +103,7 @@ final class Replacements {
       user.meet(master, nodes.getLast());
     }
     List<SimulatedNode> others = nodes.stream().filter(node -> node != master).toList();
-    agreement.accept(others, patienceMillis);
+    convergence.accept(others, timeoutMillis);
     requireServed(written);
     user.forget(id);
     user.meet(master, nodes.getLast());
@@ -138,13 +138,13 @@ final class Replacements {
     snapshotsAndFailover(shard).forEach(SimulatedNode::restore);
     network.hasRestoredVolumes = true;
     startInAnyOrder(shard.subList(1, shard.size()), 400);
-    List<SimulatedNode> living = nodes.stream().filter(SimulatedNode::runs).toList();
-    List<SimulatedNode> outside = living.stream().filter(node -> !shard.contains(node)).toList();
+    List<SimulatedNode> liveNodes = nodes.stream().filter(SimulatedNode::isAlive).toList();
+    List<SimulatedNode> outside = liveNodes.stream().filter(node -> !shard.contains(node)).toList();
     await(
         "the remedy is named",
         () -> outside.stream().allMatch(node -> reportsRemedy(node, "TAKEOVER")));
     user.failover(shard.get(1), Failover.TAKEN);
-    agreement.accept(living, patienceMillis);
+    convergence.accept(liveNodes, timeoutMillis);
   }
 
   /** Snapshots each node's volume, and then promotes the first replica. */
@@ -153,7 +153,7 @@ final class Replacements {
     Collections.shuffle(order, random);
     Map<SimulatedNode, Volume> volumes = new LinkedHashMap<>();
     for (SimulatedNode node : order) {
-      timeline.pass(random.nextInt(1_000));
+      timeline.advance(random.nextInt(1_000));
       volumes.put(node, node.snapshot());
     }
     failOverTo(shard.get(1));
@@ -170,7 +170,7 @@ final class Replacements {
     SimulatedNode master = shard.getFirst();
     List<SimulatedNode> replicas = shard.subList(1, shard.size());
     Volume volume = master.snapshot();
-    timeline.pass(3_000);
+    timeline.advance(3_000);
     int written = replicatedWrite(master);
     long offset = master.server.offset();
     replicas.forEach(SimulatedNode::kill);
@@ -180,7 +180,7 @@ final class Replacements {
     await("new writes", () -> master.server.offset() > offset);
     int fresh = master.server.dataset();
     startInAnyOrder(replicas);
-    timeline.pass(patienceMillis);
+    timeline.advance(timeoutMillis);
     Broken.unless(master.server.has(fresh), "%s has lost its new writes", master);
     for (SimulatedNode replica : replicas) {
       Broken.unless(replica.server.has(written), "%s has rolled back", replica);
@@ -210,7 +210,7 @@ final class Replacements {
     Map<SimulatedNode, Volume> volumes = new LinkedHashMap<>();
     shard.forEach(node -> volumes.put(node, node.snapshot()));
     user.moveSlot(slot, source, target);
-    timeline.pass(3_000);
+    timeline.advance(3_000);
     awaitConvergence();
     volumes.forEach(SimulatedNode::restore);
     shard.forEach(SimulatedNode::start);
@@ -242,13 +242,13 @@ final class Replacements {
         .filter(node -> node != restored)
         .forEach(node -> user.replicate(node, otherMasters(restored).getFirst()));
     awaitConvergence();
-    timeline.pass(3_000);
+    timeline.advance(3_000);
     failOverTo(former);
     int elsewhere = replicatedWrite(former);
     restored.restore(volume);
     network.hasRestoredVolumes = true;
     restored.start();
-    timeline.pass(patienceMillis);
+    timeline.advance(timeoutMillis);
     Broken.unless(restored.server.has(volume.data().dataset()), "%s has lost its data", restored);
     Broken.unless(reportsRemedy(restored, "TAKEOVER"), "%s names no remedy", restored);
     user.failover(restored, Failover.TAKEN);
@@ -284,11 +284,11 @@ final class Replacements {
     isolate(master, nodes, 400);
     user.bumpEpoch(master);
     user.bumpEpoch(others.getLast());
-    timeline.pass(300);
+    timeline.advance(300);
     master.kill();
 
-    agreement.accept(nodes.stream().filter(SimulatedNode::runs).toList(), patienceMillis);
-    timeline.pass(3_000);
+    convergence.accept(nodes.stream().filter(SimulatedNode::isAlive).toList(), timeoutMillis);
+    timeline.advance(3_000);
     int written =
         replicatedWrite(
             shard.stream().skip(1).filter(node -> node.self().hasSlots()).findAny().orElseThrow());
@@ -306,8 +306,8 @@ final class Replacements {
       timeline.after(
           millis,
           () -> {
-            network.mend(node, other);
-            network.mend(other, node);
+            network.heal(node, other);
+            network.heal(other, node);
           });
     }
   }
@@ -327,12 +327,12 @@ final class Replacements {
   void addRemovedNode() {
     SimulatedNode replica = shard().getLast();
     user.deleteNode(replica);
-    timeline.pass(100 + random.nextInt(20_000));
+    timeline.advance(100 + random.nextInt(20_000));
     user.meet(replica, nodes.getFirst());
-    agreement.accept(nodes, 10_000 + configuration.nodeTimeout());
+    convergence.accept(nodes, 10_000 + configuration.nodeTimeout());
     for (int second = 0; second < 70; second++) {
-      timeline.pass(1_000);
-      agreement.accept(nodes, 0);
+      timeline.advance(1_000);
+      convergence.accept(nodes, 0);
     }
   }
 
@@ -340,7 +340,7 @@ final class Replacements {
   void forgetRunningNode() {
     String id = shard().getLast().self().id();
     user.forget(id);
-    timeline.pass(90_000);
+    timeline.advance(90_000);
     long knowing = nodes.stream().filter(node -> node.cluster().nodes().find(id) != null).count();
     Broken.unless(knowing == 1, "a forgotten node has joined again");
   }
@@ -350,7 +350,7 @@ final class Replacements {
    * master first.
    */
   private List<SimulatedNode> shard() {
-    timeline.pass(8_000);
+    timeline.advance(8_000);
     awaitConvergence();
     SimulatedNode master = requireNonNull(nodes.getLast().server.master());
     List<SimulatedNode> shard = new ArrayList<>(List.of(master));
@@ -360,7 +360,7 @@ final class Replacements {
 
   private int replicatedWrite(SimulatedNode master) {
     int write = master.server.dataset();
-    timeline.pass(500);
+    timeline.advance(500);
     return write;
   }
 
@@ -377,19 +377,19 @@ final class Replacements {
 
   private void startInAnyOrder(List<SimulatedNode> stopped, int withinMillis) {
     stopped.forEach(node -> timeline.after(random.nextInt(withinMillis), node::start));
-    timeline.pass(withinMillis);
+    timeline.advance(withinMillis);
   }
 
   private void awaitConvergence() {
-    timeline.pass(1_000);
-    agreement.accept(nodes, patienceMillis);
+    timeline.advance(1_000);
+    convergence.accept(nodes, timeoutMillis);
   }
 
   private void await(String what, BooleanSupplier condition) {
-    long end = timeline.now() + patienceMillis;
+    long end = timeline.now() + timeoutMillis;
     while (!condition.getAsBoolean()) {
       Broken.unless(timeline.now() < end, "Not in time: %s", what);
-      timeline.pass(100);
+      timeline.advance(100);
     }
   }
 }

@@ -20,7 +20,7 @@ final class SimulatedImport {
   private static final int RESENT_AFTER_MILLIS = 200;
 
   /** Importer bugs that can be injected to verify that the simulation detects them. */
-  enum Shortcut {
+  enum Bug {
     NONE,
     /** The importer does not tell the source which epoch it will use to claim the slot. */
     NO_FENCE,
@@ -38,13 +38,13 @@ final class SimulatedImport {
    * next run.
    */
   private record Incarnation(SimulatedNode node, Cluster cluster) {
-    boolean lasts() {
-      return node.runs() && node.cluster() == cluster;
+    boolean isAlive() {
+      return node.isAlive() && node.cluster() == cluster;
     }
   }
 
   private final Network network;
-  private final Shortcut shortcut;
+  private final Bug bug;
   private final long connection;
   private final Incarnation source;
   private final Incarnation target;
@@ -54,7 +54,7 @@ final class SimulatedImport {
   private Runnable whenCompleted = () -> {};
   private long epoch;
   private long copiedOffset;
-  private boolean isOver;
+  private boolean finished;
 
   /**
    * Creates an import without starting it.
@@ -62,9 +62,9 @@ final class SimulatedImport {
    * @param owner the source node's entry in the target's node table
    */
   SimulatedImport(
-      SimulatedNode source, Node owner, SimulatedNode target, int slot, Shortcut shortcut) {
+      SimulatedNode source, Node owner, SimulatedNode target, int slot, Bug bug) {
     this.network = target.network;
-    this.shortcut = shortcut;
+    this.bug = bug;
     this.connection = network.random.nextLong();
     this.source = new Incarnation(source, source.cluster());
     this.target = new Incarnation(target, target.cluster());
@@ -74,7 +74,7 @@ final class SimulatedImport {
   }
 
   boolean isRunning() {
-    return !isOver && target.lasts();
+    return !finished && target.isAlive();
   }
 
   void start(Runnable completed) {
@@ -92,19 +92,19 @@ final class SimulatedImport {
         source,
         handoffs -> {
           handoffs.pause(connection, slots, Handoffs.PAUSE_MILLIS_MAX);
-          network.tell("pauses slot " + slot + " for " + target.node);
+          network.trace("pauses slot " + slot + " for " + target.node);
           long value = source.node.server.counter(slot);
           send(target, _ -> copy(value));
         });
   }
 
   private void copy(long value) {
-    if (!target.node.server.takesWrites()) {
+    if (!target.node.server.acceptsWrites()) {
       end();
       return;
     }
     target.node.server.counter(slot, value);
-    copiedOffset = shortcut == Shortcut.NO_WAIT_FOR_REPLICAS ? 0 : target.node.server.offset();
+    copiedOffset = bug == Bug.NO_WAIT_FOR_REPLICAS ? 0 : target.node.server.offset();
     network.timeline.after(network.random.nextInt(150), this::reserve);
   }
 
@@ -112,7 +112,7 @@ final class SimulatedImport {
     send(
         source,
         handoffs -> {
-          if (shortcut != Shortcut.NO_FENCE) {
+          if (bug != Bug.NO_FENCE) {
             handoffs.reserve(connection, epoch, Handoffs.PAUSE_MILLIS_MAX);
           }
           send(
@@ -126,7 +126,7 @@ final class SimulatedImport {
   }
 
   private void decided(Handoffs.Outcome outcome) {
-    network.tell("import of slot " + slot + " from " + source.node + ": " + outcome);
+    network.trace("import of slot " + slot + " from " + source.node + ": " + outcome);
     if (outcome == Handoffs.Outcome.OWNED) {
       whenCompleted.run();
     }
@@ -134,8 +134,8 @@ final class SimulatedImport {
   }
 
   private void end() {
-    if (!isOver) {
-      isOver = true;
+    if (!finished) {
+      finished = true;
       network.timeline.after(
           network.latency(), () -> deliver(source, handoffs -> handoffs.resume(connection)));
     }
@@ -149,7 +149,7 @@ final class SimulatedImport {
   }
 
   private void deliver(Incarnation to, Consumer<Handoffs> request) {
-    if (!to.lasts()) {
+    if (!to.isAlive()) {
       end();
       return;
     }
@@ -158,13 +158,13 @@ final class SimulatedImport {
       return;
     }
     to.node.receive(() ->
-        to.node.does(cluster -> {
+        to.node.apply(cluster -> {
           try {
             request.accept(cluster.handoffs());
           } catch (CommandError refused) {
             end();
           }
-          cluster.settle();
+          cluster.updateAndSave();
         }));
   }
 }

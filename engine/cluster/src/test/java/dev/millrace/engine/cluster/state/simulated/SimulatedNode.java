@@ -37,7 +37,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     disk = new Disk(this);
     server = new SimulatedServer(this, writes);
     cluster = new Cluster(this, server, settings);
-    letClockDrift((network.random.nextDouble() - 0.5) / 50);
+    setClockDrift((network.random.nextDouble() - 0.5) / 50);
     network.nodes.add(this);
   }
 
@@ -52,7 +52,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
 
   void moveTo(String address) {
     ip = address;
-    network.tell(this, "is at " + ip + " from now on");
+    network.trace(this, "is at " + ip + " from now on");
   }
 
   /** A snapshot of a node's nodes.conf and dataset. */
@@ -67,10 +67,10 @@ final class SimulatedNode extends SimulatedProcess implements World {
   /** Kills the node and replaces its volume. */
   void restore(Volume volume) {
     kill();
-    network.tell(this, "--- restored to write " + volume.data.dataset());
+    network.trace(this, "--- restored to write " + volume.data.dataset());
     disk.restore(volume.file);
     server.restore(volume.data);
-    observer.restored(this);
+    observer.onRestored(this);
   }
 
   Cluster cluster() {
@@ -83,7 +83,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
   }
 
   @Override
-  protected void begin() {
+  protected void onStart() {
     cluster = new Cluster(this, server, settings);
     try {
       cluster.begin(disk.file());
@@ -93,25 +93,25 @@ final class SimulatedNode extends SimulatedProcess implements World {
     Node master = self().master();
     server.start(master == null ? "" : master.address().ip());
     cluster.dataLoaded();
-    observer.started(this);
+    observer.onStarted(this);
     after(network.random.nextInt(TICK_MILLIS), this::tick);
   }
 
   private void tick() {
-    does(Cluster::tick);
+    apply(Cluster::tick);
     after(TICK_MILLIS, this::tick);
   }
 
   /** Applies an event to the cluster state and notifies the observer. */
-  void does(Consumer<Cluster> event) {
+  void apply(Consumer<Cluster> event) {
     event.accept(cluster);
-    observer.happened(this);
+    observer.afterEvent(this);
   }
 
   @Override
-  protected void ended() {
+  protected void onKill() {
     List.copyOf(wires).forEach(Wire::close);
-    disk.abandoned();
+    disk.onCrash();
   }
 
   @Override
@@ -139,7 +139,7 @@ final class SimulatedNode extends SimulatedProcess implements World {
     return "%s%s, %s, finds the cluster %s:%n%s"
         .formatted(
             name,
-            answers() ? "" : " (gone)",
+            isResponsive() ? "" : " (gone)",
             server,
             cluster.isOk() ? "ok" : "down",
             cluster.text().all());

@@ -58,10 +58,10 @@ final class SimulatedServer implements Host {
    * The ID of the last write that this server had when it was demoted. The first sync from the new
    * master checks whether that write was lost, and resets this field to 0.
    */
-  private int ownWrite;
+  private int lastWriteAsMaster;
 
-  private boolean gaveWritesUp;
-  private boolean hasTakenWrites;
+  private boolean lostWrites;
+  private boolean hasAcceptedWrites;
 
   SimulatedServer(SimulatedNode node, Writes writes) {
     this.node = node;
@@ -72,12 +72,12 @@ final class SimulatedServer implements Host {
   /** Starts as a replica of {@code ip}, or as a master if {@code ip} is empty. */
   void start(String ip) {
     Broken.unless(
-        ip.isEmpty() || !hasTakenWrites,
+        ip.isEmpty() || !hasAcceptedWrites,
         "%s has taken writes as a master, and is a replica after a crash",
         node);
     holdsWrites = false;
     follow(ip);
-    takeWrites();
+    generateWrites();
   }
 
   Data data() {
@@ -86,8 +86,8 @@ final class SimulatedServer implements Host {
 
   void restore(Data older) {
     data = older;
-    ownWrite = 0;
-    hasTakenWrites = false;
+    lastWriteAsMaster = 0;
+    hasAcceptedWrites = false;
   }
 
   /** Whether the dataset contains the write. */
@@ -103,7 +103,7 @@ final class SimulatedServer implements Host {
     return masterIp.isEmpty();
   }
 
-  boolean takesWrites() {
+  boolean acceptsWrites() {
     return isMaster() && !holdsWrites;
   }
 
@@ -113,8 +113,8 @@ final class SimulatedServer implements Host {
   }
 
   /** Whether a demotion made this server lose writes that it had accepted as a master. */
-  boolean gaveWritesUp() {
-    return gaveWritesUp;
+  boolean lostWrites() {
+    return lostWrites;
   }
 
   /** Sets the replication lag. */
@@ -132,15 +132,15 @@ final class SimulatedServer implements Host {
   /**
    * Periodically tries a write to a random slot, which succeeds only if this node serves the slot.
    */
-  private void takeWrites() {
+  private void generateWrites() {
     int slot = network.random.nextInt(SlotTable.SLOTS);
     if (isMaster()
         && node.cluster().slots().isServedHere(slot)
-        && (!holdsWrites || network.planted == Mistake.DEAF_MASTER)) {
+        && (!holdsWrites || network.injectedBug == Mistake.DEAF_MASTER)) {
       write(slot, true);
-      hasTakenWrites = true;
+      hasAcceptedWrites = true;
     }
-    node.after(1 + network.random.nextInt(WRITE_MILLIS), this::takeWrites);
+    node.after(1 + network.random.nextInt(WRITE_MILLIS), this::generateWrites);
   }
 
   /**
@@ -169,7 +169,7 @@ final class SimulatedServer implements Host {
 
   private void follow(String ip) {
     masterIp = ip;
-    hasTakenWrites = false;
+    hasAcceptedWrites = false;
     copiedMillis = 0;
     int link = ++linkGeneration;
     if (!isMaster()) {
@@ -185,13 +185,13 @@ final class SimulatedServer implements Host {
     SimulatedNode from = master();
     if (from != null
         && node.clock() >= stalledUntilMillis
-        && from.answers()
+        && from.isResponsive()
         && network.connects(node, from)
         && mayCopy(from)) {
-      Data there = from.server.data;
+      Data masterData = from.server.data;
       long sentMillis = node.clock();
       network.timeline.after(
-          network.latency() + lagMillis, () -> node.receive(() -> take(link, sentMillis, there)));
+          network.latency() + lagMillis, () -> node.receive(() -> applyCopy(link, sentMillis, masterData)));
     }
     node.after(1 + network.random.nextInt(COPY_MILLIS), () -> copy(link));
   }
@@ -223,10 +223,10 @@ final class SimulatedServer implements Host {
     return true;
   }
 
-  private void take(int link, long sentMillis, Data copy) {
+  private void applyCopy(int link, long sentMillis, Data copy) {
     if (link == linkGeneration && sentMillis > copiedMillis) {
-      gaveWritesUp |= ownWrite > 0 && !writes.has(copy.dataset, ownWrite);
-      ownWrite = 0;
+      lostWrites |= lastWriteAsMaster > 0 && !writes.has(copy.dataset, lastWriteAsMaster);
+      lastWriteAsMaster = 0;
       copiedMillis = sentMillis;
       data = copy;
     }
@@ -234,7 +234,7 @@ final class SimulatedServer implements Host {
 
   @Override
   public long offset() {
-    SimulatedNode master = network.planted == Mistake.BOASTFUL_REPLICA ? master() : null;
+    SimulatedNode master = network.injectedBug == Mistake.BOASTFUL_REPLICA ? master() : null;
     return master == null ? data.offset : master.server.data.offset;
   }
 
@@ -263,7 +263,7 @@ final class SimulatedServer implements Host {
   }
 
   @Override
-  public long silenceOfMaster() {
+  public long masterIdleMillis() {
     if (isMaster()) {
       return 0;
     }
@@ -272,7 +272,7 @@ final class SimulatedServer implements Host {
 
   @Override
   public boolean isLinkUp() {
-    return !isMaster() && silenceOfMaster() < LINK_TIMEOUT_MILLIS;
+    return !isMaster() && masterIdleMillis() < LINK_TIMEOUT_MILLIS;
   }
 
   @Override
@@ -282,14 +282,14 @@ final class SimulatedServer implements Host {
 
   @Override
   public void follow(Address address) {
-    network.tell("follows " + address.ip());
-    ownWrite = isMaster() ? data.dataset : ownWrite;
+    network.trace("follows " + address.ip());
+    lastWriteAsMaster = isMaster() ? data.dataset : lastWriteAsMaster;
     follow(address.ip());
   }
 
   @Override
   public void promote() {
-    network.tell("takes writes");
+    network.trace("takes writes");
     follow("");
   }
 
@@ -315,7 +315,7 @@ final class SimulatedServer implements Host {
    * immediately.
    */
   @Override
-  public void forgetCopies(int slot) {}
+  public void deleteCopies(int slot) {}
 
   @Override
   public void flush() {

@@ -12,33 +12,33 @@ import java.util.function.Consumer;
 
 /** One simulation run. The seed determines the nodes, their settings and the fault schedule. */
 final class Simulation implements Observer {
-  private static final int MASTERS_LEAST = 3;
-  private static final int NODES_LEAST = 5;
-  private static final int NODES_MOST = 9;
+  private static final int MASTERS_MIN = 3;
+  private static final int NODES_MIN = 5;
+  private static final int NODES_MAX = 9;
   private static final long CREATION_MILLIS = 60_000;
   private static final long REPLACEMENT_MILLIS = 180_000;
-  private static final long AGREEMENT_MILLIS = 180_000;
+  private static final long CONVERGENCE_MILLIS = 180_000;
 
   private final long seed;
   private final SplittableRandom random;
   private final Network network;
   private final Timeline timeline;
-  private final Promises promises;
+  private final Promises invariants;
   private final Faults faults;
   private final User user;
   private final Configuration configuration;
 
-  Simulation(long seed, Mistake planted) {
+  Simulation(long seed, Mistake injectedBug) {
     this.seed = seed;
     random = new SplittableRandom(seed);
-    network = new Network(random, planted);
+    network = new Network(random, injectedBug);
     timeline = network.timeline;
     Writes writes = new Writes();
-    promises = new Promises(writes);
+    invariants = new Promises(writes);
     faults = new Faults(network);
-    user = new User(network, promises);
+    user = new User(network, invariants);
     configuration = Configuration.any(random);
-    int count = NODES_LEAST + random.nextInt(NODES_MOST - NODES_LEAST + 1);
+    int count = NODES_MIN + random.nextInt(NODES_MAX - NODES_MIN + 1);
     for (int i = 0; i < count; i++) {
       String name = Character.toString('a' + i);
       new SimulatedNode(network, name, configuration, writes, this);
@@ -46,11 +46,11 @@ final class Simulation implements Observer {
   }
 
   /** Runs a scenario, and fails if an invariant is violated. */
-  void run(Trouble trouble) {
+  void run(Trouble scenario) {
     run(() -> {
-      switch (trouble) {
+      switch (scenario) {
         case ANY -> injectRandomFaults();
-        case ELECTIONS -> loseVoters();
+        case ELECTIONS -> crashVoters();
         case NONE -> replaceMaster();
         case HANDOVER -> disturbHandover();
         case MOVED_SLOTS -> moveSlots();
@@ -60,21 +60,21 @@ final class Simulation implements Observer {
   }
 
   /** Runs one of the scenarios in {@link Replacements}. */
-  void run(Consumer<Replacements> situation) {
-    run(() -> situation.accept(new Replacements(network, user, configuration, this::await)));
+  void run(Consumer<Replacements> scenario) {
+    run(() -> scenario.accept(new Replacements(network, user, configuration, this::await)));
   }
 
   private void run(Runnable afterCreation) {
     StateLog log = new StateLog(network);
     try (log) {
       create();
-      timeline.pass(random.nextInt(5_000));
+      timeline.advance(random.nextInt(5_000));
       afterCreation.run();
-    } catch (AssertionError | RuntimeException broken) {
+    } catch (AssertionError | RuntimeException failure) {
       throw new AssertionError(
           "%s%nin the run of seed %d, where this happened last:%n%s%nIn the end:%n%s"
-              .formatted(broken, seed, network.story, log.named(report())),
-          broken);
+              .formatted(failure, seed, network.story, log.named(report())),
+          failure);
     }
   }
 
@@ -86,7 +86,7 @@ final class Simulation implements Observer {
 
   private void create() {
     List<SimulatedNode> nodes = network.nodes;
-    int masters = MASTERS_LEAST + random.nextInt(nodes.size() / 2 - MASTERS_LEAST + 2);
+    int masters = MASTERS_MIN + random.nextInt(nodes.size() / 2 - MASTERS_MIN + 2);
     nodes.forEach(SimulatedNode::start);
     user.create(nodes.subList(0, masters));
     await(nodes, CREATION_MILLIS);
@@ -101,9 +101,9 @@ final class Simulation implements Observer {
       if (random.nextInt(3) == 0) {
         user.change();
       } else {
-        faults.strike(20_000);
+        faults.injectRandom(20_000);
       }
-      timeline.pass(random.nextInt(5_000));
+      timeline.advance(random.nextInt(5_000));
     }
     repairAndConverge();
   }
@@ -112,26 +112,26 @@ final class Simulation implements Observer {
    * Makes several replicas run for election in the same epoch, and crashes masters right after they
    * have voted.
    */
-  private void loseVoters() {
+  private void crashVoters() {
     faults.disturbElections(20_000);
     for (int count = 2 + random.nextInt(4); count > 0; count--) {
       user.failover(Failover.FORCED);
-      timeline.pass(random.nextInt(400));
+      timeline.advance(random.nextInt(400));
     }
-    timeline.pass(random.nextInt(10_000));
+    timeline.advance(random.nextInt(10_000));
     repairAndConverge();
   }
 
   /** Checks that a manual failover without faults completes quickly and loses no writes. */
   private void replaceMaster() {
     SimulatedNode replica = network.nodes.getLast();
-    timeline.pass(2_000);
+    timeline.advance(2_000);
     user.failover(replica, Failover.AGREED);
-    timeline.pass(1_000);
+    timeline.advance(1_000);
     Broken.unless(replica.self().isMaster(), "%s was to be the master, and is not", replica);
     repairAndConverge();
     for (SimulatedNode node : network.nodes) {
-      Broken.unless(!node.server.gaveWritesUp(), "%s had writes that are lost", node);
+      Broken.unless(!node.server.lostWrites(), "%s had writes that are lost", node);
     }
   }
 
@@ -140,13 +140,13 @@ final class Simulation implements Observer {
     network.slowDown(1 + random.nextInt(1_000));
     network.nodes.forEach(node -> node.server.lag(random.nextInt(3_000)));
     network.nodes.forEach(node -> node.disk.slow(random.nextInt(4) == 0));
-    timeline.pass(random.nextInt(5_000));
+    timeline.advance(random.nextInt(5_000));
     user.failover(Failover.AGREED);
     for (int count = random.nextInt(5); count > 0; count--) {
-      timeline.pass(random.nextInt(2_000));
-      faults.strike(7_000);
+      timeline.advance(random.nextInt(2_000));
+      faults.injectRandom(7_000);
     }
-    timeline.pass(10_000);
+    timeline.advance(10_000);
     network.slowDown(3);
     network.nodes.forEach(node -> node.server.lag(0));
     network.nodes.forEach(node -> node.disk.slow(false));
@@ -160,10 +160,10 @@ final class Simulation implements Observer {
   private void moveSlots() {
     user.moveSlots();
     for (int count = random.nextInt(3); count > 0; count--) {
-      timeline.pass(random.nextInt(1_000));
-      faults.killObedient(1 + random.nextInt(2));
+      timeline.advance(random.nextInt(1_000));
+      faults.crashAfterCommands(1 + random.nextInt(2));
     }
-    timeline.pass(10_000);
+    timeline.advance(10_000);
     repairAndConverge();
   }
 
@@ -172,67 +172,67 @@ final class Simulation implements Observer {
    * again.
    */
   private void loseOneNode() {
-    List<SimulatedNode> living = new ArrayList<>(network.nodes);
-    SimulatedNode lost = living.remove(random.nextInt(living.size()));
+    List<SimulatedNode> liveNodes = new ArrayList<>(network.nodes);
+    SimulatedNode lost = liveNodes.remove(random.nextInt(liveNodes.size()));
     boolean isReplaceable = lost.self().isReplica() || !lost.self().replicas().isEmpty();
-    timeline.pass(3_000);
-    faults.lose(lost);
+    timeline.advance(3_000);
+    faults.killPermanently(lost);
     if (isReplaceable) {
-      await(living, REPLACEMENT_MILLIS);
+      await(liveNodes, REPLACEMENT_MILLIS);
     }
   }
 
   /** Repairs all faults, then checks that the cluster converges and stays converged. */
   private void repairAndConverge() {
-    faults.mendAll();
-    timeline.pass(5_000);
+    faults.repairAll();
+    timeline.advance(5_000);
     user.closeSlots();
-    await(network.nodes, AGREEMENT_MILLIS);
-    timeline.pass(10_000 + 2 * configuration.nodeTimeout());
+    await(network.nodes, CONVERGENCE_MILLIS);
+    timeline.advance(10_000 + 2 * configuration.nodeTimeout());
     await(network.nodes, 0);
   }
 
-  private void await(List<SimulatedNode> living, long withinMillis) {
+  private void await(List<SimulatedNode> liveNodes, long withinMillis) {
     long end = timeline.now() + withinMillis;
-    for (String missing = Agreement.missing(living);
-        missing != null;
-        missing = Agreement.missing(living)) {
-      Broken.unless(timeline.now() < end, "No agreement: %s", missing);
-      timeline.pass(1_000);
+    for (String problem = Agreement.firstProblem(liveNodes);
+        problem != null;
+        problem = Agreement.firstProblem(liveNodes)) {
+      Broken.unless(timeline.now() < end, "No agreement: %s", problem);
+      timeline.advance(1_000);
     }
   }
 
   @Override
-  public void started(SimulatedNode who) {
-    promises.started(who);
+  public void onStarted(SimulatedNode node) {
+    invariants.onStarted(node);
   }
 
   @Override
-  public void restored(SimulatedNode who) {
-    promises.restored(who);
+  public void onRestored(SimulatedNode node) {
+    invariants.onRestored(node);
   }
 
   @Override
-  public void sends(SimulatedNode who, SimulatedNode to, Packet packet) {
-    promises.sends(who, to, packet);
-    faults.sends(who, packet);
+  public void onSend(SimulatedNode node, SimulatedNode to, Packet packet) {
+    invariants.onSend(node, to, packet);
+    faults.onSend(node, packet);
   }
 
   @Override
-  public void kept(SimulatedNode who, String file) {
-    promises.kept(who, file);
-    faults.kept(who);
+  public void onPersisted(SimulatedNode node, String file) {
+    invariants.onPersisted(node, file);
+    faults.onPersisted(node);
   }
 
   @Override
-  public void obeyed(SimulatedNode who) {
-    faults.obeyed(who);
+  public void onCommandAcknowledged(SimulatedNode node) {
+    faults.onCommandAcknowledged(node);
   }
 
   @Override
-  public void happened(SimulatedNode who) {
-    if (promises.replacesItsMaster(who)) {
-      faults.promoted(who);
+  public void afterEvent(SimulatedNode node) {
+    if (invariants.checkPromotion(node)) {
+      faults.onPromoted(node);
     }
   }
 }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.cluster.state.simulated;
 
 import dev.millrace.engine.cluster.state.Node;
-import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Shortcut;
+import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Bug;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.simulation.Broken;
 import dev.millrace.engine.simulation.Writes;
@@ -20,23 +20,23 @@ import java.util.stream.Collectors;
  */
 final class SlotMoveSimulation implements Observer {
   private static final int MASTERS = 4;
-  private static final int TROUBLE_MILLIS = 30_000;
+  private static final int FAULT_PHASE_MILLIS = 30_000;
 
   private final long seed;
-  private final Shortcut shortcut;
+  private final Bug bug;
   private final SplittableRandom random;
   private final Network network;
   private final CountingWriters writers;
   private final Map<SimulatedNode, SimulatedImport> imports = new HashMap<>();
   private int completed;
 
-  SlotMoveSimulation(long seed, Shortcut shortcut) {
+  SlotMoveSimulation(long seed, Bug bug) {
     this.seed = seed;
-    this.shortcut = shortcut;
+    this.bug = bug;
     random = new SplittableRandom(seed);
     network = new Network(random, Mistake.NONE);
     int replicas = seed % 2 == 0 ? 1 : 0;
-    writers = new CountingWriters(network, shortcut == Shortcut.NO_PAUSE);
+    writers = new CountingWriters(network, bug == Bug.NO_PAUSE);
     Configuration configuration =
         new Configuration(500 + random.nextInt(2_500), 10, 1, true, random.nextBoolean(), 0);
     Writes writes = new Writes();
@@ -51,23 +51,23 @@ final class SlotMoveSimulation implements Observer {
     try (log) {
       create();
       writers.write();
-      for (long end = network.timeline.now() + TROUBLE_MILLIS; network.timeline.now() < end; ) {
+      for (long end = network.timeline.now() + FAULT_PHASE_MILLIS; network.timeline.now() < end; ) {
         if (random.nextInt(16) == 0) {
-          disturb();
+          injectFault();
         }
         startImport(anyNode(), writers.anySlot());
-        network.timeline.pass(random.nextInt(4) == 0 ? random.nextInt(800) : 0);
+        network.timeline.advance(random.nextInt(4) == 0 ? random.nextInt(800) : 0);
       }
-      network.timeline.pass(15_000);
-      awaitAgreement();
+      network.timeline.advance(15_000);
+      awaitConvergence();
       writers.requireProgress(5_000);
       return completed;
-    } catch (AssertionError | RuntimeException broken) {
+    } catch (AssertionError | RuntimeException failure) {
       String state =
           network.nodes.stream().map(SimulatedNode::report).collect(Collectors.joining());
       throw new AssertionError(
-          "%s%nwith seed %d:%n%s%n%s".formatted(broken, seed, network.story, log.named(state)),
-          broken);
+          "%s%nwith seed %d:%n%s%n%s".formatted(failure, seed, network.story, log.named(state)),
+          failure);
     }
   }
 
@@ -76,19 +76,19 @@ final class SlotMoveSimulation implements Observer {
     nodes.forEach(SimulatedNode::start);
     User user = new User(network, new Promises(new Writes()));
     user.create(nodes.subList(0, MASTERS));
-    awaitAgreement();
+    awaitConvergence();
     for (int i = MASTERS; i < nodes.size(); i++) {
       user.replicate(nodes.get(i), nodes.get(i - MASTERS));
     }
-    network.timeline.pass(2_000);
-    awaitAgreement();
+    network.timeline.advance(2_000);
+    awaitConvergence();
   }
 
-  private void awaitAgreement() {
-    for (int seconds = 0; Agreement.missing(network.nodes) != null; seconds++) {
-      String missing = String.valueOf(Agreement.missing(network.nodes));
-      Broken.unless(seconds < 180, "No agreement: %s", missing);
-      network.timeline.pass(1_000);
+  private void awaitConvergence() {
+    for (int seconds = 0; Agreement.firstProblem(network.nodes) != null; seconds++) {
+      String problem = String.valueOf(Agreement.firstProblem(network.nodes));
+      Broken.unless(seconds < 180, "No agreement: %s", problem);
+      network.timeline.advance(1_000);
     }
   }
 
@@ -96,14 +96,14 @@ final class SlotMoveSimulation implements Observer {
     return network.nodes.get(random.nextInt(network.nodes.size()));
   }
 
-  private void disturb() {
+  private void injectFault() {
     SimulatedNode node = anyNode();
     int millis = random.nextInt(4_000);
     switch (random.nextInt(6)) {
       case 0 -> {
-        network.tell(node, "is stopped for " + millis + " ms");
+        network.trace(node, "is stopped for " + millis + " ms");
         node.stop();
-        network.timeline.after(millis, node::goOn);
+        network.timeline.after(millis, node::resume);
       }
       case 1 -> {
         node.disk.slow(true);
@@ -111,8 +111,8 @@ final class SlotMoveSimulation implements Observer {
       }
       case 2 -> network.nodes.forEach(each -> each.server.stall(random.nextInt(1 + 2 * millis)));
       case 3 -> kill(node);
-      case 4 -> cut(node, anyNode(), millis);
-      default -> network.nodes.forEach(other -> cut(node, other, millis));
+      case 4 -> partition(node, anyNode(), millis);
+      default -> network.nodes.forEach(other -> partition(node, other, millis));
     }
   }
 
@@ -121,22 +121,22 @@ final class SlotMoveSimulation implements Observer {
    * promoted by then.
    */
   private void kill(SimulatedNode node) {
-    if (node.answers()) {
-      network.tell(node, "is killed");
+    if (node.isResponsive()) {
+      network.trace(node, "is killed");
       node.kill();
       network.timeline.after(random.nextInt(8_000), node::start);
     }
   }
 
-  private void cut(SimulatedNode one, SimulatedNode other, int millis) {
-    network.tell(one, "is cut from " + other + " for " + millis + " ms");
+  private void partition(SimulatedNode one, SimulatedNode other, int millis) {
+    network.trace(one, "is cut from " + other + " for " + millis + " ms");
     network.cut(one, other);
     network.cut(other, one);
     network.timeline.after(
         millis,
         () -> {
-          network.mend(one, other);
-          network.mend(other, one);
+          network.heal(one, other);
+          network.heal(other, one);
         });
   }
 
@@ -145,9 +145,9 @@ final class SlotMoveSimulation implements Observer {
     SimulatedNode source = owner == null ? null : network.at(owner.address().ip());
     SimulatedImport last = imports.get(target);
     boolean isFree =
-        target.answers() && target.self().hasSlots() && (last == null || !last.isRunning());
+        target.isResponsive() && target.self().hasSlots() && (last == null || !last.isRunning());
     if (owner != null && source != null && source != target && isFree) {
-      SimulatedImport next = new SimulatedImport(source, owner, target, slot, shortcut);
+      SimulatedImport next = new SimulatedImport(source, owner, target, slot, bug);
       imports.put(target, next);
       next.start(() -> completed(source, target, slot));
     }
@@ -167,17 +167,17 @@ final class SlotMoveSimulation implements Observer {
   }
 
   @Override
-  public void started(SimulatedNode who) {}
+  public void onStarted(SimulatedNode node) {}
 
   @Override
-  public void sends(SimulatedNode who, SimulatedNode to, Packet packet) {}
+  public void onSend(SimulatedNode node, SimulatedNode to, Packet packet) {}
 
   @Override
-  public void kept(SimulatedNode who, String file) {}
+  public void onPersisted(SimulatedNode node, String file) {}
 
   @Override
-  public void obeyed(SimulatedNode who) {}
+  public void onCommandAcknowledged(SimulatedNode node) {}
 
   @Override
-  public void happened(SimulatedNode who) {}
+  public void afterEvent(SimulatedNode node) {}
 }

@@ -3,7 +3,7 @@ package dev.millrace.engine.cluster.state.simulated;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Shortcut;
+import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Bug;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -20,26 +20,26 @@ class SlotMoveSimulationTest {
 
   @Test
   void shouldLoseNoAcknowledgedWrite() {
-    assertThat(completedImports(1, FAST_SEEDS, Shortcut.NONE)).isGreaterThan(FAST_SEEDS);
+    assertThat(completedImports(1, FAST_SEEDS, Bug.NONE)).isGreaterThan(FAST_SEEDS);
   }
 
   @Test
   @Tag("long")
   void moreRandomRunsShouldLoseNoAcknowledgedWrite() {
-    assertThat(completedImports(FAST_SEEDS + 1, SEEDS, Shortcut.NONE)).isPositive();
+    assertThat(completedImports(FAST_SEEDS + 1, SEEDS, Bug.NONE)).isPositive();
   }
 
   @ParameterizedTest
   @Tag("long")
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void shouldDetectAnInjectedImporterBug(Shortcut shortcut) {
-    assertThatThrownBy(() -> completedImports(1, 60, shortcut))
+  void shouldDetectAnInjectedImporterBug(Bug bug) {
+    assertThatThrownBy(() -> completedImports(1, 60, bug))
         .hasMessageContaining("has lost writes");
   }
 
-  private static long completedImports(long first, long last, Shortcut shortcut) {
+  private static long completedImports(long first, long last, Bug bug) {
     return LongStream.rangeClosed(first, last)
-        .map(seed -> new SlotMoveSimulation(seed, shortcut).run())
+        .map(seed -> new SlotMoveSimulation(seed, bug).run())
         .sum();
   }
 }

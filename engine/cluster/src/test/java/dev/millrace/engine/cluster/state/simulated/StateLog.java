@@ -27,7 +27,7 @@ final class StateLog extends AppenderBase<ILoggingEvent> implements AutoCloseabl
 
   @Override
   protected void append(ILoggingEvent event) {
-    network.tell(named(event.getFormattedMessage()));
+    network.trace(named(event.getFormattedMessage()));
   }
 
   /** Replaces the node IDs in the text with node names. */

@@ -20,56 +20,56 @@ final class User {
   private static final int PORT = 6379;
   private static final int BUS_PORT = 16379;
   private static final int PAUSE_MILLIS = 300;
-  private static final int MOST_SLOTS = 5;
+  private static final int SLOTS_MAX = 5;
 
   /**
    * How long the operator waits before adding a removed node again. CLUSTER FORGET bans the node's
    * ID for one minute. We wait longer, because a suspended peer processes the command late, and so
    * also lifts the ban late.
    */
-  private static final int FORGOTTEN_MILLIS = 100_000;
+  private static final int REJOIN_DELAY_MILLIS = 100_000;
 
   private final Network network;
   private final SplittableRandom random;
-  private final Promises promises;
+  private final Promises invariants;
 
-  User(Network network, Promises promises) {
+  User(Network network, Promises invariants) {
     this.network = network;
     this.random = network.random;
-    this.promises = promises;
+    this.invariants = invariants;
   }
 
   /** An asynchronous step that calls {@code next} when it completes. */
   private interface Step {
-    void take(Runnable next);
+    void run(Runnable next);
   }
 
-  private void tell(SimulatedNode node, String order, Consumer<Changes> change) {
-    tell(node, order, change, () -> {});
+  private void send(SimulatedNode node, String command, Consumer<Changes> change) {
+    send(node, command, change, () -> {});
   }
 
   /** Sends a CLUSTER command to a node, and runs {@code then} once it is acknowledged. */
-  private void tell(SimulatedNode node, String order, Consumer<Changes> change, Runnable then) {
-    if (!node.answers()) {
+  private void send(SimulatedNode node, String command, Consumer<Changes> change, Runnable then) {
+    if (!node.isResponsive()) {
       return;
     }
     node.receive(() -> {
       try {
-        network.tell("--- told: " + order);
-        node.does(cluster -> {
+        network.trace("--- told: " + command);
+        node.apply(cluster -> {
           change.accept(cluster.changes());
           cluster
               .changes()
               .save(failure -> {
                 if (failure == null) {
                   network.timeline.after(network.latency(), then);
-                  node.observer.obeyed(node);
+                  node.observer.onCommandAcknowledged(node);
                 }
               });
-          cluster.settle();
+          cluster.updateAndSave();
         });
       } catch (CommandError refusal) {
-        network.tell("refuses: " + refusal.reply());
+        network.trace("refuses: " + refusal.reply());
       }
     });
   }
@@ -78,7 +78,7 @@ final class User {
     if (!steps.isEmpty()) {
       network.timeline.after(
           random.nextInt(PAUSE_MILLIS),
-          () -> steps.getFirst().take(() -> runInOrder(steps.subList(1, steps.size()))));
+          () -> steps.getFirst().run(() -> runInOrder(steps.subList(1, steps.size()))));
     }
   }
 
@@ -90,14 +90,14 @@ final class User {
     for (int i = 0; i < masters.size(); i++) {
       int end = Math.min((i + 1) * share, SlotTable.SLOTS);
       int[] slots = IntStream.range(i * share, end).toArray();
-      tell(masters.get(i), "ADDSLOTS", changes -> changes.slots().addSlots(slots));
+      send(masters.get(i), "ADDSLOTS", changes -> changes.slots().addSlots(slots));
     }
     boolean byHand = random.nextInt(8) == 0;
     SimulatedNode first = network.nodes.getFirst();
     for (SimulatedNode node : network.nodes) {
       if (!byHand) {
         int epoch = network.nodes.indexOf(node) + 1;
-        tell(node, "SET-CONFIG-EPOCH " + epoch, changes -> changes.slots().setEpoch(epoch));
+        send(node, "SET-CONFIG-EPOCH " + epoch, changes -> changes.slots().setEpoch(epoch));
       }
       if (node != first) {
         meet(node, first);
@@ -106,13 +106,13 @@ final class User {
   }
 
   void meet(SimulatedNode node, SimulatedNode other) {
-    tell(node, "MEET " + other, changes -> changes.meet(other.ip(), PORT, BUS_PORT, other.ip()));
+    send(node, "MEET " + other, changes -> changes.meet(other.ip(), PORT, BUS_PORT, other.ip()));
   }
 
   /** Sends CLUSTER REPLICATE. */
   void replicate(SimulatedNode node, SimulatedNode master) {
     String id = master.self().id();
-    tell(node, "REPLICATE " + master, changes -> changes.replicate(id));
+    send(node, "REPLICATE " + master, changes -> changes.replicate(id));
   }
 
   // Reconfiguration
@@ -123,7 +123,7 @@ final class User {
       case 0 -> failover(Failover.FORCED);
       case 1 -> failover(Failover.TAKEN);
       case 2, 3 -> failover(Failover.AGREED);
-      case 4 -> giveReplica();
+      case 4 -> reassignReplica();
       case 5 -> removeReplica();
       default -> moveSlots();
     }
@@ -134,74 +134,74 @@ final class User {
    * of itself.
    */
   private List<SimulatedNode> nodesMatching(Predicate<Node> kind) {
-    return network.nodes.stream().filter(node -> node.answers() && kind.test(node.self())).toList();
+    return network.nodes.stream().filter(node -> node.isResponsive() && kind.test(node.self())).toList();
   }
 
-  private <T> T one(List<T> all) {
+  private <T> T pick(List<T> all) {
     return all.get(random.nextInt(all.size()));
   }
 
   /** Sends CLUSTER FAILOVER to a random replica. */
-  void failover(Failover how) {
+  void failover(Failover mode) {
     List<SimulatedNode> replicas = nodesMatching(Node::isReplica);
     if (!replicas.isEmpty()) {
-      failover(one(replicas), how);
+      failover(pick(replicas), mode);
     }
   }
 
   /** Sends CLUSTER FAILOVER to the given replica. */
-  void failover(SimulatedNode replica, Failover how) {
-    promises.ordered(replica, how);
-    tell(replica, "FAILOVER " + how, changes -> changes.failover(how));
+  void failover(SimulatedNode replica, Failover mode) {
+    invariants.onFailoverRequested(replica, mode);
+    send(replica, "FAILOVER " + mode, changes -> changes.failover(mode));
   }
 
-  private void giveReplica() {
+  private void reassignReplica() {
     List<SimulatedNode> replicas = nodesMatching(Node::isReplica);
     List<SimulatedNode> masters = nodesMatching(Node::hasSlots);
     if (!replicas.isEmpty() && !masters.isEmpty()) {
-      replicate(one(replicas), one(masters));
+      replicate(pick(replicas), pick(masters));
     }
   }
 
   /** Migrates a few slots between two masters, but only if the cluster is healthy. */
   void moveSlots() {
-    if (Agreement.missing(network.nodes) != null) {
+    if (Agreement.firstProblem(network.nodes) != null) {
       return;
     }
     List<SimulatedNode> owners = nodesMatching(Node::hasSlots);
-    SimulatedNode from = one(owners);
-    SimulatedNode to = one(nodesMatching(Node::isMaster));
+    SimulatedNode from = pick(owners);
+    SimulatedNode to = pick(nodesMatching(Node::isMaster));
     if (from == to) {
       return;
     }
     int[] slots =
         from.cluster().slots().of(from.self()).stream()
             .skip(random.nextInt(100))
-            .limit(1 + random.nextInt(MOST_SLOTS))
+            .limit(1 + random.nextInt(SLOTS_MAX))
             .toArray();
     List<Step> steps = new ArrayList<>();
     for (int slot : slots) {
-      steps.addAll(moving(slot, from, to));
+      steps.addAll(migrationSteps(slot, from, to));
     }
     runInOrder(steps);
   }
 
-  private List<Step> moving(int slot, SimulatedNode from, SimulatedNode to) {
+  private List<Step> migrationSteps(int slot, SimulatedNode from, SimulatedNode to) {
     String source = from.self().id();
     String target = to.self().id();
-    String order = "SETSLOT " + slot;
+    String command = "SETSLOT " + slot;
     return List.of(
         next ->
-            tell(to, order + " IMPORTING " + from, it -> it.slots().takeSlot(slot, source), next),
+            send(to, command + " IMPORTING " + from, it -> it.slots().setImporting(slot, source), next),
         next ->
-            tell(from, order + " MIGRATING " + to, it -> it.slots().moveSlot(slot, target), next),
+            send(from, command + " MIGRATING " + to, it -> it.slots().setMigrating(slot, target), next),
         next -> moveKeys(slot, from, to, next),
-        next -> tell(to, order + " NODE " + to, it -> it.slots().giveSlot(slot, target), next),
-        next -> tell(from, order + " NODE " + to, it -> it.slots().giveSlot(slot, target), next));
+        next -> send(to, command + " NODE " + to, it -> it.slots().setOwner(slot, target), next),
+        next -> send(from, command + " NODE " + to, it -> it.slots().setOwner(slot, target), next));
   }
 
   private static void moveKeys(int slot, SimulatedNode from, SimulatedNode to, Runnable then) {
-    if (from.answers() && to.answers() && from.server.isMaster() && to.server.isMaster()) {
+    if (from.isResponsive() && to.isResponsive() && from.server.isMaster() && to.server.isMaster()) {
       if (from.server.keys(slot) > 0) {
         to.server.write(slot, true);
         from.server.write(slot, false);
@@ -216,29 +216,29 @@ final class User {
     if (replicas.isEmpty()) {
       return;
     }
-    deleteNode(one(replicas));
-    network.timeline.after(FORGOTTEN_MILLIS, this::reunite);
+    deleteNode(pick(replicas));
+    network.timeline.after(REJOIN_DELAY_MILLIS, this::rejoinRemovedNodes);
   }
 
   /** Removes a replica, as {@code redis-cli --cluster del-node} does. */
   void deleteNode(SimulatedNode replica) {
     forget(replica.self().id());
-    promises.ordered(replica, Failover.TAKEN);
-    tell(replica, "RESET", changes -> changes.reset(false));
+    invariants.onFailoverRequested(replica, Failover.TAKEN);
+    send(replica, "RESET", changes -> changes.reset(false));
   }
 
   /** Sends CLUSTER FORGET for this ID to all other nodes. */
   void forget(String id) {
     for (SimulatedNode node : network.nodes) {
       if (!node.self().id().equals(id)) {
-        tell(node, "FORGET " + id, changes -> changes.forget(id));
+        send(node, "FORGET " + id, changes -> changes.forget(id));
       }
     }
   }
 
   /** Assigns an unserved slot to {@code owner}, as {@code redis-cli --cluster fix} does. */
   void fix(int slot, SimulatedNode owner) {
-    tell(
+    send(
         owner,
         "DELSLOTS, ADDSLOTS " + slot + ", BUMPEPOCH",
         changes -> {
@@ -249,17 +249,17 @@ final class User {
   }
 
   void bumpEpoch(SimulatedNode master) {
-    tell(master, "BUMPEPOCH", changes -> changes.slots().bumpEpoch());
+    send(master, "BUMPEPOCH", changes -> changes.slots().bumpEpoch());
   }
 
   void moveSlot(int slot, SimulatedNode from, SimulatedNode to) {
-    runInOrder(moving(slot, from, to));
+    runInOrder(migrationSteps(slot, from, to));
   }
 
   // Repair
 
   /** Rejoins removed nodes with CLUSTER MEET. */
-  void reunite() {
+  void rejoinRemovedNodes() {
     SimulatedNode first = network.nodes.getFirst();
     for (SimulatedNode node : network.nodes) {
       if (first.cluster().nodes().find(node.self().id()) == null
@@ -274,9 +274,9 @@ final class User {
     for (SimulatedNode node : network.nodes) {
       SlotTable slots = node.cluster().slots();
       for (int slot = 0; slot < SlotTable.SLOTS; slot++) {
-        if (slots.movingTo(slot) != null || slots.comingFrom(slot) != null) {
+        if (slots.migratingTo(slot) != null || slots.importingFrom(slot) != null) {
           int open = slot;
-          tell(node, "SETSLOT " + slot + " STABLE", changes -> changes.slots().keepSlot(open));
+          send(node, "SETSLOT " + slot + " STABLE", changes -> changes.slots().setStable(open));
         }
       }
     }

@@ -15,19 +15,19 @@ import org.jspecify.annotations.Nullable;
  */
 final class Wire implements Connection {
   private static final int RESENT_AFTER_MILLIS = 200;
-  private static final int MOST_DOUBLINGS = 4;
+  private static final int DOUBLINGS_MAX = 4;
 
   /** A message in flight to this end. */
-  private record Underway(long arrivalMillis, int bytes, Runnable heard) {}
+  private record InFlight(long arrivalMillis, int bytes, Runnable onArrival) {}
 
   private final SimulatedNode owner;
   private final Network network;
-  private final ArrayDeque<Underway> inFlight = new ArrayDeque<>();
-  private final List<byte[]> early = new ArrayList<>();
+  private final ArrayDeque<InFlight> inFlight = new ArrayDeque<>();
+  private final List<byte[]> sentBeforeConnect = new ArrayList<>();
   private @Nullable Wire peer;
   private @Nullable Link link;
   private boolean open = true;
-  private long bytesUnderway;
+  private long bytesInFlight;
   private int lostInARow;
 
   private Wire(SimulatedNode owner) {
@@ -36,26 +36,26 @@ final class Wire implements Connection {
     owner.wires.add(this);
   }
 
-  /** Starts connecting, retrying for up to {@code patienceMillis}. */
-  static Wire connect(SimulatedNode from, String ip, Link link, long patienceMillis) {
+  /** Starts connecting, retrying for up to {@code timeoutMillis}. */
+  static Wire connect(SimulatedNode from, String ip, Link link, long timeoutMillis) {
     Wire wire = new Wire(from);
     wire.link = link;
-    wire.knock(ip, from.network.timeline.now() + patienceMillis);
+    wire.tryConnect(ip, from.network.timeline.now() + timeoutMillis);
     return wire;
   }
 
-  private void knock(String ip, long endMillis) {
+  private void tryConnect(String ip, long endMillis) {
     network.timeline.after(
         network.latency(),
         () -> {
-          SimulatedNode there = network.at(ip);
+          SimulatedNode remote = network.at(ip);
           if (!open) {
             return;
           }
-          if (there != null && network.connects(owner, there)) {
-            network.timeline.after(network.latency(), there.runs() ? meet(there) : this::refused);
+          if (remote != null && network.connects(owner, remote)) {
+            network.timeline.after(network.latency(), remote.isAlive() ? accept(remote) : this::refused);
           } else if (network.timeline.now() < endMillis) {
-            network.timeline.after(RESENT_AFTER_MILLIS, () -> knock(ip, endMillis));
+            network.timeline.after(RESENT_AFTER_MILLIS, () -> tryConnect(ip, endMillis));
           } else {
             refused();
           }
@@ -63,28 +63,28 @@ final class Wire implements Connection {
   }
 
   private void refused() {
-    owner.receive(this::lose);
+    owner.receive(this::onDisconnect);
   }
 
-  private Runnable meet(SimulatedNode there) {
-    Wire other = new Wire(there);
+  private Runnable accept(SimulatedNode remote) {
+    Wire other = new Wire(remote);
     other.peer = this;
-    there.receive(() -> other.link = there.cluster().accepted(other));
+    remote.receive(() -> other.link = remote.cluster().accepted(other));
     return () -> {
       peer = other;
       if (open) {
         owner.receive(this::established);
       } else {
-        other.travel(0, other::lose);
+        other.enqueue(0, other::onDisconnect);
       }
     };
   }
 
   private void established() {
-    early.forEach(this::send);
+    sentBeforeConnect.forEach(this::send);
     Link own = link;
     if (open && own != null) {
-      owner.does(cluster -> cluster.opened(own));
+      owner.apply(cluster -> cluster.opened(own));
     }
   }
 
@@ -92,19 +92,19 @@ final class Wire implements Connection {
   public void send(byte[] bytes) {
     Wire other = peer;
     if (other == null) {
-      early.add(bytes);
+      sentBeforeConnect.add(bytes);
     } else if (open) {
       Packet packet = PacketCodec.decode(bytes);
       assert packet != null : "what we send is understood";
-      owner.observer.sends(owner, other.owner, packet);
-      other.travel(bytes.length, () -> other.hear(packet));
+      owner.observer.onSend(owner, other.owner, packet);
+      other.enqueue(bytes.length, () -> other.receive(packet));
     }
   }
 
-  private void travel(int bytes, Runnable heard) {
+  private void enqueue(int bytes, Runnable onArrival) {
     long arrival = network.timeline.now() + network.latency();
-    inFlight.add(new Underway(arrival, bytes, heard));
-    bytesUnderway += bytes;
+    inFlight.add(new InFlight(arrival, bytes, onArrival));
+    bytesInFlight += bytes;
     if (inFlight.size() == 1) {
       awaitFirst();
     }
@@ -117,24 +117,24 @@ final class Wire implements Connection {
 
   private void arrive() {
     if (peer == null || network.isCut(peer.owner, owner)) {
-      int wait = RESENT_AFTER_MILLIS << Math.min(lostInARow++, MOST_DOUBLINGS);
+      int wait = RESENT_AFTER_MILLIS << Math.min(lostInARow++, DOUBLINGS_MAX);
       network.timeline.after(wait, this::arrive);
       return;
     }
     lostInARow = 0;
-    Underway first = inFlight.remove();
-    bytesUnderway -= first.bytes;
-    owner.receive(first.heard);
+    InFlight first = inFlight.remove();
+    bytesInFlight -= first.bytes;
+    owner.receive(first.onArrival);
     if (!inFlight.isEmpty()) {
       awaitFirst();
     }
   }
 
-  private void hear(Packet packet) {
+  private void receive(Packet packet) {
     Link own = link;
     if (open && own != null) {
       for (Packet each : Misunderstandings.of(packet, owner)) {
-        owner.does(cluster -> cluster.received(own, each));
+        owner.apply(cluster -> cluster.received(own, each));
       }
     }
   }
@@ -147,7 +147,7 @@ final class Wire implements Connection {
       owner.wires.remove(this);
       Wire other = peer;
       if (other != null) {
-        other.travel(0, other::lose);
+        other.enqueue(0, other::onDisconnect);
       }
     }
   }
@@ -156,12 +156,12 @@ final class Wire implements Connection {
   void reset() {
     Wire other = peer;
     if (other != null) {
-      other.travel(0, other::lose);
+      other.enqueue(0, other::onDisconnect);
     }
-    owner.receive(this::lose);
+    owner.receive(this::onDisconnect);
   }
 
-  private void lose() {
+  private void onDisconnect() {
     if (open) {
       open = false;
       owner.wires.remove(this);
@@ -173,7 +173,7 @@ final class Wire implements Connection {
 
   @Override
   public long unsentBytes() {
-    return peer == null ? 0 : peer.bytesUnderway;
+    return peer == null ? 0 : peer.bytesInFlight;
   }
 
   @Override

@@ -7,7 +7,7 @@ import java.util.List;
 
 /** A test-driven client that records replies, push messages and disconnects. */
 final class Caller extends Machine implements Connection.Listener {
-  final List<String> heard = new ArrayList<>();
+  final List<String> received = new ArrayList<>();
   private Connection connection;
 
   Caller(Network network, Machine to) {
@@ -18,15 +18,15 @@ final class Caller extends Machine implements Connection.Listener {
 
   /** Sends a command without waiting for the reply. */
   void send(String command) {
-    connection.send(List.of(command.split(" ")), reply -> heard.add(text(reply)));
+    connection.send(List.of(command.split(" ")), reply -> received.add(text(reply)));
   }
 
   /** Sends a command and advances time until the reply arrives. */
-  String ask(String command) {
-    int before = heard.size();
+  String call(String command) {
+    int before = received.size();
     send(command);
-    network.timeline.passUntil(() -> heard.size() > before, 5_000);
-    return heard.size() > before ? heard.getLast() : "";
+    network.timeline.advanceUntil(() -> received.size() > before, 5_000);
+    return received.size() > before ? received.getLast() : "";
   }
 
   private static String text(Reply reply) {
@@ -43,14 +43,14 @@ final class Caller extends Machine implements Connection.Listener {
 
   @Override
   public void pushed(Reply message) {
-    heard.add(text(message));
+    received.add(text(message));
   }
 
   @Override
-  public void lost(String why) {
-    heard.add(why);
+  public void lost(String reason) {
+    received.add(reason);
   }
 
   @Override
-  protected void begin() {}
+  protected void onStart() {}
 }

@@ -24,8 +24,8 @@ final class Cluster {
   private final int downAfterMillis;
   private final int failoverTimeoutMillis;
 
-  Cluster(SplittableRandom random, Mistake planted, SimulatedSentinel.Observer observer) {
-    network = new Network(random, planted);
+  Cluster(SplittableRandom random, Mistake injectedBug, SimulatedSentinel.Observer observer) {
+    network = new Network(random, injectedBug);
     byName = random.nextInt(4) == 0;
     int sentinelCount = random.nextInt(3) == 0 ? 5 : 3;
     quorum = sentinelCount / 2 + random.nextInt(2);
@@ -50,7 +50,7 @@ final class Cluster {
       server.announcesName = byName;
       server.servesStaleData = stale;
       server.password = password;
-      server.keepsLog = log;
+      server.appendOnly = log;
       servers.add(server);
     }
     groups.add(new Group(name, servers, new Writer(network, name, sentinels)));
@@ -86,9 +86,9 @@ final class Cluster {
    * belongs to. Returns null if there is no such server.
    */
   @Nullable Group groupAt(String address) {
-    Machine there = network.everAt(address);
+    Machine machine = network.originalOwner(address);
     for (Group group : groups) {
-      if (there instanceof SimulatedRedis && group.servers().contains(there)) {
+      if (machine instanceof SimulatedRedis && group.servers().contains(machine)) {
         return group;
       }
     }
@@ -108,7 +108,7 @@ final class Cluster {
   }
 
   /** Whether every Sentinel has discovered all other Sentinels and all servers. */
-  boolean isAcquainted() {
+  boolean isDiscoveryComplete() {
     int others = 0;
     for (Group group : groups) {
       others += sentinels.size() - 1 + group.servers().size() - 1;
@@ -126,11 +126,11 @@ final class Cluster {
   }
 
   /** Returns whether all Sentinels report the same master, and that master is not {@code lost}. */
-  boolean doesWithout(Machine lost, Group group) {
+  boolean hasMasterOtherThan(Machine lost, Group group) {
     for (SimulatedRedis server : group.servers()) {
       if (server != lost && server.replication.isMaster()) {
         return sentinels.stream()
-            .allMatch(sentinel -> named(sentinel, group).equals(server.announcedHost()));
+            .allMatch(sentinel -> reportedMaster(sentinel, group).equals(server.announcedHost()));
       }
     }
     return false;
@@ -140,14 +140,14 @@ final class Cluster {
    * Whether all Sentinels report the same master for each group, and all other servers replicate
    * from it.
    */
-  boolean agrees() {
+  boolean hasConverged() {
     for (Group group : groups) {
-      SimulatedRedis master = group.followedByAll();
+      SimulatedRedis master = group.soleMaster();
       if (master == null) {
         return false;
       }
       for (SimulatedSentinel sentinel : sentinels) {
-        if (!sentinel.answers() || !master.announcedHost().equals(named(sentinel, group))) {
+        if (!sentinel.isResponsive() || !master.announcedHost().equals(reportedMaster(sentinel, group))) {
           return false;
         }
       }
@@ -156,11 +156,11 @@ final class Cluster {
   }
 
   /** The master's host according to this Sentinel. */
-  static String named(SimulatedSentinel sentinel, Group group) {
+  static String reportedMaster(SimulatedSentinel sentinel, Group group) {
     String[] host = {""};
     sentinel
         .sentinel()
-        .answer(
+        .handle(
             List.of("get-master-addr-by-name", group.name()),
             reply -> {
               if (reply instanceof Reply.Items items
@@ -177,7 +177,7 @@ final class Cluster {
     for (Group group : groups) {
       text.append(group.name()).append(" is");
       for (SimulatedSentinel sentinel : sentinels) {
-        text.append(' ').append(sentinel.answers() ? named(sentinel, group) : "-");
+        text.append(' ').append(sentinel.isResponsive() ? reportedMaster(sentinel, group) : "-");
       }
       for (SimulatedRedis server : group.servers()) {
         text.append("; ").append(server);

@@ -9,15 +9,15 @@ import org.jspecify.annotations.Nullable;
  * until the replica has caught up and is promoted.
  */
 record Failover(SimulatedRedis server, String host, String port, long end) {
-  static Reply begin(SimulatedRedis server, List<String> words) {
-    if (words.get(1).equalsIgnoreCase("ABORT")) {
+  static Reply begin(SimulatedRedis server, List<String> arguments) {
+    if (arguments.get(1).equalsIgnoreCase("ABORT")) {
       boolean waits = server.holdsWrites;
       server.holdsWrites = false;
       return waits ? new Reply.Status("OK") : new Reply.Failure("ERR No failover in progress.");
     }
     Failover failover =
         new Failover(
-            server, words.get(2), words.get(3), server.clock() + Long.parseLong(words.get(5)));
+            server, arguments.get(2), arguments.get(3), server.clock() + Long.parseLong(arguments.get(5)));
     if (server.holdsWrites) {
       return new Reply.Failure("ERR FAILOVER already in progress.");
     }
@@ -28,7 +28,7 @@ record Failover(SimulatedRedis server, String host, String port, long end) {
       return new Reply.Failure("ERR FAILOVER target HOST and PORT is not a replica.");
     }
     server.holdsWrites = true;
-    server.after(0, failover::look);
+    server.after(0, failover::poll);
     return new Reply.Status("OK");
   }
 
@@ -41,18 +41,18 @@ record Failover(SimulatedRedis server, String host, String port, long end) {
     return null;
   }
 
-  private void look() {
+  private void poll() {
     if (!server.holdsWrites) {
       return;
     }
     RedisSession target = target();
     if (target == null || server.clock() >= end || !server.replication.isMaster()) {
       server.holdsWrites = false;
-    } else if (target.hasAll()) {
-      server.replication.giveWayTo(host, Integer.parseInt(port));
+    } else if (target.isCaughtUp()) {
+      server.replication.failOverTo(host, Integer.parseInt(port));
       server.holdsWrites = false;
     } else {
-      server.after(10, this::look);
+      server.after(10, this::poll);
     }
   }
 }

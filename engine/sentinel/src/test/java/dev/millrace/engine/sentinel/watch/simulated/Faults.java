@@ -12,7 +12,7 @@ final class Faults {
    */
   static final String VOTE_GIVEN = "vote given";
 
-  private static final List<String> WORST_MOMENTS =
+  private static final List<String> CRASH_POINTS =
       List.of(
           "+sdown",
           "+odown",
@@ -29,8 +29,8 @@ final class Faults {
   private final Cluster cluster;
   private final Network network;
   private final SplittableRandom random;
-  private String moment = "";
-  private int deaths;
+  private String crashPoint = "";
+  private int crashesLeft;
 
   Faults(Cluster cluster) {
     this.cluster = cluster;
@@ -39,25 +39,25 @@ final class Faults {
   }
 
   /** Injects a random fault now, and repairs it within {@code withinMillis}. */
-  void strike(long withinMillis) {
-    begin(any(), withinMillis);
+  void injectRandom(long withinMillis) {
+    inject(randomFault(), withinMillis);
   }
 
   /** Sends SENTINEL FAILOVER to a random Sentinel. */
-  void replaceMaster(Group group) {
-    SimulatedSentinel sentinel = one(cluster.sentinels);
-    network.tell(sentinel, "--- told to replace " + group.name());
+  void failOverManually(Group group) {
+    SimulatedSentinel sentinel = pick(cluster.sentinels);
+    network.trace(sentinel, "--- told to replace " + group.name());
     new Caller(network, sentinel).send("SENTINEL FAILOVER " + group.name());
   }
 
   /** Lets one replica fall behind for a while. */
   void slowReplicaDown(Group group) {
-    begin(cut(group.servers().get(0), group.servers().getLast()), 15_000);
+    inject(cut(group.servers().get(0), group.servers().getLast()), 15_000);
   }
 
   /** Restarts the master too quickly to trigger a failover. */
   void restartMaster(Group group) {
-    begin(killed(group.servers().get(0)), 1500);
+    inject(killed(group.servers().get(0)), 1500);
   }
 
   /**
@@ -66,16 +66,16 @@ final class Faults {
    */
   void disturbElection(Group group, long withinMillis) {
     network.slowDown(1000);
-    begin(new Fault("slow network", group.writer(), () -> network.slowDown(3)), withinMillis);
-    begin(killed(group.servers().get(0)), withinMillis);
-    moment = VOTE_GIVEN;
-    deaths = 1 + random.nextInt(4);
+    inject(new Fault("slow network", group.writer(), () -> network.slowDown(3)), withinMillis);
+    inject(killed(group.servers().get(0)), withinMillis);
+    crashPoint = VOTE_GIVEN;
+    crashesLeft = 1 + random.nextInt(4);
   }
 
   /** Kills, suspends, isolates or powers off one server of a group, usually the master. */
   Fault loseServer(Group group) {
     List<SimulatedRedis> servers = group.servers();
-    SimulatedRedis server = random.nextInt(4) == 0 ? one(servers) : servers.get(0);
+    SimulatedRedis server = random.nextInt(4) == 0 ? pick(servers) : servers.get(0);
     Fault fault =
         switch (random.nextInt(4)) {
           case 0 -> killed(server);
@@ -88,36 +88,36 @@ final class Faults {
                 "power off",
                 server,
                 () -> {
-                  isolated.mended().run();
-                  startAgain(server);
+                  isolated.repair().run();
+                  restart(server);
                 });
           }
         };
-    network.tell(server, "--- " + fault.what());
+    network.trace(server, "--- " + fault.description());
     return fault;
   }
 
-  private void begin(Fault fault, long withinMillis) {
-    network.tell(fault.who(), "--- " + fault.what());
-    network.timeline.after(random.nextLong(withinMillis), () -> mend(fault));
+  private void inject(Fault fault, long withinMillis) {
+    network.trace(fault.machine(), "--- " + fault.description());
+    network.timeline.after(random.nextLong(withinMillis), () -> repair(fault));
   }
 
-  void mend(Fault fault) {
-    network.tell(fault.who(), "--- no longer " + fault.what());
-    fault.mended().run();
+  void repair(Fault fault) {
+    network.trace(fault.machine(), "--- no longer " + fault.description());
+    fault.repair().run();
   }
 
-  private Fault any() {
-    SimulatedSentinel sentinel = one(cluster.sentinels);
-    Group group = one(cluster.groups);
-    SimulatedRedis server = one(group.servers());
+  private Fault randomFault() {
+    SimulatedSentinel sentinel = pick(cluster.sentinels);
+    Group group = pick(cluster.groups);
+    SimulatedRedis server = pick(group.servers());
     Machine either = random.nextBoolean() ? sentinel : server;
     return switch (random.nextInt(18)) {
       case 0, 1 -> killed(either);
-      case 2 -> killedAtWorstMoment(sentinel);
+      case 2 -> crashAtCriticalPoint(sentinel);
       case 3, 4 -> stopped(either);
       case 5, 6 -> isolated(either);
-      case 7 -> cut(either, random.nextBoolean() ? one(cluster.sentinels) : server);
+      case 7 -> cut(either, random.nextBoolean() ? pick(cluster.sentinels) : server);
       case 8 -> split(either);
       case 9 -> clock(sentinel);
       case 10 -> {
@@ -133,13 +133,13 @@ final class Faults {
         List.copyOf(either.sockets).forEach(Socket::close);
         yield new Fault("connections lost", either, () -> {});
       }
-      case 14 -> misled(server, one(group.servers()));
+      case 14 -> misconfigured(server, pick(group.servers()));
       case 15 -> {
-        network.failNames(true);
-        yield new Fault("no names found", either, () -> network.failNames(false));
+        network.failDns(true);
+        yield new Fault("no names found", either, () -> network.failDns(false));
       }
       case 16 -> {
-        replaceMaster(group);
+        failOverManually(group);
         yield new Fault("failover by hand", sentinel, () -> {});
       }
       default -> {
@@ -149,24 +149,24 @@ final class Faults {
     };
   }
 
-  private <T> T one(List<T> all) {
+  private <T> T pick(List<T> all) {
     return all.get(random.nextInt(all.size()));
   }
 
-  private Fault killed(Machine who) {
-    who.kill();
-    return new Fault("killed", who, () -> startAgain(who));
+  private Fault killed(Machine target) {
+    target.kill();
+    return new Fault("killed", target, () -> restart(target));
   }
 
-  private void startAgain(Machine who) {
-    if (!who.runs() && cluster.byName && random.nextBoolean()) {
-      network.giveAddress(who);
+  private void restart(Machine target) {
+    if (!target.isAlive() && cluster.byName && random.nextBoolean()) {
+      network.assignAddress(target);
     }
-    who.start();
+    target.start();
   }
 
   /** Simulates an operator error: a replica is promoted or pointed at the wrong master. */
-  private Fault misled(SimulatedRedis server, SimulatedRedis other) {
+  private Fault misconfigured(SimulatedRedis server, SimulatedRedis other) {
     if (other == server) {
       server.replication.promote();
     } else if (!server.replication.isMaster()) {
@@ -176,54 +176,54 @@ final class Faults {
   }
 
   /** Kills a server and simulates the loss of its disk, so that it later restarts empty. */
-  private Fault withoutData(SimulatedRedis who) {
-    who.kill();
-    return new Fault("killed, its disk lost", who, who::startWithoutData);
+  private Fault withoutData(SimulatedRedis target) {
+    target.kill();
+    return new Fault("killed, its disk lost", target, target::startWithoutData);
   }
 
-  private Fault killedAtWorstMoment(SimulatedSentinel who) {
-    moment = one(WORST_MOMENTS);
-    deaths = 1;
-    return new Fault("the next dies at " + moment, who, () -> moment = "");
+  private Fault crashAtCriticalPoint(SimulatedSentinel target) {
+    crashPoint = pick(CRASH_POINTS);
+    crashesLeft = 1;
+    return new Fault("the next dies at " + crashPoint, target, () -> crashPoint = "");
   }
 
   /**
    * Called for every event of a Sentinel. Crashes that Sentinel if an injected fault is waiting for
    * this type of event.
    */
-  void event(SimulatedSentinel who, String type) {
-    if (deaths > 0 && type.equals(moment)) {
-      deaths--;
-      network.tell(who, "killed");
-      int deadMillis = random.nextInt(20);
-      network.timeline.after(deadMillis + 1 + random.nextInt(1000), () -> startAgain(who));
-      if (deadMillis % 2 == 0) {
-        who.killHere();
+  void event(SimulatedSentinel target, String type) {
+    if (crashesLeft > 0 && type.equals(crashPoint)) {
+      crashesLeft--;
+      network.trace(target, "killed");
+      int killDelayMillis = random.nextInt(20);
+      network.timeline.after(killDelayMillis + 1 + random.nextInt(1000), () -> restart(target));
+      if (killDelayMillis % 2 == 0) {
+        target.killHere();
       }
-      network.timeline.after(deadMillis, who::kill);
+      network.timeline.after(killDelayMillis, target::kill);
     }
   }
 
-  private Fault stopped(Machine who) {
-    who.stop();
-    return new Fault("stopped", who, who::goOn);
+  private Fault stopped(Machine target) {
+    target.stop();
+    return new Fault("stopped", target, target::resume);
   }
 
-  private Fault isolated(Machine who) {
-    return partition("isolated", who, List.of(who));
+  private Fault isolated(Machine target) {
+    return partition("isolated", target, List.of(target));
   }
 
-  private Fault split(Machine who) {
+  private Fault split(Machine target) {
     List<Machine> side = new ArrayList<>();
     for (Machine machine : network.machines()) {
       if (random.nextBoolean()) {
         side.add(machine);
       }
     }
-    return partition("network split", who, side);
+    return partition("network split", target, side);
   }
 
-  private Fault partition(String what, Machine who, List<Machine> side) {
+  private Fault partition(String what, Machine target, List<Machine> side) {
     List<Fault> cuts = new ArrayList<>();
     for (Machine here : side) {
       for (Machine there : network.machines()) {
@@ -233,21 +233,21 @@ final class Faults {
         }
       }
     }
-    return new Fault(what, who, () -> cuts.forEach(cut -> cut.mended().run()));
+    return new Fault(what, target, () -> cuts.forEach(cut -> cut.repair().run()));
   }
 
   private Fault cut(Machine from, Machine to) {
     network.cut(from, to);
-    return new Fault("cut off from " + to.name, from, () -> network.mend(from, to));
+    return new Fault("cut off from " + to.name, from, () -> network.heal(from, to));
   }
 
-  private Fault clock(SimulatedSentinel who) {
+  private Fault clock(SimulatedSentinel target) {
     if (random.nextBoolean()) {
-      who.letClockDrift((random.nextDouble() - 0.5) / 50);
-      return new Fault("clock drifts", who, () -> who.letClockDrift(0));
+      target.setClockDrift((random.nextDouble() - 0.5) / 50);
+      return new Fault("clock drifts", target, () -> target.setClockDrift(0));
     }
     long jump = random.nextLong(-200_000, 200_000);
-    who.setClock(jump);
-    return new Fault("clock set by " + jump, who, () -> who.setClock(-jump));
+    target.stepClock(jump);
+    return new Fault("clock set by " + jump, target, () -> target.stepClock(-jump));
   }
 }

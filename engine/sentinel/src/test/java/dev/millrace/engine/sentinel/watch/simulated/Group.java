@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 /** A monitored master and its replicas. The first server is the initial master. */
 record Group(String name, List<SimulatedRedis> servers, Writer writer) {
   /** The master that all other servers replicate from; null if there is none. */
-  @Nullable SimulatedRedis followedByAll() {
+  @Nullable SimulatedRedis soleMaster() {
     SimulatedRedis master = null;
     for (SimulatedRedis server : servers) {
-      if (server.answers() && server.replication.isMaster()) {
+      if (server.isResponsive() && server.replication.isMaster()) {
         if (master != null) {
           return null;
         }
@@ -22,7 +22,7 @@ record Group(String name, List<SimulatedRedis> servers, Writer writer) {
     for (SimulatedRedis server : servers) {
       Replication replication = server.replication;
       if (server != master
-          && !(server.answers()
+          && !(server.isResponsive()
               && replication.linkUp()
               && replication.follows(master.announcedHost(), master.port))) {
         return null;

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /** The client side of a connection. Replies arrive in command order. */
-final class Link implements Connection, Socket.End {
-  private final ArrayDeque<Consumer<Reply>> awaited = new ArrayDeque<>();
+final class Link implements Connection, Socket.Handler {
+  private final ArrayDeque<Consumer<Reply>> callbacks = new ArrayDeque<>();
   private final Listener listener;
   private final Socket socket;
 
@@ -19,13 +19,13 @@ final class Link implements Connection, Socket.End {
 
   @Override
   public void send(List<String> words, Consumer<Reply> answered) {
-    awaited.add(answered);
-    socket.send(end -> end.asked(words));
+    callbacks.add(answered);
+    socket.send(end -> end.onCommand(words));
   }
 
   @Override
-  public void answered(Reply reply) {
-    awaited.remove().accept(reply);
+  public void onReply(Reply reply) {
+    callbacks.remove().accept(reply);
   }
 
   @Override
@@ -34,13 +34,13 @@ final class Link implements Connection, Socket.End {
   }
 
   @Override
-  public void lost(String why) {
-    listener.lost(why);
+  public void lost(String reason) {
+    listener.lost(reason);
   }
 
   @Override
   public String localAddress() {
-    return socket.stands() ? socket.owner.address : "";
+    return socket.isConnected() ? socket.owner.address : "";
   }
 
   @Override

@@ -23,13 +23,13 @@ abstract class Machine extends SimulatedProcess {
   }
 
   /** Accepts an incoming connection. */
-  Socket.End accept(Socket socket) {
+  Socket.Handler accept(Socket socket) {
     throw new IllegalStateException(name + " listens nowhere");
   }
 
   /** Closes all sockets, which notifies the peers. */
   @Override
-  protected final void ended() {
+  protected final void onKill() {
     for (Socket socket : new ArrayList<>(sockets)) {
       socket.close();
     }

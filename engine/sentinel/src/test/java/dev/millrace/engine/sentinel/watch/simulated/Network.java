@@ -11,29 +11,29 @@ import org.jspecify.annotations.Nullable;
 
 /** The simulated network between machines, including IP addresses and DNS. */
 final class Network extends SimulatedNetwork {
-  final Mistake planted;
+  final Mistake injectedBug;
   private final List<Machine> machines = new ArrayList<>();
   private final Map<String, Machine> byAddress = new HashMap<>();
-  private final Map<String, Machine> everByAddress = new HashMap<>();
+  private final Map<String, Machine> originalOwners = new HashMap<>();
   private int addressesGiven;
-  private boolean namesFail;
+  private boolean dnsFails;
 
-  Network(SplittableRandom random, Mistake planted) {
+  Network(SplittableRandom random, Mistake injectedBug) {
     super(random, new Story(Integer.getInteger("sentinel.story", 120)));
-    this.planted = planted;
+    this.injectedBug = injectedBug;
   }
 
   void add(Machine machine) {
     machines.add(machine);
-    giveAddress(machine);
+    assignAddress(machine);
   }
 
   /** Assigns a previously unused address to a machine, and updates its DNS name. */
-  void giveAddress(Machine machine) {
+  void assignAddress(Machine machine) {
     byAddress.values().remove(machine);
     String address = "10.0.0." + ++addressesGiven;
     byAddress.put(address, machine);
-    everByAddress.put(address, machine);
+    originalOwners.put(address, machine);
     machine.address = address;
   }
 
@@ -62,18 +62,18 @@ final class Network extends SimulatedNetwork {
    * Looks up a machine by host name or IP address. For an IP address, returns the machine that had
    * the address first, even if another machine has it now.
    */
-  @Nullable Machine everAt(String host) {
+  @Nullable Machine originalOwner(String host) {
     for (Machine machine : machines) {
       if (machine.name.equals(host)) {
         return machine;
       }
     }
-    return everByAddress.get(host);
+    return originalOwners.get(host);
   }
 
   /** Resolves a host name or IP literal; returns an empty string on failure. */
   String resolve(String host) {
-    if (namesFail && !host.startsWith("10.")) {
+    if (dnsFails && !host.startsWith("10.")) {
       return "";
     }
     for (Machine machine : machines) {
@@ -85,7 +85,7 @@ final class Network extends SimulatedNetwork {
   }
 
   /** Sets whether DNS lookups fail. */
-  void failNames(boolean fail) {
-    namesFail = fail;
+  void failDns(boolean fail) {
+    dnsFails = fail;
   }
 }

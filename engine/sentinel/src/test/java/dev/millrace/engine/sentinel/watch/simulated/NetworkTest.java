@@ -16,7 +16,7 @@ class NetworkTest {
 
   NetworkTest() {
     server.start();
-    network.timeline.pass(1000);
+    network.timeline.advance(1000);
   }
 
   @Test
@@ -24,42 +24,42 @@ class NetworkTest {
     Caller caller = new Caller(network, server);
     network.slowDown(900);
     IntStream.range(0, 50).forEach(i -> caller.send("INCR writes"));
-    network.timeline.pass(10_000);
-    assertThat(caller.heard)
+    network.timeline.advance(10_000);
+    assertThat(caller.received)
         .isEqualTo(IntStream.rangeClosed(1, 50).mapToObj(Integer::toString).toList());
   }
 
   @Test
   void shouldDeliverPendingMessagesWhenAPartitionHeals() {
     Caller caller = new Caller(network, server);
-    assertThat(caller.ask("PING")).isEqualTo("PONG");
+    assertThat(caller.call("PING")).isEqualTo("PONG");
     network.cut(server, caller);
-    assertThat(caller.ask("INCR writes")).isEmpty();
+    assertThat(caller.call("INCR writes")).isEmpty();
     assertThat(server.replication.dataset()).isEqualTo(1);
-    network.mend(server, caller);
-    network.timeline.pass(1000);
-    assertThat(caller.heard).containsExactly("PONG", "1");
+    network.heal(server, caller);
+    network.timeline.advance(1000);
+    assertThat(caller.received).containsExactly("PONG", "1");
   }
 
   @Test
   void connectionsToADeadProcessShouldFail() {
     Caller early = new Caller(network, server);
-    assertThat(early.ask("PING")).isEqualTo("PONG");
+    assertThat(early.call("PING")).isEqualTo("PONG");
     server.kill();
     Caller late = new Caller(network, server);
-    network.timeline.pass(1000);
-    assertThat(early.heard).containsExactly("PONG", "Connection closed");
-    assertThat(late.heard).containsExactly("Connection refused");
+    network.timeline.advance(1000);
+    assertThat(early.received).containsExactly("PONG", "Connection closed");
+    assertThat(late.received).containsExactly("Connection refused");
   }
 
   @Test
   void aSuspendedProcessShouldReplyAfterResuming() {
     Caller caller = new Caller(network, server);
     server.stop();
-    assertThat(caller.ask("PING")).isEmpty();
-    server.goOn();
-    network.timeline.pass(1000);
-    assertThat(caller.heard).containsExactly("PONG");
+    assertThat(caller.call("PING")).isEmpty();
+    server.resume();
+    network.timeline.advance(1000);
+    assertThat(caller.received).containsExactly("PONG");
   }
 
   @Test
@@ -71,19 +71,19 @@ class NetworkTest {
       server.killHere();
       done.add("behind");
     });
-    assertThat(server.runs()).isFalse();
+    assertThat(server.isAlive()).isFalse();
     server.start();
-    network.timeline.pass(1000);
+    network.timeline.advance(1000);
     assertThat(done).containsExactly("before");
   }
 
   @Test
   void aHostNameShouldResolveToTheMachinesNewAddress() {
     String before = server.address;
-    network.giveAddress(server);
+    network.assignAddress(server);
     assertThat(network.resolve("server")).isEqualTo(server.address).isNotEqualTo(before);
     assertThat(network.at(before)).isNull();
-    assertThat(network.everAt(before)).isSameAs(server);
+    assertThat(network.originalOwner(before)).isSameAs(server);
     assertThat(List.of(network.resolve("nobody"), network.resolve(before)))
         .containsExactly("", before);
   }

@@ -14,14 +14,14 @@ class PlantedMistakesTest {
 
   @ParameterizedTest
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-  void shouldDetectTheInjectedBugWithinAFewSeeds(Mistake mistake) {
-    assertThat(LongStream.rangeClosed(1, FEW_SEEDS).anyMatch(seed -> breaks(seed, mistake)))
+  void shouldDetectTheInjectedBugWithinAFewSeeds(Mistake bug) {
+    assertThat(LongStream.rangeClosed(1, FEW_SEEDS).anyMatch(seed -> isDetected(seed, bug)))
         .isTrue();
   }
 
-  private static boolean breaks(long seed, Mistake mistake) {
+  private static boolean isDetected(long seed, Mistake bug) {
     try {
-      new Simulation(seed, mistake).run();
+      new Simulation(seed, bug).run();
       return false;
     } catch (AssertionError broken) {
       return true;

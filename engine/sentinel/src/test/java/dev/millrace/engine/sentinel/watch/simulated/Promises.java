@@ -25,24 +25,24 @@ final class Promises {
    * Sentinel itself counts a report for five seconds. The checker allows more because of network
    * delay.
    */
-  private static final long OPINION_MILLIS = 30_000;
+  private static final long DOWN_REPORT_MILLIS = 30_000;
 
   /** Identifies an epoch of one monitored master. */
   private record Term(String master, long epoch) {}
 
   private record Ballot(String voter, Term term) {}
 
-  private record Opinion(String whose, String master) {}
+  private record DownReport(String reporter, String master) {}
 
   /** The observed state of one Sentinel. */
   private static final class Seen {
-    final Map<String, Long> written = new HashMap<>();
+    final Map<String, Long> savedEpochs = new HashMap<>();
 
     /**
      * The epochs that the Sentinel has announced in hello messages. They may not be saved yet, so a
      * crash may lose them.
      */
-    final Map<String, Long> said = new HashMap<>();
+    final Map<String, Long> announcedEpochs = new HashMap<>();
 
     final Set<String> down = new HashSet<>();
     final Set<String> forced = new HashSet<>();
@@ -57,40 +57,40 @@ final class Promises {
   private final Map<Term, String> leaders = new HashMap<>();
   private final Map<Term, String> masters = new HashMap<>();
   private final Set<Term> forced = new HashSet<>();
-  private final Map<Opinion, Long> heldDown = new HashMap<>();
+  private final Map<DownReport, Long> downReports = new HashMap<>();
   private final Cluster cluster;
 
   Promises(Cluster cluster) {
     this.cluster = cluster;
   }
 
-  private Seen seen(String who) {
-    return seen.computeIfAbsent(who, name -> new Seen());
+  private Seen seen(String sentinel) {
+    return seen.computeIfAbsent(sentinel, name -> new Seen());
   }
 
   /**
    * Called when a Sentinel starts. Forgets the state that a restart loses, such as the elections
    * that the Sentinel had won.
    */
-  void started(String who) {
-    Seen it = seen(who);
-    it.said.clear();
-    it.down.clear();
-    it.leads.clear();
-    it.forced.clear();
-    it.hello = "";
+  void started(String sentinel) {
+    Seen state = seen(sentinel);
+    state.announcedEpochs.clear();
+    state.down.clear();
+    state.leads.clear();
+    state.forced.clear();
+    state.hello = "";
   }
 
-  void event(String who, String type, String text) {
-    Seen it = seen(who);
+  void event(String sentinel, String type, String text) {
+    Seen state = seen(sentinel);
     switch (type) {
-      case "+new-epoch" -> it.epoch = Long.parseLong(text);
+      case "+new-epoch" -> state.epoch = Long.parseLong(text);
       case "+odown" -> {
-        it.down.add(master(text));
-        checkQuorum(who, master(text));
+        state.down.add(master(text));
+        checkQuorum(sentinel, master(text));
       }
-      case "-odown" -> it.down.remove(master(text));
-      case "+elected-leader" -> elected(who, it, new Term(master(text), it.epoch));
+      case "-odown" -> state.down.remove(master(text));
+      case "+elected-leader" -> elected(sentinel, state, new Term(master(text), state.epoch));
       default -> {}
     }
   }
@@ -100,46 +100,46 @@ final class Promises {
     return text.split(" ", 3)[1];
   }
 
-  private void checkQuorum(String who, String master) {
+  private void checkQuorum(String sentinel, String master) {
     long now = cluster.network.timeline.now();
     int count = 1;
-    for (Map.Entry<Opinion, Long> each : heldDown.entrySet()) {
+    for (Map.Entry<DownReport, Long> each : downReports.entrySet()) {
       boolean counts =
           each.getKey().master.equals(master)
-              && !each.getKey().whose.equals(who)
-              && now - each.getValue() < OPINION_MILLIS;
+              && !each.getKey().reporter.equals(sentinel)
+              && now - each.getValue() < DOWN_REPORT_MILLIS;
       count += counts ? 1 : 0;
     }
     Broken.unless(
-        count >= cluster.quorum, "%s holds %s to be down with %d of them", who, master, count);
+        count >= cluster.quorum, "%s holds %s to be down with %d of them", sentinel, master, count);
   }
 
-  private void elected(String who, Seen it, Term term) {
-    it.leads.add(term.master);
-    if (it.forced.remove(term.master)) {
+  private void elected(String sentinel, Seen state, Term term) {
+    state.leads.add(term.master);
+    if (state.forced.remove(term.master)) {
       forced.add(term);
       return;
     }
-    Broken.unless(it.down.contains(term.master), "%s replaces %s, which is up", who, term);
-    String other = leaders.putIfAbsent(term, who);
-    Broken.unless(other == null || other.equals(who), "%s and %s lead in %s", other, who, term);
+    Broken.unless(state.down.contains(term.master), "%s replaces %s, which is up", sentinel, term);
+    String other = leaders.putIfAbsent(term, sentinel);
+    Broken.unless(other == null || other.equals(sentinel), "%s and %s lead in %s", other, sentinel, term);
     int count = 1;
     for (SimulatedSentinel voter : cluster.sentinels) {
-      boolean counts = it.id.equals(votes.get(new Ballot(voter.name, term)));
-      count += counts && !voter.name.equals(who) ? 1 : 0;
+      boolean counts = state.id.equals(votes.get(new Ballot(voter.name, term)));
+      count += counts && !voter.name.equals(sentinel) ? 1 : 0;
     }
     Broken.unless(
-        count > cluster.sentinels.size() / 2, "%s leads in %s with %d votes", who, term, count);
+        count > cluster.sentinels.size() / 2, "%s leads in %s with %d votes", sentinel, term, count);
   }
 
-  void sends(String who, String address, List<String> words) {
-    switch (words.get(0)) {
-      case "PUBLISH" -> hello(who, words.get(2));
+  void onSend(String sentinel, String address, List<String> arguments) {
+    switch (arguments.get(0)) {
+      case "PUBLISH" -> hello(sentinel, arguments.get(2));
       case "SLAVEOF" -> {
         Group group = cluster.groupAt(address);
-        if (words.get(1).equals("NO") && group != null) {
+        if (arguments.get(1).equals("NO") && group != null) {
           Broken.unless(
-              seen(who).leads.contains(group.name()), "%s promotes %s unelected", who, address);
+              seen(sentinel).leads.contains(group.name()), "%s promotes %s unelected", sentinel, address);
         }
       }
       default -> {}
@@ -147,17 +147,17 @@ final class Promises {
   }
 
   /** Checks a hello message: "ip,port,id,epoch,master name,master ip,master port,config epoch". */
-  private void hello(String who, String text) {
-    Seen it = seen(who);
-    if (text.equals(it.hello)) {
+  private void hello(String sentinel, String text) {
+    Seen state = seen(sentinel);
+    if (text.equals(state.hello)) {
       return;
     }
-    it.hello = text;
+    state.hello = text;
     String[] parts = text.split(",");
-    it.id = parts[2];
+    state.id = parts[2];
     String name = parts[4];
-    requireMonotonic(it.said, who, "current-epoch", Long.parseLong(parts[3]));
-    requireMonotonic(it.said, who, "config-epoch " + name, Long.parseLong(parts[7]));
+    requireMonotonic(state.announcedEpochs, sentinel, "current-epoch", Long.parseLong(parts[3]));
+    requireMonotonic(state.announcedEpochs, sentinel, "config-epoch " + name, Long.parseLong(parts[7]));
     Term term = new Term(name, Long.parseLong(parts[7]));
     String other = masters.putIfAbsent(term, parts[5]);
     Broken.unless(
@@ -169,27 +169,27 @@ final class Promises {
   }
 
   /** Records a Sentinel's reply, and returns whether it contains a new vote. */
-  boolean answers(String who, List<String> words, Reply reply) {
-    if (words.get(0).equalsIgnoreCase("failover") && reply instanceof Reply.Status) {
-      seen(who).forced.add(words.get(1));
+  boolean onReply(String sentinel, List<String> arguments, Reply reply) {
+    if (arguments.get(0).equalsIgnoreCase("failover") && reply instanceof Reply.Status) {
+      seen(sentinel).forced.add(arguments.get(1));
     }
     Group group =
-        words.get(0).equals("is-master-down-by-addr") ? cluster.groupAt(words.get(1)) : null;
+        arguments.get(0).equals("is-master-down-by-addr") ? cluster.groupAt(arguments.get(1)) : null;
     if (group != null
         && reply instanceof Reply.Items items
         && items.all().get(0) instanceof Reply.Number down
         && items.all().get(1) instanceof Reply.Text leader
         && items.all().get(2) instanceof Reply.Number epoch) {
       if (down.value() == 1) {
-        heldDown.put(new Opinion(who, group.name()), cluster.network.timeline.now());
+        downReports.put(new DownReport(sentinel, group.name()), cluster.network.timeline.now());
       }
       return !leader.text().equals("*")
-          && votes(new Ballot(who, new Term(group.name(), epoch.value())), leader.text());
+          && recordVote(new Ballot(sentinel, new Term(group.name(), epoch.value())), leader.text());
     }
     return false;
   }
 
-  private boolean votes(Ballot ballot, String leader) {
+  private boolean recordVote(Ballot ballot, String leader) {
     @Nullable String other = votes.putIfAbsent(ballot, leader);
     Broken.unless(
         other == null || other.equals(leader), "%s for %s and for %s", ballot, other, leader);
@@ -197,25 +197,25 @@ final class Promises {
   }
 
   /** Checks that the epochs in a saved configuration file have not decreased. */
-  void saved(String who, List<List<String>> lines) {
+  void saved(String sentinel, List<List<String>> lines) {
     for (List<String> line : lines) {
       if (line.get(0).endsWith("-epoch")) {
         String what = String.join(" ", line.subList(0, line.size() - 1));
         long epoch = Long.parseLong(line.getLast());
-        requireMonotonic(seen(who).written, who, what, epoch);
+        requireMonotonic(seen(sentinel).savedEpochs, sentinel, what, epoch);
         if (what.equals("current-epoch")) {
-          seen(who).epoch = Math.max(epoch, seen(who).epoch);
+          seen(sentinel).epoch = Math.max(epoch, seen(sentinel).epoch);
         }
       } else if (line.get(0).equals("myid")) {
-        seen(who).id = line.get(1);
+        seen(sentinel).id = line.get(1);
       }
     }
   }
 
   private static void requireMonotonic(
-      Map<String, Long> epochs, String who, String what, long epoch) {
+      Map<String, Long> epochs, String sentinel, String what, long epoch) {
     Long before = epochs.put(what, epoch);
     Broken.unless(
-        before == null || before <= epoch, "%s has %s %d after %d", who, what, epoch, before);
+        before == null || before <= epoch, "%s has %s %d after %d", sentinel, what, epoch, before);
   }
 }

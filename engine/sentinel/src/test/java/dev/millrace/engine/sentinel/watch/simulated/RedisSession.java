@@ -34,27 +34,27 @@ final class RedisSession extends Session {
   }
 
   @Override
-  void command(List<String> words) {
-    String name = words.get(0).toUpperCase(Locale.ROOT);
+  void command(List<String> arguments) {
+    String name = arguments.get(0).toUpperCase(Locale.ROOT);
     String refusal = refusal(name);
     if (refusal != null) {
       queueBroken = true;
-      answer(new Reply.Failure(refusal));
+      sendReply(new Reply.Failure(refusal));
     } else if (name.equals("MULTI")) {
       queued = new ArrayList<>();
       queueBroken = false;
-      answer(OK);
+      sendReply(OK);
     } else if (name.equals("EXEC")) {
       execute();
     } else if (queued != null) {
-      queued.add(words);
-      answer(new Reply.Status("QUEUED"));
+      queued.add(arguments);
+      sendReply(new Reply.Status("QUEUED"));
     } else if (name.equals("WAIT")) {
-      await(Long.parseLong(words.get(2)) + server.clock());
+      await(Long.parseLong(arguments.get(2)) + server.clock());
     } else if (name.equals("INCR") && server.holdsWrites) {
-      server.after(50, () -> command(words));
+      server.after(50, () -> command(arguments));
     } else {
-      answer(now(name, words));
+      sendReply(runImmediately(name, arguments));
     }
   }
 
@@ -79,23 +79,23 @@ final class RedisSession extends Session {
     List<List<String>> all = queued;
     queued = null;
     if (all == null || queueBroken) {
-      answer(new Reply.Failure("EXECABORT Transaction discarded because of previous errors."));
+      sendReply(new Reply.Failure("EXECABORT Transaction discarded because of previous errors."));
       return;
     }
     List<Reply> replies = new ArrayList<>();
-    for (List<String> words : all) {
-      replies.add(now(words.get(0).toUpperCase(Locale.ROOT), words));
+    for (List<String> arguments : all) {
+      replies.add(runImmediately(arguments.get(0).toUpperCase(Locale.ROOT), arguments));
     }
-    answer(new Reply.Items(replies));
+    sendReply(new Reply.Items(replies));
   }
 
   /** Executes a non-blocking command. */
-  private Reply now(String name, List<String> words) {
+  private Reply runImmediately(String name, List<String> arguments) {
     return switch (name) {
       case "PING" -> new Reply.Status("PONG");
       case "INFO" -> new Reply.Text(server.info());
-      case "AUTH" -> authenticate(words.getLast());
-      case "CLIENT" -> client(words);
+      case "AUTH" -> authenticate(arguments.getLast());
+      case "CLIENT" -> client(arguments);
       case "CONFIG" -> {
         server.saveConfiguration();
         yield OK;
@@ -104,16 +104,16 @@ final class RedisSession extends Session {
         server.busy = false;
         yield OK;
       }
-      case "SLAVEOF", "REPLICAOF" -> follow(words.get(1), words.get(2));
-      case "SUBSCRIBE" -> subscribe(words.get(1));
-      case "PUBLISH" -> publish(words.get(1), words.get(2));
+      case "SLAVEOF", "REPLICAOF" -> follow(arguments.get(1), arguments.get(2));
+      case "SUBSCRIBE" -> subscribe(arguments.get(1));
+      case "PUBLISH" -> publish(arguments.get(1), arguments.get(2));
       case "INCR" -> write();
-      case "PSYNC" -> synchronize(words);
+      case "PSYNC" -> synchronize(arguments);
       case "REPLCONF" -> {
-        acknowledged = Long.parseLong(words.get(2));
+        acknowledged = Long.parseLong(arguments.get(2));
         yield OK;
       }
-      case "FAILOVER" -> Failover.begin(server, words);
+      case "FAILOVER" -> Failover.begin(server, arguments);
       default -> new Reply.Failure("ERR unknown command '" + name + "'");
     };
   }
@@ -127,12 +127,12 @@ final class RedisSession extends Session {
    * Handles the CLIENT command. CLIENT SETNAME does nothing. CLIENT KILL TYPE closes the
    * connections of that type, except those of the caller and of replicas.
    */
-  private Reply client(List<String> words) {
-    if (words.get(1).equalsIgnoreCase("KILL")) {
-      boolean subscribers = words.getLast().equalsIgnoreCase("pubsub");
+  private Reply client(List<String> arguments) {
+    if (arguments.get(1).equalsIgnoreCase("KILL")) {
+      boolean subscribers = arguments.getLast().equalsIgnoreCase("pubsub");
       for (RedisSession other : new ArrayList<>(server.clients)) {
         if (other != this && other.replicaHost.isEmpty() && other.subscribed == subscribers) {
-          other.end();
+          other.close();
         }
       }
     }
@@ -142,7 +142,7 @@ final class RedisSession extends Session {
   private Reply follow(String host, String port) {
     if (host.equalsIgnoreCase("NO") && port.equalsIgnoreCase("ONE")) {
       replication.promote();
-    } else if (server.network.planted != Mistake.DEAF_SERVER) {
+    } else if (server.network.injectedBug != Mistake.DEAF_SERVER) {
       replication.follow(host, Integer.parseInt(port));
     }
     return OK;
@@ -173,37 +173,37 @@ final class RedisSession extends Session {
 
   /**
    * Handles WAIT. Replies once a replica has acknowledged this client's last write, or once the
-   * clock reaches {@code end}.
+   * clock reaches {@code deadline}.
    */
-  private void await(long end) {
+  private void await(long deadline) {
     if (!replication.isMaster()) {
-      answer(new Reply.Failure("UNBLOCKED force unblock from blocking operation"));
+      sendReply(new Reply.Failure("UNBLOCKED force unblock from blocking operation"));
       return;
     }
-    int count = server.network.planted == Mistake.HASTY_WAIT ? 1 : 0;
+    int count = server.network.injectedBug == Mistake.HASTY_WAIT ? 1 : 0;
     for (RedisSession replica : replication.replicas()) {
       count += replica.acknowledged >= lastWriteEnd ? 1 : 0;
     }
-    if (count > 0 || server.clock() >= end) {
-      answer(new Reply.Number(count));
+    if (count > 0 || server.clock() >= deadline) {
+      sendReply(new Reply.Number(count));
     } else {
-      server.after(5, () -> await(end));
+      server.after(5, () -> await(deadline));
     }
   }
 
-  private Reply synchronize(List<String> words) {
-    replicaHost = words.get(3);
-    replicaPort = words.get(4);
-    long from = Long.parseLong(words.get(2));
+  private Reply synchronize(List<String> arguments) {
+    replicaHost = arguments.get(3);
+    replicaPort = arguments.get(4);
+    long from = Long.parseLong(arguments.get(2));
     acknowledged = from - 1;
-    return replication.synchronize(this, words.get(1), from, words.size() > 5);
+    return replication.synchronize(this, arguments.get(1), from, arguments.size() > 5);
   }
 
   boolean isReplica(String host, String port) {
     return replicaHost.equals(host) && replicaPort.equals(port);
   }
 
-  boolean hasAll() {
+  boolean isCaughtUp() {
     return acknowledged == replication.offset();
   }
 
@@ -214,13 +214,13 @@ final class RedisSession extends Session {
   }
 
   /** Closes the connection from the server side. */
-  void end() {
+  void close() {
     socket.close();
     lost("");
   }
 
   @Override
-  public void lost(String why) {
+  public void lost(String reason) {
     server.clients.remove(this);
     replication.replicas().remove(this);
   }

@@ -19,8 +19,8 @@ final class Replication {
   private final SimulatedRedis server;
   private final List<RedisSession> replicas = new ArrayList<>();
   private String id = NO_ID;
-  private String idBefore = NO_ID;
-  private long idBeforeEnd = -1;
+  private String previousId = NO_ID;
+  private long previousIdEnd = -1;
   private long offset;
   private int dataset;
 
@@ -28,9 +28,9 @@ final class Replication {
   private int masterPort;
   private @Nullable Link link;
   private boolean linkUp;
-  private boolean copying;
+  private boolean fullSyncing;
   private boolean takesOver;
-  private long heardAt;
+  private long lastReceivedAt;
   private long linkDownSince;
   private long pingedAt;
 
@@ -71,10 +71,10 @@ final class Replication {
   }
 
   /** Restores the state from disk at startup. */
-  void start(boolean withData, boolean fromLog, String savedMaster, int savedMasterPort) {
+  void start(boolean withData, boolean fromAof, String savedMaster, int savedMasterPort) {
     link = null;
     linkUp = false;
-    copying = false;
+    fullSyncing = false;
     takesOver = false;
     linkDownSince = 0;
     replicas.clear();
@@ -83,7 +83,7 @@ final class Replication {
     if (!withData) {
       dataset = 0;
     }
-    if (!withData || fromLog) {
+    if (!withData || fromAof) {
       offset = 0;
       id = NO_ID;
     }
@@ -97,14 +97,14 @@ final class Replication {
    * the current offset.
    */
   private void beginHistory() {
-    idBefore = id;
-    idBeforeEnd = offset + 1;
+    previousId = id;
+    previousIdEnd = offset + 1;
     id = server.newId();
   }
 
   void follow(String host, int port) {
     if (!follows(host, port)) {
-      server.network.tell(server, "is to follow " + host);
+      server.network.trace(server, "is to follow " + host);
       closeLink();
       masterHost = host;
       masterPort = port;
@@ -116,14 +116,14 @@ final class Replication {
    * Swaps roles with a replica that has caught up. This server becomes the replica and sends PSYNC
    * FAILOVER, which promotes the other server.
    */
-  void giveWayTo(String host, int port) {
+  void failOverTo(String host, int port) {
     takesOver = true;
     follow(host, port);
   }
 
   void promote() {
     if (!isMaster()) {
-      server.network.tell(server, "becomes a master");
+      server.network.trace(server, "becomes a master");
       closeLink();
       masterHost = "";
       linkDownSince = 0;
@@ -134,7 +134,7 @@ final class Replication {
 
   private void dropReplicas() {
     for (RedisSession replica : new ArrayList<>(replicas)) {
-      replica.end();
+      replica.close();
     }
   }
 
@@ -148,14 +148,14 @@ final class Replication {
       }
     } else if (link == null) {
       connect();
-    } else if (now - heardAt > TIMEOUT_MILLIS) {
+    } else if (now - lastReceivedAt > TIMEOUT_MILLIS) {
       closeLink();
     }
   }
 
   private void connect() {
     String address = server.network.resolve(masterHost);
-    heardAt = server.clock();
+    lastReceivedAt = server.clock();
     Link made =
         new Link(
             server,
@@ -164,7 +164,7 @@ final class Replication {
             new Connection.Listener() {
               @Override
               public void pushed(Reply message) {
-                take((Reply.Items) message);
+                apply((Reply.Items) message);
               }
 
               @Override
@@ -173,14 +173,14 @@ final class Replication {
               }
             });
     link = made;
-    List<String> ask = new ArrayList<>(List.of("PSYNC", id, Long.toString(offset + 1)));
-    ask.add(server.announcedHost());
-    ask.add(Integer.toString(server.port));
+    List<String> psync = new ArrayList<>(List.of("PSYNC", id, Long.toString(offset + 1)));
+    psync.add(server.announcedHost());
+    psync.add(Integer.toString(server.port));
     if (takesOver) {
-      ask.add("FAILOVER");
+      psync.add("FAILOVER");
     }
     server.authenticate(made);
-    made.send(ask, reply -> begin(made, reply));
+    made.send(psync, reply -> onPsyncReply(made, reply));
   }
 
   private void closeLink() {
@@ -192,12 +192,12 @@ final class Replication {
       linkDownSince = server.clock();
     }
     linkUp = false;
-    copying = false;
+    fullSyncing = false;
   }
 
   /** Handles the reply to PSYNC: a partial resync, a full sync or an error. */
-  private void begin(Link from, Reply reply) {
-    heardAt = server.clock();
+  private void onPsyncReply(Link from, Reply reply) {
+    lastReceivedAt = server.clock();
     boolean refused = !(reply instanceof Reply.Items);
     if (refused && takesOver) {
       promote();
@@ -209,7 +209,7 @@ final class Replication {
       linkDownSince = 0;
       acknowledge();
     } else {
-      copying = true;
+      fullSyncing = true;
       server.after(
           100 + server.network.random.nextInt(1000),
           () -> {
@@ -238,8 +238,8 @@ final class Replication {
    */
   private void adopt(Reply.Items state, long sameUpTo) {
     if (!id.equals(text(state, 1))) {
-      idBefore = sameUpTo < 0 ? NO_ID : id;
-      idBeforeEnd = sameUpTo;
+      previousId = sameUpTo < 0 ? NO_ID : id;
+      previousIdEnd = sameUpTo;
       id = text(state, 1);
       dropReplicas();
     }
@@ -248,8 +248,8 @@ final class Replication {
   }
 
   /** Handles a replica's PSYNC. */
-  Reply synchronize(RedisSession replica, String itsId, long from, boolean takeOver) {
-    if (takeOver && (isMaster() || !itsId.equals(id))) {
+  Reply synchronize(RedisSession replica, String requestedId, long from, boolean takeOver) {
+    if (takeOver && (isMaster() || !requestedId.equals(id))) {
       return new Reply.Failure("ERR PSYNC FAILOVER is not for this server.");
     }
     if (takeOver) {
@@ -258,8 +258,8 @@ final class Replication {
     if (!isMaster() && !linkUp) {
       return new Reply.Failure("NOMASTERLINK Can't SYNC while not connected with my master");
     }
-    boolean knows = itsId.equals(id) || (itsId.equals(idBefore) && from <= idBeforeEnd);
-    boolean continues = knows && from <= offset + 1 && !itsId.equals(NO_ID);
+    boolean knows = requestedId.equals(id) || (requestedId.equals(previousId) && from <= previousIdEnd);
+    boolean continues = knows && from <= offset + 1 && !requestedId.equals(NO_ID);
     if (continues) {
       replicas.add(replica);
     }
@@ -275,16 +275,16 @@ final class Replication {
    * Applies a chunk of the simulated replication stream. Instead of commands, a chunk holds their
    * result: the new dataset, the new offset, and optionally a Pub/Sub message.
    */
-  private void take(Reply.Items piece) {
-    heardAt = server.clock();
+  private void apply(Reply.Items chunk) {
+    lastReceivedAt = server.clock();
     if (linkUp) {
-      dataset = (int) number(piece, 0);
-      offset = number(piece, 1);
+      dataset = (int) number(chunk, 0);
+      offset = number(chunk, 1);
       acknowledge();
-      if (piece.all().size() > 2) {
-        server.publish(text(piece, 2), text(piece, 3));
+      if (chunk.all().size() > 2) {
+        server.publish(text(chunk, 2), text(chunk, 3));
       }
-      forward(piece);
+      forward(chunk);
     }
   }
 
@@ -304,16 +304,16 @@ final class Replication {
   /** Appends to the replication stream. */
   void feed(int bytes, List<Reply> command) {
     offset += bytes;
-    List<Reply> piece = new ArrayList<>(4);
-    piece.add(new Reply.Number(dataset));
-    piece.add(new Reply.Number(offset));
-    piece.addAll(command);
-    forward(new Reply.Items(piece));
+    List<Reply> chunk = new ArrayList<>(4);
+    chunk.add(new Reply.Number(dataset));
+    chunk.add(new Reply.Number(offset));
+    chunk.addAll(command);
+    forward(new Reply.Items(chunk));
   }
 
-  private void forward(Reply.Items piece) {
+  private void forward(Reply.Items chunk) {
     for (RedisSession replica : replicas) {
-      replica.push(piece);
+      replica.push(chunk);
     }
   }
 
@@ -324,7 +324,7 @@ final class Replication {
       line(to, "master_host", masterHost);
       line(to, "master_port", masterPort);
       line(to, "master_link_status", linkUp ? "up" : "down");
-      line(to, "master_sync_in_progress", copying ? 1 : 0);
+      line(to, "master_sync_in_progress", fullSyncing ? 1 : 0);
       line(to, "slave_repl_offset", offset);
       if (!linkUp) {
         line(
@@ -340,9 +340,9 @@ final class Replication {
       line(to, "slave" + i, replicas.get(i).asReplica());
     }
     line(to, "master_replid", id);
-    line(to, "master_replid2", idBefore);
+    line(to, "master_replid2", previousId);
     line(to, "master_repl_offset", offset);
-    line(to, "second_repl_offset", idBeforeEnd);
+    line(to, "second_repl_offset", previousIdEnd);
   }
 
   @Override

@@ -23,20 +23,20 @@ class ReturningServersTest {
 
   @Test
   void shouldNotPromoteAStaleFormerMaster() {
-    withSeeds(simulation -> returnPredecessor(simulation, SimulatedRedis::start));
+    withSeeds(simulation -> restartFormerMaster(simulation, SimulatedRedis::start));
   }
 
   @Test
   void shouldNotPromoteAFormerMasterThatNeverResynced() {
     withSeeds(simulation ->
-        returnPredecessor(
+        restartFormerMaster(
             simulation, former -> former.startAsReplicaOf(successor(simulation.group()))));
   }
 
   @Test
   void restartedSentinelsShouldNotPromoteAStaleFormerMaster() {
     withSeeds(simulation ->
-        returnPredecessor(
+        restartFormerMaster(
             simulation,
             former -> {
               simulation.cluster.sentinels.forEach(Machine::kill);
@@ -52,25 +52,25 @@ class ReturningServersTest {
       SimulatedRedis former = group.servers().getFirst();
       loseSuccessorToo(simulation);
       former.start();
-      simulation.pass(20_000);
+      simulation.advance(20_000);
       Caller operator = new Caller(simulation.cluster.network, simulation.cluster.sentinels.get(0));
       simulation.await(
-          () -> operator.ask("SENTINEL FAILOVER " + group.name()).equals("OK"), 60_000);
-      simulation.await(() -> simulation.isNamedByAll(former), 60_000);
+          () -> operator.call("SENTINEL FAILOVER " + group.name()).equals("OK"), 60_000);
+      simulation.await(() -> simulation.isReportedByAll(former), 60_000);
     });
   }
 
-  private static void returnPredecessor(Simulation simulation, Consumer<SimulatedRedis> start) {
+  private static void restartFormerMaster(Simulation simulation, Consumer<SimulatedRedis> start) {
     Group group = simulation.group();
     SimulatedRedis successor = loseSuccessorToo(simulation);
     int last = successor.replication.dataset();
     start.accept(group.servers().getFirst());
-    simulation.pass(60_000);
-    assertThat(simulation.isNamedByAll(successor)).as("%s", simulation.cluster).isTrue();
+    simulation.advance(60_000);
+    assertThat(simulation.isReportedByAll(successor)).as("%s", simulation.cluster).isTrue();
     successor.start();
-    simulation.pass(5_000);
+    simulation.advance(5_000);
     group.servers().forEach(Machine::start);
-    simulation.agree();
+    simulation.awaitConvergence();
     simulation.checkHas(group, last);
   }
 
@@ -81,12 +81,12 @@ class ReturningServersTest {
   private static SimulatedRedis loseSuccessorToo(Simulation simulation) {
     Group group = simulation.group();
     SimulatedRedis former = group.servers().getFirst();
-    simulation.pass(20_000);
+    simulation.advance(20_000);
     former.kill();
-    simulation.await(() -> simulation.cluster.doesWithout(former, group), 90_000);
-    simulation.pass(20_000);
+    simulation.await(() -> simulation.cluster.hasMasterOtherThan(former, group), 90_000);
+    simulation.advance(20_000);
     group.servers().forEach(Machine::kill);
-    simulation.pass(10_000);
+    simulation.advance(10_000);
     return successor(group);
   }
 
@@ -104,27 +104,27 @@ class ReturningServersTest {
       Group group = simulation.group();
       SimulatedRedis replica = group.servers().getLast();
       replica.kill();
-      SimulatedRedis stranger = new SimulatedRedis(replica.network, "stranger", replica.writes);
-      stranger.password = replica.password;
-      replica.network.takeAddress(stranger, replica);
-      stranger.start();
+      SimulatedRedis unrelated = new SimulatedRedis(replica.network, "stranger", replica.writes);
+      unrelated.password = replica.password;
+      replica.network.takeAddress(unrelated, replica);
+      unrelated.start();
       for (int keys = 1 + replica.network.random.nextInt(100); keys > 0; keys--) {
-        stranger.replication.write(stranger.writes);
+        unrelated.replication.write(unrelated.writes);
       }
-      int dataset = stranger.replication.dataset();
-      simulation.pass(40_000);
-      replica.network.giveAddress(replica);
+      int dataset = unrelated.replication.dataset();
+      simulation.advance(40_000);
+      replica.network.assignAddress(replica);
       replica.start();
-      simulation.agree();
+      simulation.awaitConvergence();
 
       SimulatedRedis master = group.servers().getFirst();
       master.kill();
-      simulation.await(() -> simulation.cluster.doesWithout(master, group), 90_000);
+      simulation.await(() -> simulation.cluster.hasMasterOtherThan(master, group), 90_000);
       master.start();
-      simulation.agree();
+      simulation.awaitConvergence();
 
-      assertThat(stranger.replication.isMaster()).isTrue();
-      assertThat(stranger.replication.dataset()).isEqualTo(dataset);
+      assertThat(unrelated.replication.isMaster()).isTrue();
+      assertThat(unrelated.replication.dataset()).isEqualTo(dataset);
     });
   }
 
@@ -136,7 +136,7 @@ class ReturningServersTest {
       replica.saveConfiguration();
       replica.kill();
       replica.startWithoutData();
-      simulation.agree();
+      simulation.awaitConvergence();
     });
   }
 }

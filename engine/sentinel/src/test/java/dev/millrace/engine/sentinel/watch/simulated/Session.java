@@ -8,7 +8,7 @@ import java.util.List;
  * The server side of a connection. It runs one command at a time, and starts the next only after it
  * has sent the reply.
  */
-abstract class Session implements Socket.End {
+abstract class Session implements Socket.Handler {
   final Socket socket;
   private final ArrayDeque<List<String>> waiting = new ArrayDeque<>();
   private boolean busy;
@@ -17,17 +17,17 @@ abstract class Session implements Socket.End {
     this.socket = socket;
   }
 
-  /** Executes a command. Must call {@link #answer}, either immediately or later. */
-  abstract void command(List<String> words);
+  /** Executes a command. Must call {@link #sendReply}, either immediately or later. */
+  abstract void command(List<String> arguments);
 
   @Override
-  public final void asked(List<String> words) {
-    waiting.add(words);
+  public final void onCommand(List<String> arguments) {
+    waiting.add(arguments);
     next();
   }
 
-  final void answer(Reply reply) {
-    socket.send(end -> end.answered(reply));
+  final void sendReply(Reply reply) {
+    socket.send(end -> end.onReply(reply));
     busy = false;
     next();
   }

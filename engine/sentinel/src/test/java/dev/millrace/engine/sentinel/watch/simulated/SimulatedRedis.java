@@ -27,7 +27,7 @@ final class SimulatedRedis extends Machine {
   @Nullable String password;
 
   /** Models appendonly yes: a restart keeps the data but loses the replication ID and offset. */
-  boolean keepsLog;
+  boolean appendOnly;
 
   /** Whether a long-running script blocks the server. */
   boolean busy;
@@ -59,12 +59,12 @@ final class SimulatedRedis extends Machine {
   }
 
   @Override
-  protected void begin() {
+  protected void onStart() {
     runId = newId();
     busy = false;
     holdsWrites = false;
     clients.clear();
-    replication.start(keptData, keepsLog, savedMaster, savedMasterPort);
+    replication.start(keptData, appendOnly, savedMaster, savedMasterPort);
     keptData = true;
     load(() -> {});
     tick();
@@ -87,7 +87,7 @@ final class SimulatedRedis extends Machine {
   }
 
   @Override
-  Socket.End accept(Socket socket) {
+  Socket.Handler accept(Socket socket) {
     RedisSession session = new RedisSession(this, socket);
     clients.add(session);
     return session;
@@ -116,13 +116,13 @@ final class SimulatedRedis extends Machine {
 
   /** Delivers a message to all local subscribers and returns their number. */
   int publish(String channel, String message) {
-    Reply told =
+    Reply push =
         new Reply.Items(
             List.of(new Reply.Text("message"), new Reply.Text(channel), new Reply.Text(message)));
     int count = 0;
     for (RedisSession client : clients) {
       if (client.subscribed) {
-        client.push(told);
+        client.push(push);
         count++;
       }
     }
@@ -164,7 +164,7 @@ final class SimulatedRedis extends Machine {
 
   @Override
   public String toString() {
-    String state = answers() ? "" : " (gone)";
+    String state = isResponsive() ? "" : " (gone)";
     return name + " at " + address + state + " " + replication;
   }
 }

@@ -16,34 +16,34 @@ class SimulatedRedisTest {
   SimulatedRedisTest() {
     master.start();
     replica.startAsReplicaOf(master);
-    network.timeline.pass(5000);
+    network.timeline.advance(5000);
   }
 
   @Test
   void waitShouldCountOnlyReplicasThatHaveTheWrite() {
     Caller caller = new Caller(network, master);
-    assertThat(caller.ask("INCR writes")).isEqualTo("1");
-    assertThat(caller.ask("WAIT 1 1000")).isEqualTo("1");
+    assertThat(caller.call("INCR writes")).isEqualTo("1");
+    assertThat(caller.call("WAIT 1 1000")).isEqualTo("1");
     assertThat(replica.replication.dataset()).isEqualTo(1);
     network.cut(master, replica);
-    assertThat(caller.ask("INCR writes")).isEqualTo("2");
-    assertThat(caller.ask("WAIT 1 1000")).isEqualTo("0");
+    assertThat(caller.call("INCR writes")).isEqualTo("2");
+    assertThat(caller.call("WAIT 1 1000")).isEqualTo("0");
   }
 
   @Test
   void shouldLoseUnreplicatedWritesWhenTheOldMasterIsDemoted() {
     Caller atMaster = new Caller(network, master);
     Caller atReplica = new Caller(network, replica);
-    atMaster.ask("INCR writes");
-    atMaster.ask("WAIT 1 1000");
-    assertThat(atReplica.ask("INCR writes")).isEqualTo("READONLY");
+    atMaster.call("INCR writes");
+    atMaster.call("WAIT 1 1000");
+    assertThat(atReplica.call("INCR writes")).isEqualTo("READONLY");
     network.cut(master, replica);
-    int lost = Integer.parseInt(atMaster.ask("INCR writes"));
-    atReplica.ask("SLAVEOF NO ONE");
-    int kept = Integer.parseInt(atReplica.ask("INCR writes"));
-    network.mend(master, replica);
-    atMaster.ask("SLAVEOF " + replica.address + " 6379");
-    network.timeline.pass(5000);
+    int lost = Integer.parseInt(atMaster.call("INCR writes"));
+    atReplica.call("SLAVEOF NO ONE");
+    int kept = Integer.parseInt(atReplica.call("INCR writes"));
+    network.heal(master, replica);
+    atMaster.call("SLAVEOF " + replica.address + " 6379");
+    network.timeline.advance(5000);
     assertThat(master.replication.linkUp()).isTrue();
     int dataset = master.replication.dataset();
     assertThat(dataset).isEqualTo(replica.replication.dataset());
@@ -58,8 +58,8 @@ class SimulatedRedisTest {
     network.slowDown(200);
     caller.send("INCR writes");
     caller.send("FAILOVER TO " + replica.address + " 6379 TIMEOUT 5000");
-    network.timeline.pass(10_000);
-    assertThat(caller.heard).containsExactly("1", "OK");
+    network.timeline.advance(10_000);
+    assertThat(caller.received).containsExactly("1", "OK");
     assertThat(replica.replication.isMaster()).isTrue();
     assertThat(replica.replication.dataset()).isEqualTo(1);
     assertThat(master.replication.follows(replica.address, 6379)).isTrue();
@@ -69,28 +69,28 @@ class SimulatedRedisTest {
   void shouldRunTransactionsAtomicallyAndSupportClientKill() {
     Caller other = new Caller(network, replica);
     Caller caller = new Caller(network, replica);
-    other.ask("SUBSCRIBE news");
+    other.call("SUBSCRIBE news");
     for (String command : new String[] {"MULTI", "SLAVEOF NO ONE", "CLIENT KILL TYPE pubsub"}) {
-      caller.ask(command);
+      caller.call(command);
     }
     assertThat(replica.replication.isMaster()).isFalse();
-    assertThat(caller.ask("EXEC")).isEqualTo("OK OK");
+    assertThat(caller.call("EXEC")).isEqualTo("OK OK");
     assertThat(replica.replication.isMaster()).isTrue();
-    network.timeline.pass(100);
-    assertThat(other.heard).containsExactly("subscribe news 1", "Connection closed");
+    network.timeline.advance(100);
+    assertThat(other.received).containsExactly("subscribe news 1", "Connection closed");
     replica.busy = true;
-    caller.ask("MULTI");
-    assertThat(caller.ask("SLAVEOF a 6379")).isEqualTo("BUSY");
-    assertThat(caller.ask("EXEC")).isEqualTo("EXECABORT");
-    caller.ask("SCRIPT KILL");
-    assertThat(caller.ask("PING")).isEqualTo("PONG");
+    caller.call("MULTI");
+    assertThat(caller.call("SLAVEOF a 6379")).isEqualTo("BUSY");
+    assertThat(caller.call("EXEC")).isEqualTo("EXECABORT");
+    caller.call("SCRIPT KILL");
+    assertThat(caller.call("PING")).isEqualTo("PONG");
   }
 
   @Test
   void shouldRestorePersistedStateOnRestart() {
     Caller caller = new Caller(network, master);
-    caller.ask("INCR writes");
-    network.timeline.pass(100);
+    caller.call("INCR writes");
+    network.timeline.advance(100);
     replica.kill();
     replica.start();
     assertThat(replica.replication.dataset()).isEqualTo(1);
@@ -98,16 +98,16 @@ class SimulatedRedisTest {
     replica.kill();
     replica.startWithoutData();
     assertThat(replica.replication.dataset()).isEqualTo(0);
-    network.timeline.pass(5000);
+    network.timeline.advance(5000);
     assertThat(replica.replication.dataset()).isEqualTo(1);
   }
 
   @Test
   void shouldPassMessagesOnToSubscribersOfReplicas() {
     Caller subscriber = new Caller(network, replica);
-    subscriber.ask("SUBSCRIBE news");
-    new Caller(network, master).ask("PUBLISH news rain");
-    network.timeline.pass(100);
-    assertThat(subscriber.heard).containsExactly("subscribe news 1", "message news rain");
+    subscriber.call("SUBSCRIBE news");
+    new Caller(network, master).call("PUBLISH news rain");
+    network.timeline.advance(100);
+    assertThat(subscriber.received).containsExactly("subscribe news 1", "message news rain");
   }
 }

@@ -20,19 +20,19 @@ final class SimulatedSentinel extends Machine implements World {
    * of the event.
    */
   interface Observer {
-    void started(SimulatedSentinel who);
+    void started(SimulatedSentinel source);
 
-    void event(SimulatedSentinel who, String type, String text);
+    void event(SimulatedSentinel source, String type, String text);
 
-    void sends(SimulatedSentinel who, String address, List<String> words);
+    void onSend(SimulatedSentinel source, String address, List<String> arguments);
 
-    void answers(SimulatedSentinel who, List<String> words, Reply reply);
+    void onReply(SimulatedSentinel source, List<String> arguments, Reply reply);
 
-    void saved(SimulatedSentinel who, List<List<String>> lines);
+    void saved(SimulatedSentinel source, List<List<String>> lines);
   }
 
   private final Observer observer;
-  private final Map<String, String> found = new HashMap<>();
+  private final Map<String, String> resolved = new HashMap<>();
 
   /** The configuration file. */
   private List<List<String>> file;
@@ -56,9 +56,9 @@ final class SimulatedSentinel extends Machine implements World {
   }
 
   @Override
-  protected void begin() {
+  protected void onStart() {
     observer.started(this);
-    found.clear();
+    resolved.clear();
     fileFreeAt = 0;
     sentinel = new Sentinel(this);
     sentinel.configure(file);
@@ -72,36 +72,36 @@ final class SimulatedSentinel extends Machine implements World {
   }
 
   @Override
-  Socket.End accept(Socket socket) {
+  Socket.Handler accept(Socket socket) {
     return new Session(socket) {
       @Override
-      void command(List<String> words) {
-        switch (words.get(0)) {
-          case "PING" -> answer(new Reply.Status("PONG"));
+      void command(List<String> arguments) {
+        switch (arguments.get(0)) {
+          case "PING" -> sendReply(new Reply.Status("PONG"));
           case "PUBLISH" -> {
-            sentinel.hello(words.get(2));
-            answer(new Reply.Number(1));
+            sentinel.hello(arguments.get(2));
+            sendReply(new Reply.Number(1));
           }
           case "SENTINEL" -> {
-            List<String> rest = words.subList(1, words.size());
-            sentinel.answer(
+            List<String> rest = arguments.subList(1, arguments.size());
+            sentinel.handle(
                 rest,
                 reply -> {
-                  Reply said = withInjectedBug(Mistake.OBLIGING_VOTER, rest, reply);
-                  answer(withInjectedBug(Mistake.PESSIMISTIC_WIRE, rest, said));
-                  observer.answers(SimulatedSentinel.this, rest, said);
+                  Reply sent = withInjectedBug(Mistake.OBLIGING_VOTER, rest, reply);
+                  sendReply(withInjectedBug(Mistake.PESSIMISTIC_WIRE, rest, sent));
+                  observer.onReply(SimulatedSentinel.this, rest, sent);
                 });
           }
-          default -> answer(new Reply.Status("OK"));
+          default -> sendReply(new Reply.Status("OK"));
         }
       }
     };
   }
 
   /** Alters an is-master-down-by-addr reply if the given bug is injected. */
-  private Reply withInjectedBug(Mistake mistake, List<String> words, Reply reply) {
-    if (network.planted != mistake
-        || !words.get(0).equals("is-master-down-by-addr")
+  private Reply withInjectedBug(Mistake mistake, List<String> arguments, Reply reply) {
+    if (network.injectedBug != mistake
+        || !arguments.get(0).equals("is-master-down-by-addr")
         || !(reply instanceof Reply.Items items)) {
       return reply;
     }
@@ -110,8 +110,8 @@ final class SimulatedSentinel extends Machine implements World {
         votes
             ? List.of(
                 items.all().get(0),
-                new Reply.Text(words.get(4)),
-                new Reply.Number(Long.parseLong(words.get(3))))
+                new Reply.Text(arguments.get(4)),
+                new Reply.Number(Long.parseLong(arguments.get(3))))
             : List.of(new Reply.Number(1), items.all().get(1), items.all().get(2)));
   }
 
@@ -135,9 +135,9 @@ final class SimulatedSentinel extends Machine implements World {
     Link link = new Link(this, ip, port, listener);
     return new Connection() {
       @Override
-      public void send(List<String> words, Consumer<Reply> answered) {
-        observer.sends(SimulatedSentinel.this, ip, words);
-        link.send(words, answered);
+      public void send(List<String> arguments, Consumer<Reply> answered) {
+        observer.onSend(SimulatedSentinel.this, ip, arguments);
+        link.send(arguments, answered);
       }
 
       @Override
@@ -154,7 +154,7 @@ final class SimulatedSentinel extends Machine implements World {
 
   @Override
   public String addressOf(String host) {
-    return host.startsWith("10.") ? host : found.getOrDefault(host, "");
+    return host.startsWith("10.") ? host : resolved.getOrDefault(host, "");
   }
 
   @Override
@@ -162,7 +162,7 @@ final class SimulatedSentinel extends Machine implements World {
     after(
         network.latency(),
         () -> {
-          found.put(host, network.resolve(host));
+          resolved.put(host, network.resolve(host));
           then.accept(addressOf(host));
         });
   }
@@ -174,7 +174,7 @@ final class SimulatedSentinel extends Machine implements World {
   @Override
   public void save(Consumer<@Nullable String> then) {
     List<List<String>> lines = sentinel.lines();
-    if (network.planted == Mistake.FORGETFUL_DISK) {
+    if (network.injectedBug == Mistake.FORGETFUL_DISK) {
       then.accept(null);
       after(5000, () -> file = lines);
       return;
@@ -195,14 +195,14 @@ final class SimulatedSentinel extends Machine implements World {
   @Override
   public void event(Level level, String type, String text) {
     if (level != Level.DEBUG) {
-      network.tell(this, type + " " + text);
+      network.trace(this, type + " " + text);
       observer.event(this, type, text);
     }
   }
 
   /** Simulates a script that succeeds after a short delay. */
   @Override
-  public long start(List<String> words, ProgramEnd ended) {
+  public long start(List<String> arguments, ProgramEnd ended) {
     after(20, () -> ended.ended(0, 0));
     return 1;
   }

@@ -13,13 +13,13 @@ import java.util.function.BooleanSupplier;
 final class Simulation implements SimulatedSentinel.Observer {
   private static final long DISCOVERY_MILLIS = 30_000;
   private static final long REPLACEMENT_MILLIS = 90_000;
-  private static final long AGREEMENT_MILLIS = 120_000;
+  private static final long CONVERGENCE_MILLIS = 120_000;
 
   private final long seed;
   private final SplittableRandom random;
   final Cluster cluster;
   private final Timeline timeline;
-  private final Promises promises;
+  private final Promises invariants;
   private final Faults faults;
   private final Set<SimulatedSentinel> started = new HashSet<>();
   private final Set<SimulatedSentinel> restarted = new HashSet<>();
@@ -30,26 +30,26 @@ final class Simulation implements SimulatedSentinel.Observer {
    */
   private final Set<Machine> unrecognized = new HashSet<>();
 
-  Simulation(long seed, Mistake planted) {
+  Simulation(long seed, Mistake injectedBug) {
     this.seed = seed;
     random = new SplittableRandom(seed);
-    cluster = new Cluster(random, planted, this);
+    cluster = new Cluster(random, injectedBug, this);
     timeline = cluster.network.timeline;
-    promises = new Promises(cluster);
+    invariants = new Promises(cluster);
     faults = new Faults(cluster);
   }
 
   /** Runs a random scenario, and fails if an invariant is violated. */
   void run() {
-    run(this::drawScenario);
+    run(this::runRandomScenario);
   }
 
   /** Runs the scenario after all Sentinels have discovered all servers. */
   void run(Runnable scenario) {
     try {
       cluster.start();
-      await(cluster::isAcquainted, DISCOVERY_MILLIS);
-      timeline.pass(random.nextInt(20_000));
+      await(cluster::isDiscoveryComplete, DISCOVERY_MILLIS);
+      timeline.advance(random.nextInt(20_000));
       scenario.run();
     } catch (Broken broken) {
       throw new AssertionError(
@@ -59,12 +59,12 @@ final class Simulation implements SimulatedSentinel.Observer {
     }
   }
 
-  private void drawScenario() {
+  private void runRandomScenario() {
     switch (random.nextInt(10)) {
       case 0, 1 -> loseOneServer();
-      case 2, 3 -> loseVoters();
+      case 2, 3 -> crashVoters();
       case 4 -> failOverManually();
-      case 5 -> misleadMaster();
+      case 5 -> misconfigureMaster();
       case 6 -> restartMaster();
       default -> injectRandomFaults();
     }
@@ -74,54 +74,54 @@ final class Simulation implements SimulatedSentinel.Observer {
     return cluster.groups.get(0);
   }
 
-  void pass(long millis) {
-    timeline.pass(millis);
+  void advance(long millis) {
+    timeline.advance(millis);
   }
 
-  boolean isNamedByAll(SimulatedRedis server) {
+  boolean isReportedByAll(SimulatedRedis server) {
     return cluster.sentinels.stream()
-        .allMatch(sentinel -> Cluster.named(sentinel, group()).equals(server.announcedHost()));
+        .allMatch(sentinel -> Cluster.reportedMaster(sentinel, group()).equals(server.announcedHost()));
   }
 
   private void injectRandomFaults() {
     for (int count = 1 + random.nextInt(14); count > 0; count--) {
-      faults.strike(40_000);
-      timeline.pass(random.nextInt(10_000));
+      faults.injectRandom(40_000);
+      timeline.advance(random.nextInt(10_000));
     }
-    timeline.pass(40_000);
-    agree();
+    timeline.advance(40_000);
+    awaitConvergence();
   }
 
-  private void loseVoters() {
+  private void crashVoters() {
     faults.disturbElection(cluster.groups.get(0), 60_000);
-    timeline.pass(60_000);
-    agree();
+    timeline.advance(60_000);
+    awaitConvergence();
   }
 
   /** An operator makes the master a replica of its own replica, so no server accepts writes. */
-  private void misleadMaster() {
+  private void misconfigureMaster() {
     List<SimulatedRedis> servers = cluster.groups.get(0).servers();
     servers.get(0).replication.follow(servers.get(1).announcedHost(), servers.get(1).port);
-    timeline.pass(random.nextInt(60_000));
-    agree();
+    timeline.advance(random.nextInt(60_000));
+    awaitConvergence();
   }
 
   /** A master that restarts quickly with its data must not be failed over. */
   private void restartMaster() {
     Group group = cluster.groups.get(0);
     faults.restartMaster(group);
-    timeline.pass(30_000);
-    agree();
-    checkStays(group);
+    timeline.advance(30_000);
+    awaitConvergence();
+    checkNoFailover(group);
     group.writer().confirmed().forEach(write -> checkHas(group, write));
   }
 
   /** A manual failover must lose no acknowledged write, even without WAIT. */
   private void failOverManually() {
     Group group = cluster.groups.get(0);
-    faults.replaceMaster(group);
-    timeline.pass(30_000);
-    agree();
+    faults.failOverManually(group);
+    timeline.advance(30_000);
+    awaitConvergence();
     group.writer().written().forEach(write -> checkHas(group, write));
   }
 
@@ -132,44 +132,44 @@ final class Simulation implements SimulatedSentinel.Observer {
   private void loseOneServer() {
     Group group = cluster.groups.get(0);
     faults.slowReplicaDown(group);
-    timeline.pass(random.nextInt(10_000));
+    timeline.advance(random.nextInt(10_000));
     List<Integer> confirmed = List.copyOf(group.writer().confirmed());
     SimulatedRedis master = group.servers().get(0);
     Fault lost = faults.loseServer(group);
     if (random.nextBoolean()) {
-      timeline.pass(random.nextInt(20_000));
+      timeline.advance(random.nextInt(20_000));
     } else {
-      await(() -> cluster.doesWithout(lost.who(), group), REPLACEMENT_MILLIS);
+      await(() -> cluster.hasMasterOtherThan(lost.machine(), group), REPLACEMENT_MILLIS);
     }
-    faults.mend(lost);
-    agree();
+    faults.repair(lost);
+    awaitConvergence();
     confirmed.forEach(write -> checkHas(group, write));
-    if (lost.who() != master) {
-      checkStays(group);
+    if (lost.machine() != master) {
+      checkNoFailover(group);
     }
   }
 
-  private void checkStays(Group group) {
+  private void checkNoFailover(Group group) {
     SimulatedRedis master = group.servers().get(0);
-    Broken.unless(group.followedByAll() == master, "%s was replaced: %s", master, cluster);
+    Broken.unless(group.soleMaster() == master, "%s was replaced: %s", master, cluster);
   }
 
   void checkHas(Group group, int write) {
-    SimulatedRedis master = group.followedByAll();
+    SimulatedRedis master = group.soleMaster();
     boolean has = master != null && cluster.writes.has(master.replication.dataset(), write);
     Broken.unless(has, "Write %d of %s is lost", write, group.name());
   }
 
   /** Checks that the Sentinels and servers converge and stay converged. */
-  void agree() {
+  void awaitConvergence() {
     await(
         () -> {
           cluster.groups.forEach(this::adoptUnrecognized);
-          return cluster.agrees();
+          return cluster.hasConverged();
         },
-        AGREEMENT_MILLIS);
-    timeline.pass(15_000);
-    Broken.unless(cluster.agrees(), "No lasting agreement: %s", cluster);
+        CONVERGENCE_MILLIS);
+    timeline.advance(15_000);
+    Broken.unless(cluster.hasConverged(), "No lasting agreement: %s", cluster);
   }
 
   /**
@@ -179,58 +179,58 @@ final class Simulation implements SimulatedSentinel.Observer {
    * it.
    */
   private void adoptUnrecognized(Group group) {
-    List<String> named =
-        cluster.sentinels.stream().map(one -> Cluster.named(one, group)).distinct().toList();
+    List<String> reported =
+        cluster.sentinels.stream().map(one -> Cluster.reportedMaster(one, group)).distinct().toList();
     for (SimulatedRedis server : group.servers()) {
-      if (server.keepsLog
-          && named.size() == 1
-          && !named.contains(server.announcedHost())
-          && server.answers()
+      if (server.appendOnly
+          && reported.size() == 1
+          && !reported.contains(server.announcedHost())
+          && server.isResponsive()
           && unrecognized.remove(server)) {
-        server.replication.follow(named.getFirst(), server.port);
+        server.replication.follow(reported.getFirst(), server.port);
       }
     }
   }
 
-  void await(BooleanSupplier good, long withinMillis) {
+  void await(BooleanSupplier condition, long withinMillis) {
     long end = timeline.now() + withinMillis;
-    while (!good.getAsBoolean()) {
+    while (!condition.getAsBoolean()) {
       Broken.unless(timeline.now() < end, "No agreement: %s", cluster);
-      timeline.pass(1000);
+      timeline.advance(1000);
     }
   }
 
   @Override
-  public void started(SimulatedSentinel who) {
-    promises.started(who.name);
-    if (!started.add(who)) {
-      restarted.add(who);
+  public void started(SimulatedSentinel source) {
+    invariants.started(source.name);
+    if (!started.add(source)) {
+      restarted.add(source);
     }
   }
 
   @Override
-  public void event(SimulatedSentinel who, String type, String text) {
-    promises.event(who.name, type, text);
-    faults.event(who, type);
-    if (type.equals("+unrelated-server") && restarted.contains(who)) {
-      unrecognized.add(cluster.network.everAt(text.split(" ", 4)[2]));
+  public void event(SimulatedSentinel source, String type, String text) {
+    invariants.event(source.name, type, text);
+    faults.event(source, type);
+    if (type.equals("+unrelated-server") && restarted.contains(source)) {
+      unrecognized.add(cluster.network.originalOwner(text.split(" ", 4)[2]));
     }
   }
 
   @Override
-  public void sends(SimulatedSentinel who, String address, List<String> words) {
-    promises.sends(who.name, address, words);
+  public void onSend(SimulatedSentinel source, String address, List<String> words) {
+    invariants.onSend(source.name, address, words);
   }
 
   @Override
-  public void answers(SimulatedSentinel who, List<String> words, Reply reply) {
-    if (promises.answers(who.name, words, reply)) {
-      faults.event(who, Faults.VOTE_GIVEN);
+  public void onReply(SimulatedSentinel source, List<String> words, Reply reply) {
+    if (invariants.onReply(source.name, words, reply)) {
+      faults.event(source, Faults.VOTE_GIVEN);
     }
   }
 
   @Override
-  public void saved(SimulatedSentinel who, List<List<String>> lines) {
-    promises.saved(who.name, lines);
+  public void saved(SimulatedSentinel source, List<List<String>> lines) {
+    invariants.saved(source.name, lines);
   }
 }

@@ -9,71 +9,71 @@ import org.jspecify.annotations.Nullable;
 /** One end of a TCP connection. Data arrives in order, and is retransmitted during a partition. */
 final class Socket {
   /** The handler of a socket's incoming messages. */
-  interface End {
+  interface Handler {
     /** Receives a client's command. */
-    default void asked(List<String> words) {}
+    default void onCommand(List<String> words) {}
 
     /** Receives a server's reply. */
-    default void answered(Reply reply) {}
+    default void onReply(Reply reply) {}
 
     /** Receives a server's push message. */
     default void pushed(Reply message) {}
 
     /** Called when the connection is closed or cannot be established. */
-    void lost(String why);
+    void lost(String reason);
   }
 
   private static final int RESENT_AFTER_MILLIS = 400;
 
   final Machine owner;
-  private final ArrayDeque<Consumer<End>> inFlight = new ArrayDeque<>();
-  private final ArrayDeque<Consumer<End>> early = new ArrayDeque<>();
-  private @Nullable End end;
+  private final ArrayDeque<Consumer<Handler>> inFlight = new ArrayDeque<>();
+  private final ArrayDeque<Consumer<Handler>> sentBeforeConnect = new ArrayDeque<>();
+  private @Nullable Handler end;
   private @Nullable Socket peer;
   private boolean open = true;
   private long lastArrival;
 
-  private Socket(Machine owner, @Nullable End end) {
+  private Socket(Machine owner, @Nullable Handler end) {
     this.owner = owner;
     this.end = end;
     owner.sockets.add(this);
   }
 
   /** Starts connecting. Messages are queued until the connection is established. */
-  static Socket connect(Machine from, String address, int port, End end) {
+  static Socket connect(Machine from, String address, int port, Handler end) {
     Socket socket = new Socket(from, end);
-    socket.knock(address, port, 0);
+    socket.tryConnect(address, port, 0);
     return socket;
   }
 
-  private void knock(String address, int port, int times) {
+  private void tryConnect(String address, int port, int times) {
     Network network = owner.network;
     network.timeline.after(
         times == 0 ? network.latency() : RESENT_AFTER_MILLIS << Math.min(times, 4),
         () -> {
-          Machine there = network.at(address);
+          Machine remote = network.at(address);
           if (!open) {
             return;
           }
-          if (there == null || network.isCut(owner, there) || network.isCut(there, owner)) {
+          if (remote == null || network.isCut(owner, remote) || network.isCut(remote, owner)) {
             if (times < 12) {
-              knock(address, port, times + 1);
+              tryConnect(address, port, times + 1);
             } else {
               owner.receive(() -> end("Connection timed out"));
             }
-          } else if (!there.runs() || there.port != port) {
+          } else if (!remote.isAlive() || remote.port != port) {
             network.timeline.after(
                 network.latency(), () -> owner.receive(() -> end("Connection refused")));
           } else {
-            meet(there);
+            accept(remote);
           }
         });
   }
 
-  private void meet(Machine there) {
-    Socket other = new Socket(there, null);
+  private void accept(Machine remote) {
+    Socket other = new Socket(remote, null);
     other.peer = this;
-    there.receive(() -> other.end = there.accept(other));
+    remote.receive(() -> other.end = remote.accept(other));
     Network network = owner.network;
     network.timeline.after(network.latency(), () -> owner.receive(() -> established(other)));
   }
@@ -81,33 +81,33 @@ final class Socket {
   private void established(Socket other) {
     peer = other;
     if (!open) {
-      other.travel(end -> other.end("Connection reset"));
+      other.enqueue(end -> other.end("Connection reset"));
     }
-    while (!early.isEmpty()) {
-      send(early.remove());
+    while (!sentBeforeConnect.isEmpty()) {
+      send(sentBeforeConnect.remove());
     }
   }
 
   /** Whether the connection is established and still open at this end. */
-  boolean stands() {
+  boolean isConnected() {
     return open && peer != null;
   }
 
   /** Sends a message to the other end. */
-  void send(Consumer<End> heard) {
+  void send(Consumer<Handler> delivery) {
     if (!open) {
       return;
     }
     if (peer == null) {
-      early.add(heard);
+      sentBeforeConnect.add(delivery);
     } else {
-      peer.travel(heard);
+      peer.enqueue(delivery);
     }
   }
 
-  private void travel(Consumer<End> heard) {
+  private void enqueue(Consumer<Handler> delivery) {
     Network network = owner.network;
-    inFlight.add(heard);
+    inFlight.add(delivery);
     lastArrival = Math.max(lastArrival, network.timeline.now() + network.latency());
     network.timeline.after(lastArrival - network.timeline.now(), this::arrive);
   }
@@ -117,10 +117,10 @@ final class Socket {
       owner.network.timeline.after(RESENT_AFTER_MILLIS, this::arrive);
       return;
     }
-    Consumer<End> heard = inFlight.remove();
+    Consumer<Handler> delivery = inFlight.remove();
     owner.receive(() -> {
       if (open && end != null) {
-        heard.accept(end);
+        delivery.accept(end);
       }
     });
   }
@@ -132,16 +132,16 @@ final class Socket {
       owner.sockets.remove(this);
       Socket other = peer;
       if (other != null) {
-        other.travel(ignored -> other.end("Connection closed"));
+        other.enqueue(ignored -> other.end("Connection closed"));
       }
     }
   }
 
-  private void end(String why) {
+  private void end(String reason) {
     if (open && end != null) {
       open = false;
       owner.sockets.remove(this);
-      end.lost(why);
+      end.lost(reason);
     }
   }
 }

@@ -18,7 +18,7 @@ final class Writer extends Machine {
   private final List<Integer> written = new ArrayList<>();
   private final List<Integer> confirmed = new ArrayList<>();
   private @Nullable Connection connection;
-  private int asked;
+  private int lookups;
   private int steps;
 
   Writer(Network network, String master, List<SimulatedSentinel> sentinels) {
@@ -38,20 +38,20 @@ final class Writer extends Machine {
   }
 
   @Override
-  protected void begin() {
-    ask();
+  protected void onStart() {
+    discoverMaster();
   }
 
-  private void ask() {
-    SimulatedSentinel sentinel = sentinels.get(asked++ % sentinels.size());
-    Connection there = connect(sentinel.address, sentinel.port);
-    there.send(
+  private void discoverMaster() {
+    SimulatedSentinel sentinel = sentinels.get(lookups++ % sentinels.size());
+    Connection link = connect(sentinel.address, sentinel.port);
+    link.send(
         List.of("SENTINEL", "get-master-addr-by-name", master),
         reply -> {
           if (reply instanceof Reply.Items items
               && items.all().get(0) instanceof Reply.Text host
               && items.all().get(1) instanceof Reply.Text port) {
-            there.close();
+            link.close();
             write(connect(network.resolve(host.text()), Integer.parseInt(port.text())));
           } else {
             retry();
@@ -66,26 +66,26 @@ final class Writer extends Machine {
     return made;
   }
 
-  private void write(Connection there) {
+  private void write(Connection link) {
     scheduleNext(TIMEOUT_MILLIS, this::retry);
-    there.send(
+    link.send(
         List.of("INCR", "writes"),
         write -> {
           if (write instanceof Reply.Number number) {
             written.add((int) number.value());
-            there.send(List.of("WAIT", "1", "1000"), replicas -> written(there, number, replicas));
+            link.send(List.of("WAIT", "1", "1000"), replicas -> written(link, number, replicas));
           } else {
             retry();
           }
         });
   }
 
-  private void written(Connection there, Reply.Number write, Reply replicas) {
+  private void written(Connection link, Reply.Number write, Reply replicas) {
     if (replicas instanceof Reply.Number count) {
       if (count.value() > 0) {
         confirmed.add((int) write.value());
       }
-      scheduleNext(300 + network.random.nextInt(300), () -> write(there));
+      scheduleNext(300 + network.random.nextInt(300), () -> write(link));
     } else {
       retry();
     }
@@ -95,7 +95,7 @@ final class Writer extends Machine {
     if (connection != null) {
       connection.close();
     }
-    scheduleNext(500, this::ask);
+    scheduleNext(500, this::discoverMaster);
   }
 
   /** Schedules the next step, cancelling any previously scheduled step. */
