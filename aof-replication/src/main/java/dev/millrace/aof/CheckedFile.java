@@ -18,8 +18,8 @@ abstract sealed class CheckedFile permits Segment, Base {
    * The expected length and checksum of a file.
    *
    * @param crc32c checksum of the first {@code bytes} bytes; null if the ledger does not have it
-   * @param isComplete whether these values cover the whole file; false for the open segment, which may
-   *     have grown since
+   * @param isComplete whether these values cover the whole file; false for the open segment, which
+   *     may have grown since
    */
   record Content(long bytes, @Nullable Integer crc32c, boolean isComplete) {}
 

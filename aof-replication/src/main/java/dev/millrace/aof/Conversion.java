@@ -2,7 +2,7 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.DiskStep;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.zstd.SeekTable;
@@ -84,7 +84,7 @@ final class Conversion {
       if (log.isClosed() || log.held().start() > segment.start()) {
         return false;
       }
-      throw new IOException(segment.fileName() + ": " + FileTrouble.of(e), e);
+      throw new IOException(segment.fileName() + ": " + FileErrors.of(e), e);
     } finally {
       log.runLocked(this::deleteUnused);
     }

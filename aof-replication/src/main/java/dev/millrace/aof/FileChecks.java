@@ -5,7 +5,7 @@ import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.StreamScanner;
-import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -67,10 +67,11 @@ public final class FileChecks {
   }
 
   /**
-   * Reloads the marker files that flag commands possibly corrupted by a power cut ({@link Doubts}).
+   * Reloads the marker files that flag commands possibly corrupted by a power cut ({@link
+   * SuspectCommands}).
    */
   void readDoubts() throws IOException {
-    doubts = Doubts.in(store);
+    doubts = SuspectCommands.in(store);
   }
 
   /**
@@ -220,7 +221,8 @@ public final class FileChecks {
    *
    * @param throttle called with the size of each chunk read; may block
    */
-  void requireIntact(CheckedFile file, boolean evenIfOpen, LongConsumer throttle) throws IOException {
+  void requireIntact(CheckedFile file, boolean evenIfOpen, LongConsumer throttle)
+      throws IOException {
     check(file);
     if (file.content().isComplete()) {
       // Replicas that reconnect at the same time share one verification.

@@ -30,8 +30,9 @@ import org.slf4j.LoggerFactory;
  * pin and then checks the offset. In a race, at least one thread sees the other's write, so no pin
  * is granted on a segment that is being deleted.
  *
- * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link #resetFirstHeld},
- * {@link #exchange} and {@link #retire}. The other methods are thread-safe and never block.
+ * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link
+ * #resetFirstHeld}, {@link #exchange} and {@link #retire}. The other methods are thread-safe and
+ * never block.
  */
 final class HeldSegments {
   private static final Logger LOG = LoggerFactory.getLogger(HeldSegments.class);

@@ -2,7 +2,7 @@ package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.DiskStep;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.io.InterruptedIOException;
@@ -94,7 +94,7 @@ final class JournalHealth {
         }
         environment.parkNanos(FULL_RETRY_NANOS);
       } catch (IOException e) {
-        if (aborted || !FileTrouble.isLackOfDescriptors(e)) {
+        if (aborted || !FileErrors.isLackOfDescriptors(e)) {
           throw e;
         }
         if (!waiting) {
@@ -111,7 +111,7 @@ final class JournalHealth {
     try {
       return log.retire();
     } catch (IOException e) {
-      if (FileTrouble.isLackOfDescriptors(e)) {
+      if (FileErrors.isLackOfDescriptors(e)) {
         return false;
       }
       throw e;

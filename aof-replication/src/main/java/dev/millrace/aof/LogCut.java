@@ -4,7 +4,7 @@ import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -39,7 +39,7 @@ public final class LogCut implements AutoCloseable {
    *
    * @param fork the new end of the AOF; a command or transaction boundary
    */
-  public LogCut(SegmentedLog log, ForkPoint fork) throws IOException {
+  public LogCut(SegmentedLog log, DivergencePoint fork) throws IOException {
     this.log = log;
     this.store = log.store();
     Segment last = log.requireSegmentAt(fork.offset());

@@ -9,8 +9,8 @@ import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.Checksum;
-import dev.millrace.aof.integrity.Doubts;
 import dev.millrace.aof.integrity.LogDamagedException;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
@@ -166,11 +166,11 @@ public final class LogInspector {
   public record Finding(String file, long offset, String problem, boolean torn) {
 
     /**
-     * Whether corruption is only suspected (see {@link Doubts}). An operator can dismiss such a
-     * finding.
+     * Whether corruption is only suspected (see {@link SuspectCommands}). An operator can dismiss
+     * such a finding.
      */
     public boolean isDoubt() {
-      return file.equals(Doubts.fileName(offset));
+      return file.equals(SuspectCommands.fileName(offset));
     }
 
     @Override
@@ -212,11 +212,15 @@ public final class LogInspector {
               "was never fsynced and follows a torn segment",
               true));
     }
-    for (List<Long> doubts : Doubts.byFirstOffset(store).values()) {
+    for (List<Long> doubts : SuspectCommands.byFirstOffset(store).values()) {
       long offset = doubts.getFirst();
       if (before != null && offset < before.end()) {
         findings.add(
-            new Finding(Doubts.fileName(offset), offset, Doubts.describe(store, doubts), false));
+            new Finding(
+                SuspectCommands.fileName(offset),
+                offset,
+                SuspectCommands.describe(store, doubts),
+                false));
       }
     }
     return findings;

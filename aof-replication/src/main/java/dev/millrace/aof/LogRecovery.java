@@ -6,8 +6,8 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.StreamScanner;
-import dev.millrace.aof.integrity.Doubts;
 import dev.millrace.aof.integrity.LogDamagedException;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  * <p>A crash can leave: temporary files; a torn tail; a sealed last segment without a successor;
  * segments or a base missing from the manifest; deleted bases or segments that reappear; a
  * half-finished AOF replacement; a ledger that lacks some or all records. Each case is repaired and
- * reported. The loss of an fsynced tail is also accepted, if {@link RecoveryTerms#loadTruncated} is
- * set. Anything else is corruption: startup aborts and prints the location and a repair command.
+ * reported. The loss of an fsynced tail is also accepted, if {@link RecoveryOptions#loadTruncated}
+ * is set. Anything else is corruption: startup aborts and prints the location and a repair command.
  * Data is never dropped silently.
  *
  * <p>The segments are read once, while the ledger opens on its own thread; only the checksum
@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class LogRecovery {
   private final LogOptions options;
-  private final RecoveryTerms terms;
+  private final RecoveryOptions terms;
   private final SegmentStore store;
   private final Ledger.Source ledgers;
   private final StreamScanner scanner;
@@ -60,7 +60,7 @@ final class LogRecovery {
 
   LogRecovery(
       LogOptions options,
-      RecoveryTerms terms,
+      RecoveryOptions terms,
       SegmentStore store,
       Ledger.Source ledgers,
       StreamScanner scanner,
@@ -214,7 +214,7 @@ final class LogRecovery {
     Manifest listed = foundListed;
     BaseName base = baseOf(files, listed);
     files = withoutTornSuccessors(files, listed);
-    LostEnd lost = LostEnd.of(store, files, listed, base);
+    LostTail lost = LostTail.of(store, files, listed, base);
     if (!lost.isNone()) {
       listed = withoutLost(lost, listed);
       files = LogFiles.list(store);
@@ -267,19 +267,19 @@ final class LogRecovery {
    */
   private void markDoubts(ProvisionalSegments provisional, List<SegmentCheck> checks, long end)
       throws IOException {
-    Doubts.removeFrom(store, end);
+    SuspectCommands.removeFrom(store, end);
     List<Long> found = new ArrayList<>();
     for (SegmentCheck check : checks) {
       if (check.equals(checks.getLast()) || provisional.unsealed().contains(check.name())) {
         found.addAll(check.doubtfulCommands(state, scanner, end));
       }
     }
-    SortedMap<Long, List<Long>> doubts = Doubts.byFirstOffset(store);
+    SortedMap<Long, List<Long>> doubts = SuspectCommands.byFirstOffset(store);
     if (!found.isEmpty()) {
       doubts.put(found.getFirst(), found);
-      late.add(() -> Doubts.mark(store, found));
+      late.add(() -> SuspectCommands.mark(store, found));
     }
-    doubts.values().forEach(offsets -> report.add(Doubts.describe(store, offsets)));
+    doubts.values().forEach(offsets -> report.add(SuspectCommands.describe(store, offsets)));
   }
 
   /**
@@ -311,7 +311,7 @@ final class LogRecovery {
    * 2. replace the manifest      crash: the ledger shows that the AOF ends early
    * </pre>
    */
-  private @Nullable Manifest withoutLost(LostEnd lost, @Nullable Manifest listed)
+  private @Nullable Manifest withoutLost(LostTail lost, @Nullable Manifest listed)
       throws IOException {
     String problem = "the end of the AOF is lost: " + lost;
     requireLoadTruncated(lost.first(), lost.first().startOffset(), problem);

@@ -6,10 +6,10 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.CutName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
-import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
@@ -53,7 +53,7 @@ final class LogRollback {
    * @param to the end offset of the discarded bytes that the file holds
    * @param former the replication ID of the last writes before the rollback
    */
-  record Step(ForkPoint fork, long to, ReplicationId former) {
+  record Step(DivergencePoint fork, long to, ReplicationId former) {
     String fileName() {
       return PREFIX + fork.offset() + '-' + fork.id() + '-' + to + '-' + former + SUFFIX;
     }
@@ -73,7 +73,7 @@ final class LogRollback {
       ReplicationId former = ReplicationId.tryParse(fields[3]);
       return offset < 0 || id == null || to < offset || former == null
           ? null
-          : new Step(new ForkPoint(id, offset), to, former);
+          : new Step(new DivergencePoint(id, offset), to, former);
     }
 
     CutName cut() {
@@ -92,7 +92,7 @@ final class LogRollback {
       throws IOException {
     long end = step.fork().offset();
     LogFiles files = LogFiles.list(store);
-    Doubts.removeFrom(store, end);
+    SuspectCommands.removeFrom(store, end);
     BaseName base = null;
     for (BaseName each : files.bases()) {
       if (each.offset() > end) {
@@ -180,7 +180,7 @@ final class LogRollback {
       Manifest manifest,
       Segment[] before,
       List<Base> bases,
-      ForkPoint fork,
+      DivergencePoint fork,
       ReplicationHistory history,
       long now) {
     long end = fork.offset();

@@ -6,7 +6,7 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.StreamScanner;
-import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.backlog.OffsetRange;
@@ -121,7 +121,7 @@ final class LogStart {
     store.syncDirectory();
     BaseInfo base = finish(options, store, ledger, clockMillis.getAsLong(), replacement, history);
     if (!draft.isRenewal()) {
-      Doubts.removeFrom(store, 0);
+      SuspectCommands.removeFrom(store, 0);
     }
     SegmentName first = new SegmentName(draft.offset());
     Segment open = new Segment(first);
@@ -197,7 +197,8 @@ final class LogStart {
     }
   }
 
-  private static void recordRestart(Ledger ledger, long offset, long nowMillis, ReplicationHistory history) {
+  private static void recordRestart(
+      Ledger ledger, long offset, long nowMillis, ReplicationHistory history) {
     ledger.append(new LedgerRecord.Restarted(offset, nowMillis));
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis, history));
   }
@@ -205,7 +206,7 @@ final class LogStart {
   /** Deletes the manifest, segments, bases and temporary files, but keeps the ledger. */
   static void deleteAll(SegmentStore store, String logName) throws IOException {
     store.delete(Manifest.fileName(logName));
-    Doubts.removeFrom(store, 0);
+    SuspectCommands.removeFrom(store, 0);
     deleteData(store);
   }
 

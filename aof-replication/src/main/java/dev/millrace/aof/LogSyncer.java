@@ -88,7 +88,8 @@ final class LogSyncer {
 
   private volatile DurableListener listener = offset -> {};
 
-  LogSyncer(SegmentedLog log, OpenFile open, RewriteSource rewriteSource, LongSupplier stableWritten) {
+  LogSyncer(
+      SegmentedLog log, OpenFile open, RewriteSource rewriteSource, LongSupplier stableWritten) {
     this.log = log;
     this.open = open;
     this.rewriteSource = rewriteSource;

@@ -40,8 +40,8 @@ public final class LogWriter {
    * Creates a writer at the end of the AOF.
    *
    * @param wholeCrc the checksum of the open segment's existing content
-   * @param rewriteSource the in-memory copy of the stream, from which bytes are written again after a
-   *     failed fsync
+   * @param rewriteSource the in-memory copy of the stream, from which bytes are written again after
+   *     a failed fsync
    */
   LogWriter(SegmentedLog log, Segment open, int wholeCrc, LogSyncer.RewriteSource rewriteSource)
       throws IOException {

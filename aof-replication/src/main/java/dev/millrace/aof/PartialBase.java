@@ -1,8 +1,8 @@
 package dev.millrace.aof;
 
 import dev.millrace.aof.files.DiskStep;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
-import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.ScratchFile;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -277,7 +277,7 @@ public final class PartialBase implements WritableByteChannel {
         store.delete(nameOf(base));
       }
     } catch (IOException e) {
-      LOG.warn("Cannot delete {}: {}", store.directory().resolve(nameOf(base)), FileTrouble.of(e));
+      LOG.warn("Cannot delete {}: {}", store.directory().resolve(nameOf(base)), FileErrors.of(e));
     }
   }
 

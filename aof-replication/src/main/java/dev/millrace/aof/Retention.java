@@ -125,8 +125,7 @@ final class Retention {
    *
    * <p>Segments before a missing or corrupt one are deleted, because readers cannot use them.
    *
-   * @param neededFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without
-   *     readers
+   * @param neededFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without readers
    * @param freeBytes free space on the volume
    */
   static @Nullable Reason reasonToRetire(

@@ -68,15 +68,15 @@ final class SegmentCheck {
                 link,
                 0,
                 start + scanner.wholeUnitsEnd(content),
-                start + LostEnd.lengthWithoutZeroTail(content)));
+                start + LostTail.lengthWithoutZeroTail(content)));
   }
 
   private interface ContentReader<T> {
     T of(MemorySegment content) throws IOException;
   }
 
-  private static <T> T withContent(SegmentStore store, SegmentChain.Link link, ContentReader<T> reader)
-      throws IOException {
+  private static <T> T withContent(
+      SegmentStore store, SegmentChain.Link link, ContentReader<T> reader) throws IOException {
     try (SegmentFile file = SegmentFiles.open(store, link.name());
         Arena arena = Arena.ofShared()) {
       return reader.of(file.map(arena, link.end() - link.name().startOffset()));
@@ -259,8 +259,9 @@ final class SegmentCheck {
   }
 
   /**
-   * Fsyncs the segment without rewriting it. Used when the disk is too full for {@link #rewriteAndFsync}.
-   * If even the fsync fails for lack of space, logs a warning instead of throwing.
+   * Fsyncs the segment without rewriting it. Used when the disk is too full for {@link
+   * #rewriteAndFsync}. If even the fsync fails for lack of space, logs a warning instead of
+   * throwing.
    */
   void fsyncIfPossible() throws IOException {
     try {

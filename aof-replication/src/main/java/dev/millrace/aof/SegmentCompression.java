@@ -47,8 +47,8 @@ public final class SegmentCompression {
    *
    * @param throttle called with the number of plain bytes just compressed; may block, and returns
    *     whether to continue
-   * @return false if there was no candidate, or the work was cancelled: by {@code throttle}, for lack
-   *     of free space, or because the segment was deleted or is being read
+   * @return false if there was no candidate, or the work was cancelled: by {@code throttle}, for
+   *     lack of free space, or because the segment was deleted or is being read
    * @throws IOException on failure; the segment stays readable
    */
   public boolean compressNext(LongPredicate throttle) throws IOException {

@@ -120,7 +120,7 @@ public final class SegmentedLog implements AutoCloseable {
    */
   public static SegmentedLog open(
       LogOptions options,
-      RecoveryTerms terms,
+      RecoveryOptions terms,
       Path directory,
       StreamScanner scanner,
       LongSupplier clockMillis,
@@ -263,8 +263,7 @@ public final class SegmentedLog implements AutoCloseable {
    * @param throttle called with the size of each verified chunk; may block
    */
   public @Nullable SegmentSource openTransfer(long offset, LongConsumer throttle) {
-    return SegmentSource.open(
-        this, segments, offset, s -> checks.requireIntact(s, true, throttle));
+    return SegmentSource.open(this, segments, offset, s -> checks.requireIntact(s, true, throttle));
   }
 
   /** Returns the factory for writing new base snapshots. */

@@ -1,7 +1,7 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileStamp;
-import dev.millrace.aof.files.FileTrouble;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.zstd.CorruptFrameException;
@@ -93,7 +93,7 @@ final class Verification {
   private static String unreadable(IOException cause) {
     return cause instanceof CorruptFrameException corrupt
         ? corrupt.problem()
-        : "cannot be read (" + FileTrouble.cause(cause) + ")";
+        : "cannot be read (" + FileErrors.cause(cause) + ")";
   }
 
   boolean isDone() {

@@ -71,7 +71,7 @@ class ArchitectureTest {
     noClasses()
         .that()
         .haveNameNotMatching(
-            ".*\\.(LinuxVolume|ChronicleRecords|Descriptors|MemoryFileStore|FileTrouble)")
+            ".*\\.(LinuxVolume|ChronicleRecords|Descriptors|MemoryFileStore|FileErrors)")
         .should()
         .callMethod(Path.class, "of", String.class, String[].class)
         .orShould()

@@ -151,7 +151,8 @@ class FileChecksTest {
 
   @ParameterizedTest
   @EnumSource
-  void corruptionAfterTheLatestSnapshotShouldRequireANewSnapshot(Corruption how) throws IOException {
+  void corruptionAfterTheLatestSnapshotShouldRequireANewSnapshot(Corruption how)
+      throws IOException {
     corrupt(fileOf(3), how);
     scrubAll();
 

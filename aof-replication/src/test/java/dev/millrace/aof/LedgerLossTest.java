@@ -77,7 +77,7 @@ class LedgerLossTest {
     return SegmentedLog.open(
         LogFixture.OPTIONS,
         // Open as a replica, so that the replication history is unchanged across restarts.
-        new RecoveryTerms(false, true),
+        new RecoveryOptions(false, true),
         parent.resolve("log"),
         new RespScanner(),
         System::currentTimeMillis,

@@ -50,7 +50,7 @@ final class LogFixture {
       throws IOException {
     return new LogRecovery(
             options,
-            RecoveryTerms.DEFAULTS,
+            RecoveryOptions.DEFAULTS,
             store,
             ledger.source(),
             new RespScanner(),

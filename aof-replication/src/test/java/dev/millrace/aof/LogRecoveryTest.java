@@ -23,8 +23,8 @@ import org.junit.jupiter.api.Test;
 class LogRecoveryTest {
   static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
 
-  private static final RecoveryTerms AS_REPLICA = new RecoveryTerms(false, true);
-  private static final RecoveryTerms REJECT_TRUNCATED = new RecoveryTerms(true, false);
+  private static final RecoveryOptions AS_REPLICA = new RecoveryOptions(false, true);
+  private static final RecoveryOptions REJECT_TRUNCATED = new RecoveryOptions(true, false);
 
   private final TestStream stream = new TestStream(1);
 
@@ -37,11 +37,11 @@ class LogRecoveryTest {
   }
 
   private static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers) throws IOException {
-    return reopen(store, ledgers, RecoveryTerms.DEFAULTS);
+    return reopen(store, ledgers, RecoveryOptions.DEFAULTS);
   }
 
-  private static SegmentedLog reopen(MemoryStore store, Ledger.Source ledgers, RecoveryTerms terms)
-      throws IOException {
+  private static SegmentedLog reopen(
+      MemoryStore store, Ledger.Source ledgers, RecoveryOptions terms) throws IOException {
     return new LogRecovery(
             LogFixture.OPTIONS,
             terms,

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.format.CutName;
-import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -50,11 +50,11 @@ class LogRollbackTest {
     fixture.log.writerClosed();
   }
 
-  private ForkPoint forkIn(LogFixture fixture, long offset) {
-    return new ForkPoint(fixture.log.history().id(), stream.boundaryBefore(offset));
+  private DivergencePoint forkIn(LogFixture fixture, long offset) {
+    return new DivergencePoint(fixture.log.history().id(), stream.boundaryBefore(offset));
   }
 
-  private static void rollBack(SegmentedLog log, ForkPoint fork) throws IOException {
+  private static void rollBack(SegmentedLog log, DivergencePoint fork) throws IOException {
     try (LogCut cut = new LogCut(log, fork)) {
       cut.rollBack();
     }
@@ -81,7 +81,7 @@ class LogRollbackTest {
     LogFixture fixture = written(3);
     long last = fixture.log.segments().get(2).range().start();
     long middle = fixture.log.segments().get(1).range().start();
-    ForkPoint fork =
+    DivergencePoint fork =
         forkIn(
             fixture,
             switch (where) {
@@ -125,7 +125,7 @@ class LogRollbackTest {
   void shouldLeaveTheAofUnchangedOnAFullDisk() throws IOException {
     LogFixture fixture = written(1);
     stop(fixture);
-    ForkPoint fork = forkIn(fixture, stream.end() - 200);
+    DivergencePoint fork = forkIn(fixture, stream.end() - 200);
     // A rollback saves the discarded writes to a file. With 1 free byte, that file does not fit.
     // With 10,000 free bytes it fits, but would leave too little free space.
     for (long freeBytes : new long[] {1, 10_000}) {
@@ -151,7 +151,7 @@ class LogRollbackTest {
     LogFixture fixture = written(3);
     stop(fixture);
     long middle = fixture.log.segments().get(1).range().start();
-    ForkPoint fork =
+    DivergencePoint fork =
         forkIn(fixture, seed == 0 ? middle : random.nextLong(middle, stream.end() - 1));
     ReplicationHistory before = fixture.log.history();
     List<MemoryStore> disks = new ArrayList<>();

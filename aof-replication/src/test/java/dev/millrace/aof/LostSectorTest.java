@@ -2,7 +2,7 @@ package dev.millrace.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import java.io.IOException;
@@ -130,9 +130,9 @@ class LostSectorTest {
 
     assertThat(log.checks().doubts()).isEqualTo(2);
     assertThat(log.recovery().report()).singleElement().asString().contains("each of 2 commands");
-    assertThat(Doubts.in(store)).containsExactly(first, second);
-    Doubts.removeFrom(store, second);
-    assertThat(Doubts.in(store)).containsExactly(first);
+    assertThat(SuspectCommands.in(store)).containsExactly(first, second);
+    SuspectCommands.removeFrom(store, second);
+    assertThat(SuspectCommands.in(store)).containsExactly(first);
   }
 
   @Test

@@ -51,7 +51,7 @@ class RealDiskTest {
     return SegmentedLog.open(
         LogFixture.OPTIONS,
         // Open as a replica, so that the replication history is unchanged across restarts.
-        new RecoveryTerms(false, true),
+        new RecoveryOptions(false, true),
         directory(),
         new RespScanner(),
         System::currentTimeMillis,
@@ -216,7 +216,8 @@ class RealDiskTest {
         Arena arena = Arena.ofConfined()) {
       assertThat(file.readIntoArena(arena, content.length, refused).toArray(ValueLayout.JAVA_BYTE))
           .isEqualTo(content);
-      assertThatThrownBy(() -> file.readIntoArena(arena, content.length + 1, refused)).isSameAs(refused);
+      assertThatThrownBy(() -> file.readIntoArena(arena, content.length + 1, refused))
+          .isSameAs(refused);
     }
   }
 
@@ -299,7 +300,8 @@ class RealDiskTest {
 
   private static String client(Path socket, String... arguments) throws Exception {
     List<String> command =
-        Stream.concat(Stream.of("redis-cli", "-s", socket.toString()), Stream.of(arguments)).toList();
+        Stream.concat(Stream.of("redis-cli", "-s", socket.toString()), Stream.of(arguments))
+            .toList();
     Process client = new ProcessBuilder(command).redirectErrorStream(true).start();
     String reply =
         new String(client.getInputStream().readAllBytes(), StandardCharsets.UTF_8).trim();

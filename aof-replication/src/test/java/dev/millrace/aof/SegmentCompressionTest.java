@@ -13,7 +13,7 @@ import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.SeekTable;
 import dev.millrace.backlog.Check;
-import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.DivergencePoint;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -68,7 +68,7 @@ class SegmentCompressionTest {
       for (long from : new long[] {0, 1, FRAME - 1, FRAME, LARGE, stream.end() - 1}) {
         assertThat(read(each, from)).isEqualTo(stream.bytes(from, stream.end()));
       }
-      assertThat(UnitPlaces.lastBoundary(each, new RespScanner(), FRAME + 7))
+      assertThat(UnitBoundaries.lastBoundary(each, new RespScanner(), FRAME + 7))
           .isEqualTo(stream.boundaryBefore(FRAME + 7));
     }
   }
@@ -370,7 +370,7 @@ class SegmentCompressionTest {
           }
         };
 
-    try (LogCut cut = new LogCut(log, new ForkPoint(log.history().id(), end))) {
+    try (LogCut cut = new LogCut(log, new DivergencePoint(log.history().id(), end))) {
       assertThat(log.compression().hasWork()).isFalse();
       cut.rollBack();
     }
@@ -386,7 +386,7 @@ class SegmentCompressionTest {
   void aRollbackFailsCleanlyIfTheDiskIsTooFullToDecompressSegments() throws IOException {
     compressedHistory(LARGE);
     store.setCapacity(store.used() + (1 << 20) + LARGE / 2);
-    ForkPoint fork = new ForkPoint(log.history().id(), log.bases().getLast().offset());
+    DivergencePoint fork = new DivergencePoint(log.history().id(), log.bases().getLast().offset());
 
     assertThatThrownBy(() -> new LogCut(log, fork))
         .hasMessageStartingWith("not enough disk space to expand");
@@ -438,7 +438,8 @@ class SegmentCompressionTest {
 
   private byte[] truncatedAt(MemoryStore disk, long offset) throws IOException {
     MemoryLedger reopenedLedger = ledger.reopened();
-    LogTruncation.truncate(OPTIONS, disk, reopenedLedger.source(), new RespScanner(), () -> 0, offset);
+    LogTruncation.truncate(
+        OPTIONS, disk, reopenedLedger.source(), new RespScanner(), () -> 0, offset);
     return read(LogFixture.open(disk, reopenedLedger.reopened(), OPTIONS), 0);
   }
 

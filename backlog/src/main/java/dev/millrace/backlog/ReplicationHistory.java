@@ -153,7 +153,7 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
    * <p>The history keeps the IDs of the discarded writes, because replicas may still use those IDs.
    * Their validity now ends at the divergence point.
    */
-  public ReplicationHistory rolledBackTo(ForkPoint fork) {
+  public ReplicationHistory rolledBackTo(DivergencePoint fork) {
     if (!fork.id().equals(id)) {
       return adopt(fork.id(), fork.offset());
     }

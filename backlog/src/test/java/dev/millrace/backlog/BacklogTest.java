@@ -268,7 +268,8 @@ class BacklogTest {
         int toBlockEnd = BLOCK - (int) (offset % BLOCK);
         assertThat(peeked.remaining())
             .isEqualTo((int) Math.min(Math.min(1500, toBlockEnd), end - offset));
-        assertThat(requireNonNull(reader.peek(1500, end)).remaining()).isEqualTo(peeked.remaining());
+        assertThat(requireNonNull(reader.peek(1500, end)).remaining())
+            .isEqualTo(peeked.remaining());
         assertThat(reader.offset()).isEqualTo(offset);
         for (int i = 0; i < peeked.remaining(); i++) {
           assertThat(peeked.get(peeked.position() + i)).isEqualTo(pattern(offset + i));

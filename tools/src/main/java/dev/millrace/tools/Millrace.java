@@ -1,6 +1,6 @@
 package dev.millrace.tools;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.process.OwnProcess;
 import dev.millrace.engine.server.MillraceServer;
@@ -103,7 +103,7 @@ public final class Millrace {
     line.registerConverter(Path.class, Millrace::localPath);
     line.setOut(out).setErr(err);
     line.setExecutionExceptionHandler((failure, command, parsed) -> {
-      err.println(command.getCommandName() + ": " + FileTrouble.of(failure));
+      err.println(command.getCommandName() + ": " + FileErrors.of(failure));
       return CommandLine.ExitCode.SOFTWARE;
     });
     return line;

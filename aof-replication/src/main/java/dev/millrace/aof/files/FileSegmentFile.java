@@ -133,7 +133,8 @@ public final class FileSegmentFile implements SegmentFile {
    *
    * @param mapFailure the error from mmap, which is rethrown if the file is too short
    */
-  public MemorySegment readIntoArena(Arena arena, long bytes, IOException mapFailure) throws IOException {
+  public MemorySegment readIntoArena(Arena arena, long bytes, IOException mapFailure)
+      throws IOException {
     MemorySegment copy = arena.allocate(bytes);
     for (long at = 0; at < bytes; at += COPIED_BYTES) {
       long piece = Math.min(COPIED_BYTES, bytes - at);

@@ -42,7 +42,9 @@ final class FlockFile implements LockFile {
     try (Arena arena = Arena.ofConfined()) {
       long name = arena.allocateFrom(path.toString()).address();
       return new FlockFile(
-          (int) callOrThrow("open", OPEN, name, O_RDWR | flags | O_CLOEXEC, OWNER_WRITES_ALL_READ, 0));
+          (int)
+              callOrThrow(
+                  "open", OPEN, name, O_RDWR | flags | O_CLOEXEC, OWNER_WRITES_ALL_READ, 0));
     }
   }
 

@@ -50,7 +50,8 @@ public final class WholeFile {
 
   /** Renames an already fsynced file over {@code file} and fsyncs the directory. */
   public static void replace(Path file, Path temporary) throws IOException {
-    Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
+    Files.move(
+        temporary, file, StandardCopyOption.ATOMIC_MOVE, StandardCopyOption.REPLACE_EXISTING);
     FileSegmentStore.syncDirectory(directoryOf(file));
   }
 }

@@ -1,7 +1,7 @@
 package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.files.DiskFullException;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.backlog.Environment;
 import java.io.IOException;
@@ -372,9 +372,9 @@ public final class ChronicleLedger implements Ledger {
       return true;
     }
     IOException stale = null;
-    if (FileTrouble.isLackOfDescriptors(failure)) {
+    if (FileErrors.isLackOfDescriptors(failure)) {
       // The files are intact. Keep them, so that a restart still finds the replication IDs.
-      stale = new IOException(FileTrouble.of(failure), failure);
+      stale = new IOException(FileErrors.of(failure), failure);
     } else {
       try {
         files.renameToOld();

@@ -151,7 +151,15 @@ public final class LedgerCodec {
         yield new LedgerRecord.Resync(
             millis,
             new ResyncDecision(
-                replica, outcome, rule, requestedId, requestedStart, explanation, setting, memory, log));
+                replica,
+                outcome,
+                rule,
+                requestedId,
+                requestedStart,
+                explanation,
+                setting,
+                memory,
+                log));
       }
       case 14 -> {
         long millis = in.getLong();

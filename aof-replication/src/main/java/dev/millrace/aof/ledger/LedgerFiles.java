@@ -110,7 +110,8 @@ public final class LedgerFiles {
 
   /** Finishes any {@link #delete} that a crash interrupted. */
   private void deleteLeftovers() throws IOException {
-    try (DirectoryStream<Path> deleted = Files.newDirectoryStream(directory, DELETED_PREFIX + "*")) {
+    try (DirectoryStream<Path> deleted =
+        Files.newDirectoryStream(directory, DELETED_PREFIX + "*")) {
       for (Path path : deleted) {
         deleteTree(path);
       }

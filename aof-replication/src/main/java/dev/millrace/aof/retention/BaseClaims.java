@@ -1,6 +1,6 @@
 package dev.millrace.aof.retention;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentStore;
 import java.io.IOException;
 import java.util.List;
@@ -93,7 +93,7 @@ public final class BaseClaims {
       if (!hasFailed) {
         LOG.warn(
             "Cannot record which bases replicas are receiving, so a restart may cost them a new full sync: {}",
-            FileTrouble.of(e));
+            FileErrors.of(e));
       }
       hasFailed = true;
     }

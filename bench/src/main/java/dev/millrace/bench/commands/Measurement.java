@@ -62,7 +62,8 @@ record Measurement(
         }
       }
     }
-    return compare(workload, supporting, Math.clamp((long) (PIPELINE_MICROS / peerMicros), 2, DEPTH_MAX));
+    return compare(
+        workload, supporting, Math.clamp((long) (PIPELINE_MICROS / peerMicros), 2, DEPTH_MAX));
   }
 
   private Comparison compare(Workload workload, Map<String, RunningServer> supporting, int depth)

@@ -78,7 +78,8 @@ final class Results {
         "%s | %d | %.2f | %d | %.2f",
         title,
         comparisons.size(),
-        Math.exp(comparisons.stream().mapToDouble(row -> Math.log(ratio(row))).average().orElseThrow()),
+        Math.exp(
+            comparisons.stream().mapToDouble(row -> Math.log(ratio(row))).average().orElseThrow()),
         comparisons.stream().filter(row -> ratio(row) > 1).count(),
         ratio(slowestFirst(comparisons).getFirst()));
   }

@@ -136,7 +136,8 @@ final class Curve extends LatencyCommand {
         entrants.stream().filter(each -> lineup.peerTitles().contains(each.title())).toList();
     Comparison saturated = new Comparison("closed loop", lineup.peerTitles());
     while (saturated.rounds() < rounds) {
-      saturated.add(turns.runRound(peers, peer -> peer.saturate(nanos(seconds) / SATURATION_DIVISOR)));
+      saturated.add(
+          turns.runRound(peers, peer -> peer.saturate(nanos(seconds) / SATURATION_DIVISOR)));
     }
     String best = saturated.bestPeer(Figure.THROUGHPUT);
     double maximum = saturated.median(best, Figure.THROUGHPUT::of);

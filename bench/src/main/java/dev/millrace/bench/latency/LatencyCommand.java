@@ -193,7 +193,8 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
       server.fill(generator, keys, traffic.valueBytes());
       Path keyFile = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
       Entrant entrant =
-          resources.add(new Entrant(server, generator.connect(server.plainPort(), traffic, keyFile)));
+          resources.add(
+              new Entrant(server, generator.connect(server.plainPort(), traffic, keyFile)));
       setGeneratorIo(entrant.generatorIo());
       return entrant;
     } catch (IOException e) {

@@ -127,7 +127,8 @@ final class Peak extends LatencyCommand {
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
       Entrant entrant =
-          startEntrant(contender, List.of("--appendonly", "yes"), generator, TRAFFIC, keys, resources);
+          startEntrant(
+              contender, List.of("--appendonly", "yes"), generator, TRAFFIC, keys, resources);
       entrant.server().attachReplica(replicaProgram(contender), machine.serverPrefix());
       entrant.server().awaitReplicas();
       entrant.warmUpAtRate(warmupNanos(), perSecond);

@@ -37,7 +37,8 @@ final class Turns<S extends Saver> {
   }
 
   /** Measures each of the given servers once, and returns the samples by server title. */
-  Map<String, Sample> runRound(List<S> measured, Turn<S> turn) throws IOException, InterruptedException {
+  Map<String, Sample> runRound(List<S> measured, Turn<S> turn)
+      throws IOException, InterruptedException {
     List<S> order = new ArrayList<>(measured);
     Collections.shuffle(order, random);
     Map<String, Sample> samples = new HashMap<>();

@@ -98,7 +98,11 @@ public final class ConstantRate {
   }
 
   private Measured run(
-      long requestsMax, double perSecond, BooleanSupplier ended, Histogram latency, LongConsumer micros)
+      long requestsMax,
+      double perSecond,
+      BooleanSupplier ended,
+      Histogram latency,
+      LongConsumer micros)
       throws IOException, InterruptedException {
     List<Client> clients = new ArrayList<>();
     try (Selector selector = Selector.open();
@@ -183,7 +187,11 @@ public final class ConstantRate {
   }
 
   private static void send(
-      List<Client> clients, long requestsMax, long start, double nanosBetween, BooleanSupplier ended)
+      List<Client> clients,
+      long requestsMax,
+      long start,
+      double nanosBetween,
+      BooleanSupplier ended)
       throws IOException {
     for (long i = 0; i < requestsMax && !ended.getAsBoolean(); i++) {
       long due = start + (long) (i * nanosBetween);

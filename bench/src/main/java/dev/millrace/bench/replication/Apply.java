@@ -78,7 +78,8 @@ final class Apply implements Callable<Integer> {
         new ArrayList<>(Contest.directive("client-output-buffer-limit", "replica 0 0 0"));
     masterDirectives.addAll(Contest.directive("repl-diskless-sync-delay", "0"));
     List<Follower> followers = new ArrayList<>();
-    try (MeasuredServer master = contest.start(contest.redis().with("the master", masterDirectives));
+    try (MeasuredServer master =
+            contest.start(contest.redis().with("the master", masterDirectives));
         PlainClient client = new PlainClient(master.port())) {
       contest.fill(master, client, keys, valueBytes);
       try {
@@ -104,7 +105,8 @@ final class Apply implements Callable<Integer> {
     return 0;
   }
 
-  private void runRound(int round, MeasuredServer master, PlainClient client, List<Follower> followers)
+  private void runRound(
+      int round, MeasuredServer master, PlainClient client, List<Follower> followers)
       throws IOException, InterruptedException {
     for (Follower each : followers) {
       each.replica.pause();

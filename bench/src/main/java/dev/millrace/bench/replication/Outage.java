@@ -301,7 +301,8 @@ final class Outage implements Callable<Integer> {
       table.decimal("ratio of " + name, duringResync / Math.max(quiet, 0.001));
     }
     table.decimal(
-        "master's max latency during the resync, ms", outcome.duringResync().getMaxValue() / 1000.0);
+        "master's max latency during the resync, ms",
+        outcome.duringResync().getMaxValue() / 1000.0);
     table.megabytes(
         "growth of the master's used_memory during the resync, MB",
         outcome.highest().usedBytes() - state.memory().usedBytes());

@@ -29,7 +29,7 @@ public final class ReplicationRuns {
   static CommandLine commandLine(Contender millrace, PrintStream out) {
     return new CommandLine(new ReplicationRuns())
         .addSubcommand(new Apply(millrace, out))
-        .addSubcommand(new Complaint(millrace, out))
+        .addSubcommand(new FullSyncLoop(millrace, out))
         .addSubcommand(new CompressedLinks(millrace, out))
         .addSubcommand(new CompressionCost(millrace, out))
         .addSubcommand(new RetainedHistory(millrace, out))

@@ -185,7 +185,8 @@ final class SlotWriters implements AutoCloseable {
       if (!redirected.isEmpty()) {
         int other = ports.get(1 - ports.indexOf(port));
         replies =
-            exchange(other, redirected.stream().flatMap(key -> Stream.of(ASKING, set(key))).toList());
+            exchange(
+                other, redirected.stream().flatMap(key -> Stream.of(ASKING, set(key))).toList());
         for (int i = 1; i < replies.size(); i += 2) {
           handleReply(redirected.get(i / 2), replies.get(i), left);
         }

@@ -133,7 +133,8 @@ final class StreamTransfer implements Callable<Integer> {
   }
 
   /** Times a PSYNC of the whole stream, from the request to the last byte. */
-  private static long psync(MeasuredServer server, PlainClient client, String replicationId, long bytes)
+  private static long psync(
+      MeasuredServer server, PlainClient client, String replicationId, long bytes)
       throws IOException {
     long fullBefore = client.info("stats", "sync_full");
     long start = System.nanoTime();

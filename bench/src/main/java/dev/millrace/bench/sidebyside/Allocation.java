@@ -141,7 +141,8 @@ public final class Allocation implements Callable<Integer> {
     shares.sort(Comparator.comparingDouble(Share::bytes).reversed());
     StringBuilder byThread = new StringBuilder();
     for (Share share : shares) {
-      byThread.append(byThread.isEmpty() ? "" : ", ")
+      byThread
+          .append(byThread.isEmpty() ? "" : ", ")
           .append(String.format(Locale.ROOT, "%s %.2f", share.thread, share.bytes));
     }
     return String.format(Locale.ROOT, "| %s | %.2f | %s |%n", title, sum, byThread);

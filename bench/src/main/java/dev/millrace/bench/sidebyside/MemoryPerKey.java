@@ -51,7 +51,8 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
       Thread.sleep(SETTLE_MILLIS);
       long actualKeys = Long.parseLong(client.call("DBSIZE"));
       if (actualKeys != keys) {
-        throw new IOException(contender.title() + " holds " + actualKeys + " keys instead of " + keys);
+        throw new IOException(
+            contender.title() + " holds " + actualKeys + " keys instead of " + keys);
       }
       return new MemoryPerKey(
           parts,

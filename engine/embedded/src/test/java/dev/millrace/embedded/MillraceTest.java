@@ -206,12 +206,7 @@ class MillraceTest {
     assertThat(error).contains("Millrace needs these JVM flags");
     List<String> flags =
         List.of(
-            error
-                .substring(error.indexOf("--"))
-                .lines()
-                .findFirst()
-                .orElseThrow()
-                .split(" ", -1));
+            error.substring(error.indexOf("--")).lines().findFirst().orElseThrow().split(" ", -1));
 
     assertThat(run(flags, 0)).contains("reply :42").doesNotContain("WARNING");
   }

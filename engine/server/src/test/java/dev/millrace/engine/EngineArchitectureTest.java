@@ -178,7 +178,7 @@ class EngineArchitectureTest {
                     "StreamWrites",
                     "KeyPrefixes",
                     "WritesByPrefix"),
-            "server", List.of("Server", "MillraceServer", "OrderlyEnd", "Exit"));
+            "server", List.of("Server", "MillraceServer", "GracefulShutdown", "Exit"));
     exposed.forEach((name, expected) ->
         assertThat(
                 topLevelOf(classes, name)

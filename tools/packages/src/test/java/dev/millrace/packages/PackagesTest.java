@@ -108,7 +108,8 @@ class PackagesTest {
     run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
     Path data = Files.createDirectory(directory.resolve("data"));
     String program = directory.resolve("bin/millrace").toString();
-    startTwice(List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
+    startTwice(
+        List.of(program, "server", "--port", Integer.toString(port), "--dir", data.toString()));
     assertThat(run(program, "aof", "verify", data.toString())).contains("Intact");
 
     // Check that the packaged AOT cache matches the packaged jars. With AOTMode=on, the JVM refuses
@@ -200,7 +201,8 @@ class PackagesTest {
         exec su -s /bin/sh millrace -c "exec $run --port $2"
         """;
     String port = Integer.toString(this.port);
-    List<String> command = sandboxed(Path.of("/"), "sh", "-ec", install, "sh", packageFile(".deb"), port);
+    List<String> command =
+        sandboxed(Path.of("/"), "sh", "-ec", install, "sh", packageFile(".deb"), port);
     try (ServerProcess server = started(command);
         RespClient client = RespClient.connect(this.port)) {
       assertThat(client.text("CONFIG", "GET", "dir")).isEqualTo("[dir, /var/lib/millrace]");

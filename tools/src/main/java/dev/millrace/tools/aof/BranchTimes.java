@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import java.io.IOException;
@@ -48,7 +48,7 @@ public final class BranchTimes {
           try {
             return within(page.source.read(), offset, branch.end()).stream();
           } catch (IOException e) {
-            throw new UncheckedIOException(FileTrouble.of(e), e);
+            throw new UncheckedIOException(FileErrors.of(e), e);
           }
         })
         .iterator();

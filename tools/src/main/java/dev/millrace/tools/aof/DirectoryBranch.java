@@ -6,14 +6,14 @@ import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.SegmentFiles;
 import dev.millrace.aof.TailCheck;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.aof.integrity.Checksum;
-import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -61,13 +61,14 @@ public final class DirectoryBranch extends Branch {
         names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
             && !Files.exists(log.path().resolve("ledger"));
     kind = indexed ? Kind.BACKUP : Kind.AOF;
-    LogDirectory.LedgerContents ledger = indexed ? new LogDirectory.LedgerContents(List.of(), "") : log.readLedger();
+    LogDirectory.LedgerContents ledger =
+        indexed ? new LogDirectory.LedgerContents(List.of(), "") : log.readLedger();
     inspector = log.inspector(ledger);
     if (indexed) {
       readIndexes(names);
     } else {
       readLedger(ledger);
-      suspectOffsets.addAll(Doubts.in(log.store()));
+      suspectOffsets.addAll(SuspectCommands.in(log.store()));
     }
   }
 
@@ -162,7 +163,7 @@ public final class DirectoryBranch extends Branch {
         missingEnd = index.sealed() ? new SegmentName(end).fileName() + " is missing" : "";
       }
     } catch (IOException e) {
-      missingEnd = FileTrouble.of(e);
+      missingEnd = FileErrors.of(e);
       segments.add(new Segment(start, start, missingEnd));
     }
   }
@@ -237,7 +238,7 @@ public final class DirectoryBranch extends Branch {
     } catch (IOException e) {
       // A missing file is not an error: a running backup may have pruned the base since it was
       // listed.
-      return Files.exists(fileOf(base)) ? FileTrouble.of(e) : "";
+      return Files.exists(fileOf(base)) ? FileErrors.of(e) : "";
     }
   }
 

@@ -97,7 +97,8 @@ public record DirectoryLocation(Path path) implements Location {
     record Dated(DirectoryBranch branch, long millis) {}
     List<Dated> ended = new ArrayList<>();
     List<DirectoryBranch> current = new ArrayList<>();
-    try (DirectoryStream<Path> subdirectories = Files.newDirectoryStream(path, Files::isDirectory)) {
+    try (DirectoryStream<Path> subdirectories =
+        Files.newDirectoryStream(path, Files::isDirectory)) {
       for (Path directory : subdirectories) {
         String name = String.valueOf(directory.getFileName());
         if (isIgnored(name) || !LogDirectory.holdsLog(directory)) {

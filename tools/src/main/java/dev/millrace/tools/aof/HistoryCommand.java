@@ -89,7 +89,10 @@ public final class HistoryCommand implements Callable<Integer> {
           branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
           // Start each later branch at its divergence point, because the commands before that point
           // were listed with the previous branch.
-          list(branch, branch.equals(timeline.branches().getFirst()) ? 0 : branch.divergenceOffset(), keys);
+          list(
+              branch,
+              branch.equals(timeline.branches().getFirst()) ? 0 : branch.divergenceOffset(),
+              keys);
         }
       }
     }

@@ -151,7 +151,11 @@ final class KeySizes implements RdbSizes.Target {
         if (sums[at] > 0) {
           groups.add(
               new Group(
-                  prefix, nameOf(TYPES.get(at / COUNTERS_PER_TYPE)), sums[at], sums[at + 1], sums[at + 2]));
+                  prefix,
+                  nameOf(TYPES.get(at / COUNTERS_PER_TYPE)),
+                  sums[at],
+                  sums[at + 1],
+                  sums[at + 2]));
         }
       }
     });

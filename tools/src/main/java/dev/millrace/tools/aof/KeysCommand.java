@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import static dev.millrace.tools.aof.ReportOptions.number;
 import static dev.millrace.tools.aof.ReportOptions.object;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.protocol.Json;
 import dev.millrace.engine.snapshot.RdbEntry;
@@ -158,7 +158,7 @@ final class KeysCommand implements Callable<Integer> {
               }));
       return size - reader.offset();
     } catch (IOException e) {
-      throw new IOException("cannot read " + address + ": " + FileTrouble.of(e), e);
+      throw new IOException("cannot read " + address + ": " + FileErrors.of(e), e);
     }
   }
 

@@ -92,7 +92,9 @@ final class Period {
     // A later branch repeats the previous branch's bytes up to the divergence point. Skip those
     // bytes, so that no write is counted twice.
     long own =
-        branch.equals(timeline.branches().getFirst()) ? start : Math.max(start, branch.divergenceOffset());
+        branch.equals(timeline.branches().getFirst())
+            ? start
+            : Math.max(start, branch.divergenceOffset());
     long from = offsetOf(first, branch, Long.MIN_VALUE);
     long to = offsetOf(last, branch, Long.MAX_VALUE);
     StreamRange range = new StreamRange(branch, Math.max(from, own), Math.min(to, branch.end()));

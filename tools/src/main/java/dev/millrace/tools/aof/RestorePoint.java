@@ -1,7 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.ReplayTarget;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.offline.PastKeys;
@@ -84,7 +84,7 @@ public record RestorePoint(
           branch.verify(base);
           return base;
         } catch (IOException e) {
-          problem = problem.isEmpty() ? FileTrouble.of(e) : problem;
+          problem = problem.isEmpty() ? FileErrors.of(e) : problem;
         }
       }
     }

@@ -69,7 +69,8 @@ final class RestoreTime {
         Timeline timeline = location.resolve(shard.name()).timeline();
         requireBackupStarted(shard, timeline, millis);
         points.add(
-            reportNotes(timeline, moment == null ? timeline.end() : timeline.atTime(millis), notes));
+            reportNotes(
+                timeline, moment == null ? timeline.end() : timeline.atTime(millis), notes));
       }
     }
     if (points.isEmpty()) {
@@ -78,8 +79,8 @@ final class RestoreTime {
     return points;
   }
 
-  private static RestorePoint reportNotes(Timeline timeline, RestorePoint point, Consumer<String> notes)
-      throws IOException {
+  private static RestorePoint reportNotes(
+      Timeline timeline, RestorePoint point, Consumer<String> notes) throws IOException {
     timeline.replacementsUpTo(point.branch()).forEach(notes);
     point.branch().warnings().forEach(notes);
     return point;

@@ -4,7 +4,7 @@ import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.aof.integrity.Doubts;
+import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.offline.CopiedLog;
@@ -107,8 +107,11 @@ final class RestoredDirectory {
         }
         manifest = manifest.plus(new SegmentName(segment.start()));
       }
-      Doubts.mark(
-          store, point.branch().suspectOffsets().stream().filter(doubt -> doubt < point.offset()).toList());
+      SuspectCommands.mark(
+          store,
+          point.branch().suspectOffsets().stream()
+              .filter(doubt -> doubt < point.offset())
+              .toList());
       CopiedLog.completed(store, manifest).write(store, logName);
       if (master != null) {
         NewReplica.writeLedger(store, master, point.offset());

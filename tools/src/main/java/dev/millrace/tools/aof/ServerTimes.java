@@ -58,7 +58,8 @@ record ServerTimes(DirectoryBranch branch) {
         break;
       }
       long earliest =
-          time.millis() - Math.max(1000, (known.getLast().millis() - time.millis()) / CHECKPOINT_AGE_DIVISOR);
+          time.millis()
+              - Math.max(1000, (known.getLast().millis() - time.millis()) / CHECKPOINT_AGE_DIVISOR);
       if (origin == TimeMark.Origin.MASTER
           && !marks.isEmpty()
           && earliest > marks.getLast().millis()) {

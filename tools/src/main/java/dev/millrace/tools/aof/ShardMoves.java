@@ -208,7 +208,8 @@ final class ShardMoves {
                   reached,
                   segment.end(),
                   (start, bytes) ->
-                      stream.decode(start, bytes, (_, request) -> scanLaterCommand(request, unchanged)));
+                      stream.decode(
+                          start, bytes, (_, request) -> scanLaterCommand(request, unchanged)));
           reached = segment.end();
         }
       }

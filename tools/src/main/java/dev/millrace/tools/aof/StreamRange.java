@@ -1,6 +1,6 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.offline.StreamWrites;
@@ -71,7 +71,7 @@ record StreamRange(Branch branch, long from, long to) {
           throw new IOException(
               "cannot read %s of %s at offset %d: %s"
                   .formatted(
-                      segment.fileName(), branch.address(), writes.offset(), FileTrouble.of(e)),
+                      segment.fileName(), branch.address(), writes.offset(), FileErrors.of(e)),
               e);
         }
       }

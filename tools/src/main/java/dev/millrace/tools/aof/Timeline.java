@@ -55,7 +55,8 @@ public record Timeline(String name, List<Branch> branches) {
       Branch former = branches.get(i - 1);
       Branch next = branches.get(i);
       long resumedAt = next.divergenceOffset() == 0 ? next.start() : next.divergenceOffset();
-      if (next.divergenceOffset() == 0 && Collections.disjoint(former.ids().values(), next.ids().values())) {
+      if (next.divergenceOffset() == 0
+          && Collections.disjoint(former.ids().values(), next.ids().values())) {
         lines.add(
             "a dataset with another history, of %d bytes at first, replaced the data that ends at %s. To get that data, restore from %s"
                 .formatted(
@@ -135,7 +136,9 @@ public record Timeline(String name, List<Branch> branches) {
             .filter(branch -> branch.start() <= offset && offset <= branch.end())
             .toList();
     List<Branch> own =
-        all.stream().filter(branch -> branch.divergenceOffset() == 0 || offset > branch.divergenceOffset()).toList();
+        all.stream()
+            .filter(branch -> branch.divergenceOffset() == 0 || offset > branch.divergenceOffset())
+            .toList();
     return own.isEmpty() && !all.isEmpty() ? List.of(all.getLast()) : own;
   }
 }

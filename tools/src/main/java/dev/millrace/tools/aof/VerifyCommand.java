@@ -4,7 +4,7 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.LogInspector.Finding;
 import dev.millrace.aof.LogInspector.SegmentReport;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -77,14 +77,14 @@ final class VerifyCommand implements Callable<Integer> {
       try {
         branch.verify(base);
       } catch (IOException e) {
-        problems.add(FileTrouble.of(e));
+        problems.add(FileErrors.of(e));
       }
     }
     for (Branch.Segment segment : branch.segments()) {
       try {
         branch.verify(segment, segment.end());
       } catch (IOException e) {
-        problems.add(FileTrouble.of(e));
+        problems.add(FileErrors.of(e));
       }
     }
 
@@ -93,7 +93,7 @@ final class VerifyCommand implements Callable<Integer> {
       // have not verified them.
       branch.times().from(0).forEachRemaining(_ -> {});
     } catch (IOException | UncheckedIOException e) {
-      problems.add(FileTrouble.of(e));
+      problems.add(FileErrors.of(e));
     }
     branch.warnings().forEach(note -> out.println("NOTE     " + note));
     problems.forEach(problem -> out.println("CORRUPT  " + problem));
@@ -112,9 +112,7 @@ final class VerifyCommand implements Callable<Integer> {
     out.println("AOF  " + log.path());
     if (!ledger.error().isEmpty()) {
       out.println(
-          "     "
-              + ledger.error()
-              + ": checking only that commands are complete, not checksums");
+          "     " + ledger.error() + ": checking only that commands are complete, not checksums");
     }
     List<Finding> findings = new ArrayList<>(inspector.verify());
     for (BaseInfo base : bases) {
@@ -155,7 +153,10 @@ final class VerifyCommand implements Callable<Integer> {
   }
 
   private void printWhatToDo(
-      LogDirectory log, List<SegmentReport> segments, List<BaseInfo> bases, List<Finding> corruption) {
+      LogDirectory log,
+      List<SegmentReport> segments,
+      List<BaseInfo> bases,
+      List<Finding> corruption) {
     long base = bases.isEmpty() ? 0 : bases.getLast().offset();
     Finding first = null;
     Finding firstNeeded = null;

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.LocationOptions;
 import dev.millrace.tools.resp.Address;
@@ -259,9 +259,10 @@ public final class BackupCommand implements Callable<Integer> {
       return "";
     } catch (IOException e) {
       if (lastError.isEmpty()) {
-        printLine("cannot look up the master, continuing with the last known one: " + FileTrouble.of(e));
+        printLine(
+            "cannot look up the master, continuing with the last known one: " + FileErrors.of(e));
       }
-      return FileTrouble.of(e);
+      return FileErrors.of(e);
     }
   }
 

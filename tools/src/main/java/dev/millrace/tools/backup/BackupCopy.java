@@ -66,7 +66,10 @@ final class BackupCopy {
       if (i >= copied.size()) {
         Branch.Base base = branch.bases().getFirst();
         target.begin(
-            idAt(branch, base.offset()), base.offset(), branch.divergenceOffset(), copy.datasetOf(base));
+            idAt(branch, base.offset()),
+            base.offset(),
+            branch.divergenceOffset(),
+            copy.datasetOf(base));
       }
       copy.resume(target.branches().getLast());
     }

@@ -142,7 +142,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     return temp;
   }
 
-  private DirectoryWriter newTempWriter(long ownFrom, ReplicationId id, long offset) throws IOException {
+  private DirectoryWriter newTempWriter(long ownFrom, ReplicationId id, long offset)
+      throws IOException {
     Path temp = clearTempPath();
     long previous = branches().stream().mapToLong(Branch::identity).max().orElse(0);
     return new DirectoryWriter(

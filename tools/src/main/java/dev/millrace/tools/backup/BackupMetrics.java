@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.sun.net.httpserver.HttpExchange;
 import com.sun.net.httpserver.HttpServer;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.store.RequestCounts;
 import dev.millrace.tools.store.RequestCounts.Operation;
@@ -115,7 +115,7 @@ final class BackupMetrics implements AutoCloseable {
         body = text(System.currentTimeMillis()).getBytes(UTF_8);
       } catch (IOException e) {
         status = 500;
-        body = FileTrouble.of(e).getBytes(UTF_8);
+        body = FileErrors.of(e).getBytes(UTF_8);
       }
       exchange.getResponseHeaders().set("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
       if (exchange.getRequestMethod().equals("HEAD")) {

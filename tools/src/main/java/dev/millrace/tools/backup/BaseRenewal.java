@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
@@ -146,7 +146,7 @@ final class BaseRenewal implements AutoCloseable {
         if (held != null && (offered == null || offered.base().equals(held.base()))) {
           notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;
         }
-        throw new IOException(FileTrouble.of(ready.file.exceptionNow()));
+        throw new IOException(FileErrors.of(ready.file.exceptionNow()));
       }
       if (!ready.base.adopt()) {
         return false;

@@ -59,7 +59,8 @@ abstract class BranchWriter implements AutoCloseable {
   abstract boolean hasSegmentAt(long offset);
 
   /**
-   * Starts storing a base snapshot. The caller must first call {@link #rollAt} with the same offset.
+   * Starts storing a base snapshot. The caller must first call {@link #rollAt} with the same
+   * offset.
    */
   abstract NewBase newBase(long offset);
 

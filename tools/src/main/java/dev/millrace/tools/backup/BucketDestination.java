@@ -2,7 +2,7 @@ package dev.millrace.tools.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.tools.aof.BucketLocation;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.ShardList;
@@ -93,7 +93,7 @@ final class BucketDestination implements Destination {
     } catch (FatalBackupException refused) {
       throw refused;
     } catch (IOException e) {
-      waiting.report("cannot check whose backup this is, retrying: " + FileTrouble.of(e));
+      waiting.report("cannot check whose backup this is, retrying: " + FileErrors.of(e));
     }
   }
 
@@ -108,12 +108,12 @@ final class BucketDestination implements Destination {
           replaced = String.valueOf(e.getMessage());
           return;
         } catch (IOException e) {
-          trouble.report("cannot renew the lease: " + FileTrouble.of(e));
+          trouble.report("cannot renew the lease: " + FileErrors.of(e));
         }
       }
       lease.release();
     } catch (IOException e) {
-      report.accept("cannot release the lease, so the next writer waits: " + FileTrouble.of(e));
+      report.accept("cannot release the lease, so the next writer waits: " + FileErrors.of(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }

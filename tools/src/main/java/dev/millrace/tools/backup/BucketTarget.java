@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
@@ -102,7 +102,7 @@ final class BucketTarget implements BackupTarget {
         } catch (FatalBackupException reportedByTheOwner) {
           return;
         } catch (IOException e) {
-          trouble.report("cannot write to the bucket, retrying: " + FileTrouble.of(e));
+          trouble.report("cannot write to the bucket, retrying: " + FileErrors.of(e));
           pause = RETRY_MILLIS;
         }
       }

@@ -43,8 +43,8 @@ final class Ownership {
   /**
    * Creates the ownership check.
    *
-   * @param replaceableOwner the value of {@code --replace-deployment}, or empty. It names the owner that
-   *     this deployment may replace
+   * @param replaceableOwner the value of {@code --replace-deployment}, or empty. It names the owner
+   *     that this deployment may replace
    */
   Ownership(Destination destination, BackupOwner own, String replaceableOwner, Servers servers) {
     this.destination = destination;

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The replication connection of a backup, which acts as a replica. While waiting for the server, it
- * runs a {@link WaitCallback} callback a few times per second. While the owning thread is blocked on
- * storage, a background thread sends keepalive newlines, as a loading replica does.
+ * runs a {@link WaitCallback} callback a few times per second. While the owning thread is blocked
+ * on storage, a background thread sends keepalive newlines, as a loading replica does.
  *
  * <p>Owned by: one thread at a time; any thread may close the link.
  */
@@ -190,12 +190,14 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   private void receiveDataset(
-      String header, @Nullable BasePart start, OutputStream out, WaitCallback onWait) throws IOException {
+      String header, @Nullable BasePart start, OutputStream out, WaitCallback onWait)
+      throws IOException {
     if (!header.matches("\\$(\\d{1,18}|EOF:.{40})")) {
       throw new IOException("the server sent no dataset, but: " + header);
     }
     ByteBuffer buffer = ByteBuffer.allocate(BUFFER_BYTES);
-    Payload payload = new Payload(header, onWait, start == null ? mode::disklessTimedOut : () -> {});
+    Payload payload =
+        new Payload(header, onWait, start == null ? mode::disklessTimedOut : () -> {});
 
     try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
       // In a resumable transfer, a "$EOF:" header means that the data is compressed. Do not guess

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.RestorePoint;
@@ -62,7 +62,7 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
       RestorePoint point = RestorePoint.verified(branch, shared, null);
       return point.base() == null ? null : new Resumption(id, point.offset(), point);
     } catch (IOException e) {
-      report.accept("cannot continue the existing backup: " + FileTrouble.of(e));
+      report.accept("cannot continue the existing backup: " + FileErrors.of(e));
       return null;
     }
   }

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.ReplicationId;
@@ -80,7 +80,7 @@ final class ShardBackup {
           break;
         } catch (IOException e) {
           target.requireUsable();
-          String cause = FileTrouble.of(LocalFiles.withPath(target.localDirectory(), e));
+          String cause = FileErrors.of(LocalFiles.withPath(target.localDirectory(), e));
           if (!neededFile && mode.needsFile()) {
             cause += ". The store is slow, so the next sync is not diskless";
           } else if (plan.once() && !hasAdvanced(held, target.heldPart(), ofEarlierRun)) {
@@ -192,7 +192,10 @@ final class ShardBackup {
   }
 
   private void copyDataset(
-      Address master, ReplicationLink link, ReplicationLink.Sync sync, ReplicationLink.WaitCallback onWait)
+      Address master,
+      ReplicationLink link,
+      ReplicationLink.Sync sync,
+      ReplicationLink.WaitCallback onWait)
       throws IOException {
     report.accept(
         (target.branches().isEmpty()
@@ -252,7 +255,8 @@ final class ShardBackup {
    * added. With {@code --once}, a failure is thrown. Otherwise it is only reported, and the backup
    * continues.
    */
-  private boolean renewBase(Session session, ReplicationLink.WaitCallback onWait) throws IOException {
+  private boolean renewBase(Session session, ReplicationLink.WaitCallback onWait)
+      throws IOException {
     try {
       if (session.renewal.adoptIfReady()) {
         report.accept("took a new base at replication offset " + session.renewal.baseOffset());
@@ -267,7 +271,7 @@ final class ShardBackup {
           (target.heldPart() == null
                   ? "cannot take a new base, retrying in a minute: "
                   : "the transfer of a new base broke, and will be resumed: ")
-              + FileTrouble.of(e));
+              + FileErrors.of(e));
     }
     return false;
   }
@@ -292,7 +296,7 @@ final class ShardBackup {
       if (plan.once()) {
         throw e;
       }
-      reportFailure("cannot read the server's offset and time: " + FileTrouble.of(e));
+      reportFailure("cannot read the server's offset and time: " + FileErrors.of(e));
     }
     polledNanos = System.nanoTime();
   }

@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Branch;
@@ -176,7 +176,7 @@ public final class StatusCommand implements Callable<Integer> {
                   + gap.to().offset());
         }
       } catch (IOException e) {
-        errors.add(FileTrouble.of(e));
+        errors.add(FileErrors.of(e));
       }
       errors.forEach(problem -> lines.add("error   " + problem));
       problems += errors.size();

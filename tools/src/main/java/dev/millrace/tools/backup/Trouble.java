@@ -1,6 +1,6 @@
 package dev.millrace.tools.backup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -29,7 +29,7 @@ final class Trouble {
     while (root.getCause() != null) {
       root = root.getCause();
     }
-    return FileTrouble.of(failure)
+    return FileErrors.of(failure)
         + (failure instanceof IOException || failure.getCause() == null
             ? ""
             : ", caused by " + root);

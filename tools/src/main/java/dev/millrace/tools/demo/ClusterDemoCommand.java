@@ -47,7 +47,7 @@ public final class ClusterDemoCommand implements Callable<Integer> {
           "How long to measure the clients before the migration (default: ${DEFAULT-VALUE}).")
   private int baselineSeconds = 4;
 
-  @Mixin private DemoPlace place = new DemoPlace();
+  @Mixin private DemoDirectoryOptions place = new DemoDirectoryOptions();
 
   @CommandLine.Spec private CommandLine.Model.@Nullable CommandSpec spec;
 

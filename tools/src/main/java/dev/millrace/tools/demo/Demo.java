@@ -354,8 +354,7 @@ final class Demo {
             sizes.writesPerSecond(),
             sizes.baselineSeconds()));
     try (WriteLoad load =
-        new WriteLoad(
-            connect(master), writes, sizes.keys(), sizes.writesPerSecond(), unmeasured)) {
+        new WriteLoad(connect(master), writes, sizes.keys(), sizes.writesPerSecond(), unmeasured)) {
       load.start();
       // Let the bulk load's background work finish, so that it does not skew the baseline.
       TimeUnit.SECONDS.sleep(SETTLE_SECONDS);
@@ -381,7 +380,8 @@ final class Demo {
     Counters after = Counters.of(toMaster);
     String masterDigest = toMaster.call("DEBUG", "DIGEST");
     String replicaDigest = toReplica.call("DEBUG", "DIGEST");
-    return new Outcome(disconnectOffset, timing, before, after, baseline, busy, masterDigest, replicaDigest);
+    return new Outcome(
+        disconnectOffset, timing, before, after, baseline, busy, masterDigest, replicaDigest);
   }
 
   private static long awaitLink(RespConnection toMaster) throws IOException, InterruptedException {
@@ -396,7 +396,8 @@ final class Demo {
   }
 
   /** Shows the replica's progress; returns the offset at which it caught up. */
-  private long watch(RespConnection toMaster, RespConnection toReplica, long disconnectOffset, long began)
+  private long watch(
+      RespConnection toMaster, RespConnection toReplica, long disconnectOffset, long began)
       throws IOException, InterruptedException {
     long deadline = System.nanoTime() + TIMEOUT_NANOS;
     long seen = disconnectOffset;

@@ -79,7 +79,7 @@ public final class DemoCommand implements Callable<Integer> {
           "Compress the link with zstd. The replica is then a Millrace, and the values are JSON.")
   private boolean compress;
 
-  @Mixin private DemoPlace place = new DemoPlace();
+  @Mixin private DemoDirectoryOptions place = new DemoDirectoryOptions();
 
   @Option(
       names = "--redis-server",

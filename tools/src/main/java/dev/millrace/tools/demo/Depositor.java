@@ -7,8 +7,8 @@ import org.HdrHistogram.Histogram;
 /**
  * A client that makes sequential deposits into its own accounts and records the acknowledged ones.
  *
- * <p>Owned by: its own thread. The creating thread calls {@link #newHistogram} and {@link #stop}, and
- * then reads the results.
+ * <p>Owned by: its own thread. The creating thread calls {@link #newHistogram} and {@link #stop},
+ * and then reads the results.
  */
 final class Depositor {
   private static final long LATENCY_NANOS_MAX = TimeUnit.SECONDS.toNanos(120);

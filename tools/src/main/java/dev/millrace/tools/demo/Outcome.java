@@ -33,7 +33,8 @@ record Outcome(
     boolean equal = masterDigest.equals(replicaDigest);
     screen.println("");
     screen.println("Result");
-    screen.println(format(ROOT, "   bytes from the AOF      %,15d   (repl_bytes_from_log)", logBytes));
+    screen.println(
+        format(ROOT, "   bytes from the AOF      %,15d   (repl_bytes_from_log)", logBytes));
     screen.println(
         format(ROOT, "   bytes from the backlog  %,15d   (repl_bytes_from_backlog)", backlogBytes));
     long compressedBytes = after.compressedBytes() - before.compressedBytes();

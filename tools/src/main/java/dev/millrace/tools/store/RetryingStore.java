@@ -41,8 +41,8 @@ public final class RetryingStore implements ObjectStore {
   /**
    * Wraps a store, with no rate limit.
    *
-   * @param retryPeriod how long to keep retrying after a call's first failure. Capped at three seconds
-   *     if the store has never replied, because the address is then probably wrong
+   * @param retryPeriod how long to keep retrying after a call's first failure. Capped at three
+   *     seconds if the store has never replied, because the address is then probably wrong
    */
   public RetryingStore(ObjectStore store, Duration retryPeriod) {
     this(store, retryPeriod, new RateLimit(Long.MAX_VALUE), new RequestCounts());
@@ -189,7 +189,8 @@ public final class RetryingStore implements ObjectStore {
         }
         long now = System.nanoTime();
         long periodNanos =
-            Math.min(retryPeriod.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_RETRY_PERIOD.toNanos());
+            Math.min(
+                retryPeriod.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_RETRY_PERIOD.toNanos());
         // One hung request can use up the whole retry period, so the first timeout is always
         // retried.
         // For example, SeaweedFS hangs a GET if the object is deleted at the same moment.

@@ -189,8 +189,7 @@ class ClusterRestoreTest {
     assertThat(CommandLineRun.of("restore", restored.resolve(source.name), "--dry-run").out())
         .contains("{t}b")
         .doesNotContain("{t}a");
-    try (PastKeys keys =
-        PastKeys.load(endOf(restored.resolve(target.name)), KeySelection.all())) {
+    try (PastKeys keys = PastKeys.load(endOf(restored.resolve(target.name)), KeySelection.all())) {
       List<byte[]> names = new ArrayList<>();
       keys.forEach(key -> names.add(key.name()));
       assertThat(names).containsExactly("own".getBytes(StandardCharsets.UTF_8));

@@ -131,7 +131,8 @@ final class ModelMaster implements InstantSource {
   byte[] dataset() {
     StringBuilder rdb = new StringBuilder("REDIS0010");
     replay(new TreeMap<>(), stream)
-        .forEach((key, value) -> rdb.append('\0').append(lengthPrefixed(key)).append(lengthPrefixed(value)));
+        .forEach((key, value) ->
+            rdb.append('\0').append(lengthPrefixed(key)).append(lengthPrefixed(value)));
     return (rdb + "\u00ff" + "\0".repeat(8)).getBytes(ISO_8859_1);
   }
 

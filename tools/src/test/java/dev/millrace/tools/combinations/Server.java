@@ -68,7 +68,9 @@ final class Server implements AutoCloseable {
     List<String> lines = new ArrayList<>(access.portDirectives(port));
     lines.addAll(List.of("bind 127.0.0.1", "http-port " + httpPort, "dir " + volume()));
     lines.addAll(
-        role == Role.SENTINEL ? List.of("requirepass " + SENTINEL_PASSWORD) : access.authDirectives(role));
+        role == Role.SENTINEL
+            ? List.of("requirepass " + SENTINEL_PASSWORD)
+            : access.authDirectives(role));
     lines.addAll(directives);
     Files.write(directory.resolve("conf"), lines);
   }

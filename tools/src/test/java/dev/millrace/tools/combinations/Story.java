@@ -22,8 +22,9 @@ final class Story {
   }
 
   /**
-   * Makes {@link #pickRestoreSecond} pick only times after now. Call this after a master was down, because
-   * the manual does not guarantee that a backup can be restored to a time during the outage.
+   * Makes {@link #pickRestoreSecond} pick only times after now. Call this after a master was down,
+   * because the manual does not guarantee that a backup can be restored to a time during the
+   * outage.
    */
   void skipRestores() {
     restorableFromSecond = Instant.now().getEpochSecond() + 1;

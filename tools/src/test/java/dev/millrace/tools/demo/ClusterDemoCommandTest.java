@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 class ClusterDemoCommandTest {
   @BeforeAll
   static void useAotCache(@TempDir Path directory) throws IOException {
-    KeptServers.use(directory);
+    DemoAotCache.use(directory);
   }
 
   @Test

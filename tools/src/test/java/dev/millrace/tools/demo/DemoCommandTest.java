@@ -25,7 +25,7 @@ import picocli.CommandLine;
 class DemoCommandTest {
   @BeforeAll
   static void useAotCache(@TempDir Path directory) throws IOException {
-    KeptServers.use(directory);
+    DemoAotCache.use(directory);
   }
 
   @Test

@@ -141,11 +141,7 @@ class ConnectionsTest {
               failure(
                   PERMANENT,
                   () ->
-                      probe(
-                          "https://localhost:" + secure.port(),
-                          Map.of(),
-                          "--s3-cacert",
-                          caFile)))
+                      probe("https://localhost:" + secure.port(), Map.of(), "--s3-cacert", caFile)))
           .contains("must name its host");
     }
   }

@@ -84,7 +84,8 @@ class SeaweedFsTest extends ObjectStoreSpec {
     try (ObjectStore shortTimeout = open("--s3-timeout", "1")) {
       long start = System.nanoTime();
       proxy.otherwise(() -> Fault.STALL);
-      assertThat(failure(UNAVAILABLE, () -> shortTimeout.put("b", new byte[32 << 20], Condition.NONE)))
+      assertThat(
+              failure(UNAVAILABLE, () -> shortTimeout.put("b", new byte[32 << 20], Condition.NONE)))
           .contains("timed out");
       proxy.otherwise(() -> Fault.TRICKLE);
       assertThat(failure(UNAVAILABLE, () -> shortTimeout.get("a"))).contains("timed out");

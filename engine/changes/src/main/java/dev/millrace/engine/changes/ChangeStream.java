@@ -216,8 +216,8 @@ final class ChangeStream implements AutoCloseable {
   /**
    * Runs a stream command against the change stream.
    *
-   * @param arguments the command's name and arguments, with the ID {@code $} already resolved by {@link
-   *     Words#resolveDollar}
+   * @param arguments the command's name and arguments, with the ID {@code $} already resolved by
+   *     {@link Words#resolveDollar}
    * @param history the replication history that the command's IDs must belong to
    * @param offset the replication offset when the command arrived
    */

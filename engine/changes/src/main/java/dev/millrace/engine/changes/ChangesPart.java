@@ -67,7 +67,9 @@ public final class ChangesPart implements ServerPart {
   @Override
   public List<InfoSection> sections() {
     Reader current = reader;
-    return current == null ? List.of() : List.of(InfoSection.of("Changes", current.groups()::write));
+    return current == null
+        ? List.of()
+        : List.of(InfoSection.of("Changes", current.groups()::write));
   }
 
   @Override

@@ -44,7 +44,9 @@ final class Groups implements AutoCloseable {
   List<Group> all() {
     List<Group> all = new ArrayList<>();
     long streamAddress = stream.getAsLong();
-    for (long group = groups.first(streamAddress); group != 0; group = groups.after(streamAddress, group)) {
+    for (long group = groups.first(streamAddress);
+        group != 0;
+        group = groups.after(streamAddress, group)) {
       ChangeId last = lastOf(group);
       long pending = groups.pendingFrom(streamAddress, group, 0, 0);
       all.add(
@@ -111,7 +113,9 @@ final class Groups implements AutoCloseable {
   boolean rewind(long end, ChangeId to) {
     boolean any = false;
     long streamAddress = stream.getAsLong();
-    for (long group = groups.first(streamAddress); group != 0; group = groups.after(streamAddress, group)) {
+    for (long group = groups.first(streamAddress);
+        group != 0;
+        group = groups.after(streamAddress, group)) {
       if (Long.compareUnsigned(StreamGroup.lastMillis(group), end) >= 0) {
         StreamGroup.last(group, to.offset(), to.sequence());
         any = true;
@@ -155,17 +159,22 @@ final class Groups implements AutoCloseable {
     long streamAddress = stream.getAsLong();
     long group = find(name);
     return collect(
-        group == 0 ? 0 : groups.pendingFrom(streamAddress, group, from.offset(), from.sequence()), limit);
+        group == 0 ? 0 : groups.pendingFrom(streamAddress, group, from.offset(), from.sequence()),
+        limit);
   }
 
   /** Up to {@code limit} pending IDs of one consumer that are greater than {@code after}. */
   NavigableSet<ChangeId> pending(byte[] name, byte[] consumer, ChangeId after, long limit) {
     long streamAddress = stream.getAsLong();
     long group = find(name);
-    long owner = group == 0 ? 0 : groups.findConsumer(streamAddress, group, put(consumer), consumer.length);
+    long owner =
+        group == 0 ? 0 : groups.findConsumer(streamAddress, group, put(consumer), consumer.length);
     long sequence = after.sequence() + 1;
     return collect(
-        owner == 0 ? 0 : groups.consumersPendingFrom(streamAddress, owner, after.offset(), sequence), limit);
+        owner == 0
+            ? 0
+            : groups.consumersPendingFrom(streamAddress, owner, after.offset(), sequence),
+        limit);
   }
 
   private NavigableSet<ChangeId> collect(long first, long limit) {

@@ -151,7 +151,8 @@ final class Interceptor {
   }
 
   private boolean isRealStream(Call call, int key) {
-    long entry = call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
+    long entry =
+        call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
     if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
       return false;
     }
@@ -181,7 +182,8 @@ final class Interceptor {
     for (int i = first; i < first + streams; i++) {
       if (isChangeStreamKey(call, i)) {
         if (streams > 1) {
-          throw new CommandError("ERR " + displayName() + " cannot be read together with other streams");
+          throw new CommandError(
+              "ERR " + displayName() + " cannot be read together with other streams");
         }
         return i;
       }
@@ -239,7 +241,9 @@ final class Interceptor {
     Client client = call.client();
     if (client.mayNotBlock()) {
       throw new CommandError(
-          "ERR " + displayName() + " is read from disk and cannot be used in a transaction or a script");
+          "ERR "
+              + displayName()
+              + " is read from disk and cannot be used in a transaction or a script");
     }
     List<byte[]> arguments = new ArrayList<>(call.argc());
     // Use the canonical name, because the command may have been renamed.

@@ -71,7 +71,8 @@ final class Preparation {
       case "xread" -> read();
       case "xreadgroup" -> readGroup();
       case "xrange" -> requireAll(layout.loadFrom(lowerBound(2), upperBound(3), options.count()));
-      case "xrevrange" -> requireAll(layout.loadLast(lowerBound(3), upperBound(2), options.count()));
+      case "xrevrange" ->
+          requireAll(layout.loadLast(lowerBound(3), upperBound(2), options.count()));
       case "xack" -> {
         NavigableSet<ChangeId> _ = resolve(FIRST_ACKNOWLEDGED);
       }
@@ -160,7 +161,8 @@ final class Preparation {
       loadAfter(last, "the group's last delivered ID");
     } else if (last != null && id != null) {
       long limit = options.count() == 0 ? Layout.ENTRIES_MAX : options.count();
-      NavigableSet<ChangeId> pending = groups.pending(group, argument(options.group() + 1), id, limit);
+      NavigableSet<ChangeId> pending =
+          groups.pending(group, argument(options.group() + 1), id, limit);
       int loaded = loadOnly(pending);
       if (loaded < pending.size() || loaded == Layout.ENTRIES_MAX) {
         // Some pending entries may not have been loaded, and XREADGROUP would report them as

@@ -4,7 +4,7 @@ import com.sun.management.OperatingSystemMXBean;
 import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
@@ -70,7 +70,7 @@ final class Reader implements AutoCloseable {
   private final byte[] name;
   private final LongSupplier retentionBytes;
   private final GroupsFile file;
-  private final GroupsShown groupStats;
+  private final GroupStatistics groupStats;
   private final Queue<Question> requests = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private final Thread thread = Thread.ofPlatform().daemon().name("changes").unstarted(this::run);
@@ -119,7 +119,7 @@ final class Reader implements AutoCloseable {
     this.retentionBytes = retentionBytes;
     file = new GroupsFile(server.config().persistence.directory());
     replication = new GroupReplication(server);
-    groupStats = new GroupsShown(name);
+    groupStats = new GroupStatistics(name);
   }
 
   private static double load() {
@@ -141,7 +141,7 @@ final class Reader implements AutoCloseable {
   }
 
   /** The group statistics for INFO. Any thread. */
-  GroupsShown groups() {
+  GroupStatistics groups() {
     return groupStats;
   }
 
@@ -164,7 +164,7 @@ final class Reader implements AutoCloseable {
       } catch (IOException | RuntimeException e) {
         LOG.error("Cannot serve the change stream", e);
         for (Question next = requests.poll(); next != null; next = requests.poll()) {
-          refuse(next, "ERR cannot serve the change stream: " + FileTrouble.of(e));
+          refuse(next, "ERR cannot serve the change stream: " + FileErrors.of(e));
         }
         LockSupport.parkNanos(IDLE_NANOS);
       }
@@ -279,7 +279,7 @@ final class Reader implements AutoCloseable {
       LOG.warn(
           "Cannot fsync the ledger; after a crash, change stream readers may have to restart from"
               + " ID 0: {}",
-          FileTrouble.of(e));
+          FileErrors.of(e));
     }
   }
 
@@ -332,8 +332,8 @@ final class Reader implements AutoCloseable {
       refuse(request, "ERR " + e.getMessage());
       return Outcome.ANSWERED;
     } catch (IOException e) {
-      LOG.error("Cannot read the AOF for the change stream: {}", FileTrouble.of(e));
-      refuse(request, "ERR cannot read the AOF: " + FileTrouble.of(e));
+      LOG.error("Cannot read the AOF for the change stream: {}", FileErrors.of(e));
+      refuse(request, "ERR cannot read the AOF: " + FileErrors.of(e));
       return Outcome.ANSWERED;
     } catch (RuntimeException e) {
       refuse(request, "ERR cannot serve the change stream: see the server log");
@@ -353,7 +353,7 @@ final class Reader implements AutoCloseable {
         groupsChanged(now, request, reply);
       } catch (IOException e) {
         reply.discardChain();
-        refuse(request, "ERR cannot save the consumer groups: " + FileTrouble.of(e));
+        refuse(request, "ERR cannot save the consumer groups: " + FileErrors.of(e));
         return Outcome.ANSWERED;
       }
     }
@@ -389,7 +389,7 @@ final class Reader implements AutoCloseable {
     } catch (IOException e) {
       // Send the reply anyway, because its entries are already marked as delivered. The next save
       // of the consumer groups reports the error.
-      LOG.debug("Cannot journal the consumer groups: {}", FileTrouble.of(e));
+      LOG.debug("Cannot journal the consumer groups: {}", FileErrors.of(e));
     }
   }
 

@@ -7,7 +7,7 @@ import static java.nio.file.StandardOpenOption.WRITE;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.changes.StreamState.Origin;
 import dev.millrace.engine.part.PartContext;
@@ -129,7 +129,7 @@ final class Snapshots implements AutoCloseable {
     if (running.task().state() != Future.State.SUCCESS) {
       Throwable failure = running.task().exceptionNow();
       String cause =
-          failure instanceof Exception e ? FileTrouble.of(e) : String.valueOf(failure.getMessage());
+          failure instanceof Exception e ? FileErrors.of(e) : String.valueOf(failure.getMessage());
       LOG.error("Cannot create the snapshot for the change stream: {}", cause);
       close();
       throw new RefusedException("cannot create the snapshot: " + cause);

@@ -57,7 +57,8 @@ final class WritersFirst {
    * @param behindBytes the consumer's lag
    * @param retainedBytes how much of the AOF may be retained for that consumer
    */
-  long pauseNanos(long workedNanos, long nowNanos, long offset, long behindBytes, long retainedBytes) {
+  long pauseNanos(
+      long workedNanos, long nowNanos, long offset, long behindBytes, long retainedBytes) {
     if (nowNanos - sampledNanos >= SAMPLE_NANOS) {
       long millis = TimeUnit.NANOSECONDS.toMillis(nowNanos - sampledNanos);
       double threshold = busy ? UNTHROTTLE_LOAD : BUSY_LOAD;

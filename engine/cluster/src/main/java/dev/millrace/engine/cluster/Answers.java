@@ -69,7 +69,8 @@ final class Answers {
           call -> call.reply().integer(SlotHashing.slot(call.address(2), call.length(2)));
       case "countkeysinslot" -> this::countKeys;
       case "getkeysinslot" -> this::keysInSlot;
-      case "count-failure-reports" -> call -> call.reply().integer(cluster.failureReports(node(call, 2)));
+      case "count-failure-reports" ->
+          call -> call.reply().integer(cluster.failureReports(node(call, 2)));
       case "help" -> help();
       default -> null;
     };

@@ -46,8 +46,9 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
   private static final int WAITING_MAX = 64;
 
   /**
-   * Each queued packet takes one permit from {@link #queuePermits}, plus another for every block of this
-   * many bytes. The semaphore thus limits both the number and the total size of queued packets.
+   * Each queued packet takes one permit from {@link #queuePermits}, plus another for every block of
+   * this many bytes. The semaphore thus limits both the number and the total size of queued
+   * packets.
    */
   private static final int BYTES_PER_PERMIT = 64 << 10;
 

@@ -1,6 +1,6 @@
 package dev.millrace.engine.cluster;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.migration.HeldSlots;
@@ -86,7 +86,7 @@ final class ClusterNode implements Membership, AutoCloseable {
     } catch (IOException unusable) {
       file.close();
       throw new IOException(
-          "Cannot read and write the cluster config file " + path + ": " + FileTrouble.of(unusable),
+          "Cannot read and write the cluster config file " + path + ": " + FileErrors.of(unusable),
           unusable);
     } catch (NodesFileException corrupt) {
       file.close();
@@ -254,7 +254,8 @@ final class ClusterNode implements Membership, AutoCloseable {
             call.reply().ok();
           };
       case "cluster|setslot" ->
-          new SetSlotCommand(cluster.changes().slots(), orders::saveThenOk, () -> components().openSlots);
+          new SetSlotCommand(
+              cluster.changes().slots(), orders::saveThenOk, () -> components().openSlots);
       case "cluster|syncslots" -> call -> components().openSlots.syncSlots(call);
       case "cluster|migration" -> call -> components().migration.run(call);
       default -> subcommand(command.substring(command.indexOf('|') + 1));

@@ -1,6 +1,6 @@
 package dev.millrace.engine.cluster;
 
-import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.MasterData.Finding;
@@ -47,7 +47,7 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
       if (master.isReplica()) {
         return Finding.INTACT;
       }
-      ForkPoint fork = forkFrom(master);
+      DivergencePoint fork = forkFrom(master);
       if (fork != null && fork.offset() < offset) {
         return master.offset() < offset ? Finding.BEHIND : Finding.DIVERGED;
       }
@@ -57,8 +57,8 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
       return masterKeys * 2 < keys ? Finding.EMPTIED : Finding.INTACT;
     }
 
-    @Nullable ForkPoint forkFrom(MasterHistory master) {
-      return ForkPoint.of(history, offset, master.history(), master.offset());
+    @Nullable DivergencePoint forkFrom(MasterHistory master) {
+      return DivergencePoint.of(history, offset, master.history(), master.offset());
     }
   }
 
@@ -138,7 +138,7 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
     if (history == null || keyspace == null) {
       return Finding.INTACT;
     }
-    ForkPoint fork = local.forkFrom(history);
+    DivergencePoint fork = local.forkFrom(history);
     if (fork == null && local.keys > 0 && executor.call(cluster.masterData()::mayHaveLeftShard)) {
       throw new IOException(
           "the master has an unrelated history, and has not claimed the slots of this replica's keys on the cluster bus; see cluster_fault in CLUSTER INFO");

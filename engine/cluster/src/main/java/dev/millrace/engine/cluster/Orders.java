@@ -39,7 +39,8 @@ final class Orders {
     return switch (subcommand) {
       case "addslots" -> saveThenOk(call -> changes.slots().addSlots(slots(call)));
       case "delslots" -> saveThenOk(call -> changes.slots().deleteSlots(slots(call)));
-      case "addslotsrange" -> saveThenOk(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
+      case "addslotsrange" ->
+          saveThenOk(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
       case "delslotsrange" ->
           saveThenOk(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
       case "flushslots" -> saveThenOk(call -> changes.slots().flushSlots());
@@ -120,7 +121,9 @@ final class Orders {
 
   private void failover(Call call) {
     changes.failover(
-        switch (call.argc() == 2 ? "" : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
+        switch (call.argc() == 2
+            ? ""
+            : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
           case "" -> Failover.AGREED;
           case "force" -> Failover.FORCED;
           case "takeover" -> Failover.TAKEN;
@@ -129,7 +132,9 @@ final class Orders {
   }
 
   private void reset(Call call) {
-    switch (call.argc() == 2 ? "soft" : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
+    switch (call.argc() == 2
+        ? "soft"
+        : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
       case "soft" -> changes.reset(false);
       case "hard" -> changes.reset(true);
       default -> throw CommandError.SYNTAX;

@@ -236,9 +236,7 @@ final class Redirects implements SlotCheck {
   }
 
   private String ask(int slot, Node target, Client client) {
-    return target.hasAddress()
-        ? "ASK " + slot + " " + endpoints.of(target, client)
-        : UNSERVED;
+    return target.hasAddress() ? "ASK " + slot + " " + endpoints.of(target, client) : UNSERVED;
   }
 
   private @Nullable String pubSubOutage() {

@@ -205,7 +205,8 @@ final class ServerHost implements Host {
     onSlotsLeft.accept(left);
     server()
         .channels()
-        .retainShardChannels((name, length, isPattern) -> !left.get(SlotHashing.slot(name, length)));
+        .retainShardChannels(
+            (name, length, isPattern) -> !left.get(SlotHashing.slot(name, length)));
     left.clear();
   }
 

@@ -47,7 +47,7 @@ final class ConsensusNode
 
   private final PartContext server;
   private final Config config;
-  private final VoterLine voters;
+  private final VoterClient voters;
   private final BackgroundThread files;
   private final NodeIdentityFile file;
   private final ServerHost host;
@@ -61,7 +61,7 @@ final class ConsensusNode
   ConsensusNode(PartContext server) {
     this.server = server;
     config = server.config();
-    voters = new VoterLine(server, new VoterCheck(server, this::groupId));
+    voters = new VoterClient(server, new VoterCheck(server, this::groupId));
     files = new BackgroundThread(server.executor());
     file = new NodeIdentityFile(config.persistence.logDirectory());
     clients =
@@ -195,7 +195,7 @@ final class ConsensusNode
   @Override
   public void verify(MasterConnection master) throws IOException {
     Message.Hello hello = host.hello();
-    Verdict verdict = hello == null ? Verdict.NOT_LEADER : PeerLine.handshake(master, hello);
+    Verdict verdict = hello == null ? Verdict.NOT_LEADER : PeerClient.handshake(master, hello);
     if (verdict != Verdict.OK) {
       betweenRounds(() -> {
         if (member != null && hello != null) {
@@ -210,7 +210,7 @@ final class ConsensusNode
   public String receive(Replica from, String text) {
     Message message = Message.of(text);
     if (message == null) {
-      throw new CommandError(PeerLine.INVALID_MESSAGE);
+      throw new CommandError(PeerClient.INVALID_MESSAGE);
     }
     Member current = member;
     if (current == null) {
@@ -340,7 +340,7 @@ final class ConsensusNode
     return member;
   }
 
-  VoterLine voters() {
+  VoterClient voters() {
     return voters;
   }
 

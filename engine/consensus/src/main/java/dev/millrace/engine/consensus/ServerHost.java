@@ -45,7 +45,7 @@ final class ServerHost implements Host {
   private final NodeIdentityFile file;
   private final OffExecutor files;
   private final long startNanos = System.nanoTime();
-  private final PeerLine peers;
+  private final PeerClient peers;
   private final Runnable tick;
   private final LeaderClients clients;
   private final Supplier<Set<String>> abilities;
@@ -58,7 +58,7 @@ final class ServerHost implements Host {
   private @Nullable ShardRole shard;
 
   // Volatile because the shutdown thread also closes this connection.
-  private volatile @Nullable ReadLine readLine;
+  private volatile @Nullable ReadConfirmations readLine;
 
   // Written by the executor, read by the replication link's thread.
   private volatile String name = "";
@@ -86,7 +86,7 @@ final class ServerHost implements Host {
     this.file = file;
     this.files = files;
     this.tick = tick;
-    peers = new PeerLine(server);
+    peers = new PeerClient(server);
   }
 
   /** This node's name; empty until its identity is read. Any thread. */
@@ -118,7 +118,7 @@ final class ServerHost implements Host {
     hellos.put(replica, greeting);
   }
 
-  PeerLine peers() {
+  PeerClient peers() {
     return peers;
   }
 
@@ -201,17 +201,17 @@ final class ServerHost implements Host {
 
   @Override
   public void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then) {
-    ReadLine line = readLine;
+    ReadConfirmations line = readLine;
     if (line == null || !line.address().equals(address)) {
       closeReadLine();
-      line = new ReadLine(server, address);
+      line = new ReadConfirmations(server, address);
       readLine = line;
     }
     line.ask(reads, then);
   }
 
   void closeReadLine() {
-    ReadLine line = readLine;
+    ReadConfirmations line = readLine;
     readLine = null;
     if (line != null) {
       line.close();
@@ -253,7 +253,8 @@ final class ServerHost implements Host {
   }
 
   /** Adapts a connected replica and its acknowledged offsets to {@link Follower}. */
-  private record ReplicaFollower(Replica replica, Message.@Nullable Hello hello) implements Follower {
+  private record ReplicaFollower(Replica replica, Message.@Nullable Hello hello)
+      implements Follower {
     @Override
     public String node() {
       return replica.nodeName();
@@ -364,7 +365,9 @@ final class ServerHost implements Host {
   @Override
   public long lastHeard() {
     LinkStatus link = server.role().link();
-    return link == null ? earlierLinksReceivedNanos : Math.max(earlierLinksReceivedNanos, lastReceivedNanos(link));
+    return link == null
+        ? earlierLinksReceivedNanos
+        : Math.max(earlierLinksReceivedNanos, lastReceivedNanos(link));
   }
 
   @Override

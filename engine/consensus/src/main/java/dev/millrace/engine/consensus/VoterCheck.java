@@ -38,7 +38,8 @@ final class VoterCheck {
     this.server = server;
     configured = server.config().consensus.voters.value();
     trust =
-        new VoterTrust(configured.stream().map(ReplicaOf::text).collect(Collectors.toSet()), groupId);
+        new VoterTrust(
+            configured.stream().map(ReplicaOf::text).collect(Collectors.toSet()), groupId);
   }
 
   /**
@@ -61,7 +62,8 @@ final class VoterCheck {
 
   private boolean isBacked(ReplicaOf voter, VoterIdentity identity) throws InterruptedException {
     List<VoterIdentity> replies = new ArrayList<>(List.of(identity));
-    List<ReplicaOf> others = configured.stream().filter(each -> !each.equals(voter)).distinct().toList();
+    List<ReplicaOf> others =
+        configured.stream().filter(each -> !each.equals(voter)).distinct().toList();
     BlockingQueue<Optional<VoterIdentity>> arriving = new ArrayBlockingQueue<>(configured.size());
     for (ReplicaOf other : others) {
       Thread.ofPlatform().daemon().name("check-voter").start(() -> arriving.add(ask(other)));

@@ -68,6 +68,7 @@ final class VoterTrust {
         && !voter.voters().isEmpty()
         && configured.containsAll(voter.voters())
         && 2 * backing > voter.voters().size()
-        && replies.stream().allMatch(other -> other.voters().isEmpty() || voter.isSameDeployment(other));
+        && replies.stream()
+            .allMatch(other -> other.voters().isEmpty() || voter.isSameDeployment(other));
   }
 }

@@ -55,7 +55,10 @@ class ClientsFollowTheLeaderTest {
 
     long began = System.nanoTime();
     fault.accept(leader);
-    await().pollInterval(Duration.ofMillis(20)).atMost(LIMIT).until(() -> group.isLeader(1 - leader));
+    await()
+        .pollInterval(Duration.ofMillis(20))
+        .atMost(LIMIT)
+        .until(() -> group.isLeader(1 - leader));
     long changed = System.nanoTime();
     await()
         .alias("after " + name)

@@ -114,7 +114,8 @@ final class LiveGroup implements AutoCloseable {
     Socket socket = new Socket();
     try {
       socket.setTcpNoDelay(true);
-      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CLIENT_TIMEOUT_MILLIS);
+      socket.connect(
+          new InetSocketAddress(InetAddress.getLoopbackAddress(), port), CLIENT_TIMEOUT_MILLIS);
       RespClient client = RespClient.over(socket);
       socket.setSoTimeout(CLIENT_TIMEOUT_MILLIS);
       return client;

@@ -46,17 +46,17 @@ class LiveGroupTest {
     try (LiveGroup group = new LiveGroup(3)) {
       int _ = group.awaitLeader(2);
       for (int round = 0; round < ROUNDS; round++) {
-        List<Questioner> clients = new ArrayList<>();
+        List<RecordingClient> clients = new ArrayList<>();
         List<Thread> threads = new ArrayList<>();
         for (int i = 0; i < CLIENTS; i++) {
-          Questioner client = new Questioner(group, i, seed + round);
+          RecordingClient client = new RecordingClient(group, i, seed + round);
           clients.add(client);
           threads.add(Thread.ofPlatform().daemon().start(client));
         }
         TimeUnit.MILLISECONDS.sleep(200);
         String failure = failLeader(group, random, round);
         TimeUnit.MILLISECONDS.sleep(300);
-        clients.forEach(Questioner::stop);
+        clients.forEach(RecordingClient::stop);
         for (Thread thread : threads) {
           thread.join();
         }
@@ -115,12 +115,13 @@ class LiveGroupTest {
   }
 
   private static void assertLinearizable(
-      List<Questioner> clients, String failure, LiveGroup group) {
+      List<RecordingClient> clients, String failure, LiveGroup group) {
     Map<String, List<Operation>> all = new HashMap<>();
     clients.forEach(client ->
         client
             .history()
-            .forEach((key, history) -> all.computeIfAbsent(key, _ -> new ArrayList<>()).addAll(history)));
+            .forEach((key, history) ->
+                all.computeIfAbsent(key, _ -> new ArrayList<>()).addAll(history)));
     assertThat(all.values().stream().mapToInt(List::size).sum()).isGreaterThan(20);
     all.forEach((key, history) ->
         assertThat(Linearizability.holds(history))

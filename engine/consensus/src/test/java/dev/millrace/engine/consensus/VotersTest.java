@@ -70,7 +70,8 @@ class VotersTest {
   void shouldRefuseToAddAVoterThatAlreadyHasRaftState() throws Exception {
     try (VoterProcess ours = singleVoter();
         VoterProcess stranger = singleVoter()) {
-      eventually(() -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
+      eventually(
+          () -> assertThat(change(ours, "ADD", stranger)).contains("has Raft state of its own"));
 
       assertThat(list(ours)).isEqualTo("[" + VoterProcess.address(ours.port()) + "]");
     }
@@ -215,7 +216,8 @@ class VotersTest {
       // quorum, because it may have lost its disk.
       await()
           .atMost(Duration.ofSeconds(60))
-          .until(() -> voters.stream().allMatch(each -> groupState(each).startsWith("[granted, id, 1")));
+          .until(() ->
+              voters.stream().allMatch(each -> groupState(each).startsWith("[granted, id, 1")));
 
       try (RespClient listener = voters.get(1).connect();
           RespClient client = voters.get(2).connect()) {
@@ -255,7 +257,8 @@ class VotersTest {
       VoterProcess first = voters.get(0);
       eventually(() ->
           assertThat(change(voters.get(1), "REMOVE", first)).matches("OK|.*is not a voter.*"));
-      eventually(() -> assertThat(change(voters.get(1), "REMOVE", first)).contains("is not a voter"));
+      eventually(
+          () -> assertThat(change(voters.get(1), "REMOVE", first)).contains("is not a voter"));
       eventually(() ->
           assertThat(list(fourth))
               .contains(VoterProcess.address(fourth.port()))

@@ -81,7 +81,9 @@ public final class Compaction {
   }
 
   private EntryTables tables() {
-    return (database < keyspace.databases() ? keyspace.database(database) : keyspace.scratchDatabase())
+    return (database < keyspace.databases()
+            ? keyspace.database(database)
+            : keyspace.scratchDatabase())
         .tables();
   }
 

@@ -66,8 +66,8 @@ public final class Keyspace implements AutoCloseable {
    * @param random for sampling and the LFU counter
    * @param databases the number of databases, at least one
    * @param hashing the hash function for keys. In cluster mode, its hashes {@link
-   *     KeyHashing#encodesSlot include the hash slot}. Database 0, the only one that a cluster uses,
-   *     is then partitioned by slot ({@link #slots})
+   *     KeyHashing#encodesSlot include the hash slot}. Database 0, the only one that a cluster
+   *     uses, is then partitioned by slot ({@link #slots})
    */
   public Keyspace(
       SlabAllocator memory,

@@ -48,7 +48,8 @@ public final class FunctionsPayload {
   }
 
   /** Encodes libraries off-heap, because the payload may be too large for the Java heap. */
-  public static void encode(Collection<byte[]> sources, boolean compress, PayloadConsumer consumer) {
+  public static void encode(
+      Collection<byte[]> sources, boolean compress, PayloadConsumer consumer) {
     try (RdbOutput out = new RdbOutput(null, BUFFER_BYTES, true);
         StringEncoder strings = new StringEncoder(out, compress)) {
       for (byte[] source : sources) {

@@ -310,7 +310,12 @@ public final class RdbReader implements AutoCloseable {
           new RdbFormatException(
               "%s, in key \"%s\" (%s, type %d) of RDB version %d%s"
                   .formatted(
-                      e.getMessage(), printableKey(), RdbFormat.typeName(type), octet, version, hint),
+                      e.getMessage(),
+                      printableKey(),
+                      RdbFormat.typeName(type),
+                      octet,
+                      version,
+                      hint),
               at);
       located.initCause(e);
       throw located;

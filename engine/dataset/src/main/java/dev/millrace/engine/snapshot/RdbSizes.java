@@ -86,7 +86,8 @@ public final class RdbSizes implements RdbVisitor {
       case 1, 10, 14, 18 -> Type.LIST;
       case 2, 11, 20 -> Type.SET;
       case 3, 5, 12, 17 -> Type.ZSET;
-      case 4, 9, 13, 16, 22, 23, 24, 25, 29, 30, 31, 32, RdbFormat.VALKEY_TYPE_OFFSET + 22 -> Type.HASH;
+      case 4, 9, 13, 16, 22, 23, 24, 25, 29, 30, 31, 32, RdbFormat.VALKEY_TYPE_OFFSET + 22 ->
+          Type.HASH;
       case 15, 19, 21, 26, 27 -> Type.STREAM;
       case RdbFormat.TYPE_ARRAY -> Type.ARRAY;
       default -> throw new ValueFormatException("unsupported value type");

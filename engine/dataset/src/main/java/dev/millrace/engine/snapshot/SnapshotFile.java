@@ -2,7 +2,7 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.ThreadPriority;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.TemporaryFile;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
@@ -60,7 +60,7 @@ public final class SnapshotFile {
       long softBytes,
       long congestedBytes,
       LongSupplier bytesPerSecond,
-      KeySaveRest keyDelay,
+      SnapshotDelay keyDelay,
       Path directory,
       Environment environment) {
     private static final Path TEMPORARY = Path.of(System.getProperty("java.io.tmpdir"));
@@ -73,7 +73,7 @@ public final class SnapshotFile {
           softBytes,
           congestedBytes,
           () -> 0,
-          KeySaveRest.NONE,
+          SnapshotDelay.NONE,
           TEMPORARY,
           Environment.SYSTEM);
     }
@@ -163,7 +163,7 @@ public final class SnapshotFile {
     try {
       write(progress);
     } catch (IOException e) {
-      failure = FileTrouble.withReadableMessage(e);
+      failure = FileErrors.withReadableMessage(e);
     } catch (InterruptedException | RuntimeException | OutOfMemoryError | AssertionError e) {
       failure = e;
     }
@@ -216,7 +216,8 @@ public final class SnapshotFile {
       while (!channel.wasAborted() && step(encoding, spilled)) {
         // Sleep for rdb-key-save-delay. The queue fills up meanwhile, which slows down the keyspace
         // scan too.
-        options.keyDelay.sleepFor(environment, encoding.keys() - progress.keys, channel::wasAborted);
+        options.keyDelay.sleepFor(
+            environment, encoding.keys() - progress.keys, channel::wasAborted);
         progress.bytes = writer.bytes();
         progress.keys = encoding.keys();
       }

@@ -71,7 +71,8 @@ public final class ValkeyRdb {
    *     file
    * @param copySource a second channel on the same file
    */
-  public static void convert(ReadableByteChannel file, ReadableByteChannel copySource, OutputStream out)
+  public static void convert(
+      ReadableByteChannel file, ReadableByteChannel copySource, OutputStream out)
       throws IOException {
     try (RdbInput in = new RdbInput(file, BUFFER_BYTES, true)) {
       Copy copy =

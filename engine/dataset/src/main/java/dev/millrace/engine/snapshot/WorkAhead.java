@@ -46,7 +46,8 @@ public final class WorkAhead<T> implements AutoCloseable {
   private volatile @Nullable Throwable failure;
 
   /** Starts the thread immediately. The caller remains responsible for closing the buffers. */
-  public WorkAhead(Environment environment, String name, Collection<T> buffers, Producer<T> producer) {
+  public WorkAhead(
+      Environment environment, String name, Collection<T> buffers, Producer<T> producer) {
     this.environment = environment;
     this.free = new ArrayBlockingQueue<>(buffers.size(), false, buffers);
     this.ready = new ArrayBlockingQueue<>(buffers.size());

@@ -133,7 +133,8 @@ public final class Packed {
    *
    * @return the entry
    */
-  public long releaseForTable(Database database, long entry, long hash, int encoding, int stateBytes) {
+  public long releaseForTable(
+      Database database, long entry, long hash, int encoding, int stateBytes) {
     if (Entry.isExternal(entry)) {
       free(entry);
     }

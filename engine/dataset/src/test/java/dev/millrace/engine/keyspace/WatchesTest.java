@@ -172,7 +172,9 @@ class WatchesTest {
           }
         }
       }
-      assertThat(watches.mustAbort(watchers[client])).as("step %d", step).isEqualTo(changed[client]);
+      assertThat(watches.mustAbort(watchers[client]))
+          .as("step %d", step)
+          .isEqualTo(changed[client]);
     }
     Set<Object> all = new HashSet<>();
     for (Set<?> names : model) {

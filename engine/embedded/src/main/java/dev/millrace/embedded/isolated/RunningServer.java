@@ -6,7 +6,7 @@ import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.server.OrderlyEnd;
+import dev.millrace.engine.server.GracefulShutdown;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
@@ -32,7 +32,7 @@ final class RunningServer implements IntSupplier, Runnable {
   private final Server server;
   private final Path directory;
   private final boolean isTemporary;
-  private final OrderlyEnd end = new OrderlyEnd();
+  private final GracefulShutdown end = new GracefulShutdown();
   private boolean stopped;
 
   private RunningServer(Path directory, boolean isTemporary, List<String> options)

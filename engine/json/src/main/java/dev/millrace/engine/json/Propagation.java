@@ -171,7 +171,8 @@ final class Propagation implements AutoCloseable {
    * instead.
    */
   private boolean writePaths(Call call) {
-    long commandCost = COMMAND_BYTES + (long) call.length(1) + document.length() / DOCUMENT_BYTES_PER_BYTE;
+    long commandCost =
+        COMMAND_BYTES + (long) call.length(1) + document.length() / DOCUMENT_BYTES_PER_BYTE;
     long room = newLength(enclosing) + SMALL_BYTES - (changes.count() - 1) * commandCost;
     paths.truncate(0);
     for (int i = 0; i < changes.count(); i++) {

@@ -219,7 +219,8 @@ final class Workspace implements AutoCloseable {
   }
 
   static CommandError wrongKind(Kind expected) {
-    return CommandError.ofData("WRONGTYPE wrong type of path value - expected " + expected.typeName());
+    return CommandError.ofData(
+        "WRONGTYPE wrong type of path value - expected " + expected.typeName());
   }
 
   @Override

@@ -42,7 +42,8 @@ class JsonModelTest {
         ModelJson.Query query = model.query();
         assertThat(master.run("JSON.GET", "k", query.path()))
             .as(query.path())
-            .isEqualTo(ModelJson.text(query.locations().stream().map(ModelJson.Location::get).toList()));
+            .isEqualTo(
+                ModelJson.text(query.locations().stream().map(ModelJson.Location::get).toList()));
       }
     }
   }

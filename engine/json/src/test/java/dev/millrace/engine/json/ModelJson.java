@@ -139,7 +139,9 @@ final class ModelJson {
   Query query() {
     StringBuilder path = new StringBuilder("$");
     Location location = new Location(holder, 0);
-    for (int steps = random.nextInt(1, 4); steps > 0 && !children(location.get()).isEmpty(); steps--) {
+    for (int steps = random.nextInt(1, 4);
+        steps > 0 && !children(location.get()).isEmpty();
+        steps--) {
       List<Location> children = children(location.get());
       location = children.get(random.nextInt(children.size()));
       boolean fromEnd = location.key() instanceof Integer && random.nextBoolean();

@@ -62,9 +62,11 @@ public final class LuaApi {
       LuaLibrary.criticalHandle(
           "lua_tonumber", FunctionDescriptor.of(JAVA_DOUBLE, JAVA_LONG, JAVA_INT));
   private static final MethodHandle IS_NUMBER =
-      LuaLibrary.criticalHandle("lua_isnumber", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle(
+          "lua_isnumber", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_BOOLEAN =
-      LuaLibrary.criticalHandle("lua_toboolean", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle(
+          "lua_toboolean", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_LSTRING =
       LuaLibrary.handle(
           "lua_tolstring", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT, JAVA_LONG));
@@ -82,7 +84,8 @@ public final class LuaApi {
   private static final MethodHandle PUSH_NIL =
       LuaLibrary.criticalHandle("lua_pushnil", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final MethodHandle PUSH_NUMBER =
-      LuaLibrary.criticalHandle("lua_pushnumber", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_DOUBLE));
+      LuaLibrary.criticalHandle(
+          "lua_pushnumber", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_DOUBLE));
   private static final MethodHandle PUSH_BOOLEAN =
       LuaLibrary.criticalHandle("lua_pushboolean", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_LSTRING =

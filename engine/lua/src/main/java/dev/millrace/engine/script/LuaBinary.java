@@ -96,8 +96,8 @@ final class LuaBinary {
    *
    * @param failures the failures of earlier attempts, for the error message
    */
-  static SymbolLookup loadFromDirectory(byte[] library, List<Path> directories, List<String> failures)
-      throws IOException {
+  static SymbolLookup loadFromDirectory(
+      byte[] library, List<Path> directories, List<String> failures) throws IOException {
     List<String> all = new ArrayList<>(failures);
     for (Path directory : directories) {
       try {

@@ -266,8 +266,8 @@ public final class Sandbox {
   }
 
   /**
-   * Builds the restricted environment that {@link #restrictGlobals} switches to. It contains only the given
-   * module. Reading any other global, or a missing field of the module, is an error.
+   * Builds the restricted environment that {@link #restrictGlobals} switches to. It contains only
+   * the given module. Reading any other global, or a missing field of the module, is an error.
    */
   public void prepareRestricted(LuaModule only) {
     long lua = state.main();
@@ -283,8 +283,8 @@ public final class Sandbox {
   }
 
   /**
-   * Switches to the restricted globals built by {@link #prepareRestricted}, until {@link #restoreGlobals} is
-   * called.
+   * Switches to the restricted globals built by {@link #prepareRestricted}, until {@link
+   * #restoreGlobals} is called.
    */
   public void restrictGlobals() {
     switchGlobals(FIRST_BACKING_TABLE - 3);

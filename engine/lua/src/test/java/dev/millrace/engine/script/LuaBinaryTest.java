@@ -25,7 +25,9 @@ class LuaBinaryTest {
   @Test
   void shouldSkipAnUnusableDirectoryAndDeleteTheExtractedFile() throws IOException {
     List<Path> directories = List.of(directory.resolve("missing"), directory);
-    assertThat(LuaBinary.loadFromDirectory(LuaBinary.read(), directories, List.of()).find("lua_newstate"))
+    assertThat(
+            LuaBinary.loadFromDirectory(LuaBinary.read(), directories, List.of())
+                .find("lua_newstate"))
         .isPresent();
     assertThat(directory).isEmptyDirectory();
   }
@@ -36,7 +38,8 @@ class LuaBinaryTest {
     byte[] foreign = LuaBinary.read();
     foreign[MACHINE] ^= 1;
     assertThatThrownBy(() ->
-            LuaBinary.loadFromDirectory(foreign, List.of(file, directory), List.of("from memory: no")))
+            LuaBinary.loadFromDirectory(
+                foreign, List.of(file, directory), List.of("from memory: no")))
         .isInstanceOf(IOException.class)
         .hasMessageContaining("cannot load the Lua library from memory: no; or from " + file + ": ")
         .hasMessageEndingWith(

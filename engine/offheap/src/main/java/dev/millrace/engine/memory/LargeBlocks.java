@@ -172,7 +172,8 @@ final class LargeBlocks {
   private static boolean canStay(long slotBytes, long pageBytes) {
     return slotBytes == 0
         ? pageBytes > SharedRegions.SLOT_BYTES_MAX / SHRINK_DIVISOR
-        : pageBytes <= slotBytes && SharedRegions.slotBytesFor(pageBytes) > slotBytes / SHRINK_DIVISOR;
+        : pageBytes <= slotBytes
+            && SharedRegions.slotBytesFor(pageBytes) > slotBytes / SHRINK_DIVISOR;
   }
 
   private long allocateInSlot(long pageBytes, BlockUse use) {

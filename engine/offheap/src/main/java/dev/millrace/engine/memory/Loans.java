@@ -67,12 +67,13 @@ final class Loans {
 
   /** Whether any block starting in this range is lent, including freed blocks. */
   boolean isAnyLent(long address, long bytes) {
-    return firstOutstanding(current, address, bytes) != null || firstOutstanding(orphaned, address, bytes) != null;
+    return firstOutstanding(current, address, bytes) != null
+        || firstOutstanding(orphaned, address, bytes) != null;
   }
 
   /**
-   * Frees a block. For a lent block, the free is deferred until {@link #freeReturned} finds the loan
-   * returned.
+   * Frees a block. For a lent block, the free is deferred until {@link #freeReturned} finds the
+   * loan returned.
    */
   void free(long block) {
     Loan loan = loanOf(block);

@@ -251,7 +251,10 @@ public final class SlabAllocator implements AutoCloseable {
     softLimitBytes = bytes;
   }
 
-  /** Whether a block of this length fits the {@link #softLimit soft limit}; for optional allocations. */
+  /**
+   * Whether a block of this length fits the {@link #softLimit soft limit}; for optional
+   * allocations.
+   */
   public boolean hasRoomFor(long bytes) {
     return accountedBytes(bytes) <= softLimitBytes - usedBytes;
   }

@@ -102,7 +102,8 @@ final class SlabHeap {
   long allocate(int sizeClass) {
     long header = withRoom[sizeClass];
     if (header == 0) {
-      header = withRoom[DRAINING + sizeClass] == 0 ? openSlab(sizeClass) : reuseDrainingSlab(sizeClass);
+      header =
+          withRoom[DRAINING + sizeClass] == 0 ? openSlab(sizeClass) : reuseDrainingSlab(sizeClass);
     }
     long block = rawLong(header + FREED);
     if (block != 0) {

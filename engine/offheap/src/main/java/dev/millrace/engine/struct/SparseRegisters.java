@@ -6,9 +6,9 @@ import dev.millrace.engine.memory.Memory;
  * Updates the registers of a sparse {@link HyperLogLog}, producing the same bytes as Redis: the run
  * containing the register is split, and nearby adjacent runs with equal values are merged.
  *
- * <p>Usage: {@link #locate} a register, check {@link #wouldRaise}, reserve {@link #GROWTH_BYTES_MAX} more
- * bytes, then {@link #raise}. Searches in ascending register order resume from the previous
- * position, so a merge takes one pass.
+ * <p>Usage: {@link #locate} a register, check {@link #wouldRaise}, reserve {@link
+ * #GROWTH_BYTES_MAX} more bytes, then {@link #raise}. Searches in ascending register order resume
+ * from the previous position, so a merge takes one pass.
  *
  * <p>Owned by: executor thread.
  */

@@ -154,8 +154,8 @@ abstract class TreeNodes {
   /**
    * Finds the leaf in which a search key belongs, and records the path from the root.
    *
-   * @param forInsert true before an insert. Full inner nodes are then split on the way down, so that
-   *     there is room for a new leaf. The caller must ensure that the root is not full
+   * @param forInsert true before an insert. Full inner nodes are then split on the way down, so
+   *     that there is room for a new leaf. The caller must ensure that the root is not full
    */
   final long descend(long prefix, Tree.Target target, boolean forInsert) {
     long node = root;
@@ -235,7 +235,8 @@ abstract class TreeNodes {
     TreeNode.open(target, at, true);
     TreeNode.set(TreeNode.leafSlot(target, at), prefix, item);
     for (int level = 0; level < height; level++) {
-      TreeNode.subtreeSize(path[level], indexes[level], TreeNode.subtreeSize(path[level], indexes[level]) + 1);
+      TreeNode.subtreeSize(
+          path[level], indexes[level], TreeNode.subtreeSize(path[level], indexes[level]) + 1);
     }
     size++;
     if (at == 0) {

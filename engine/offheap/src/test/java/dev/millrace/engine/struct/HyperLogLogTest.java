@@ -72,7 +72,8 @@ class HyperLogLogTest {
           boolean raises = registers.wouldRaise(sparse, rank);
           assertThat(HyperLogLog.raiseDense(dense, register, rank)).isEqualTo(raises);
           if (raises) {
-            assertThat(registers.growth(sparse)).isLessThanOrEqualTo(SparseRegisters.GROWTH_BYTES_MAX);
+            assertThat(registers.growth(sparse))
+                .isLessThanOrEqualTo(SparseRegisters.GROWTH_BYTES_MAX);
             bytes = registers.raise(sparse, bytes, rank);
           }
           register += random.nextInt(3);

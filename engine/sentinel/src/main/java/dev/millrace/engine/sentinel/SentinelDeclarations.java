@@ -23,7 +23,8 @@ final class SentinelDeclarations {
     return Argument.of(name, "string");
   }
 
-  private static Command.Builder constantTime(String name, int arity, String since, String summary) {
+  private static Command.Builder constantTime(
+      String name, int arity, String since, String summary) {
     return Command.named(name)
         .arity(arity)
         .group("sentinel")
@@ -35,7 +36,8 @@ final class SentinelDeclarations {
   }
 
   private static Command.Builder linearTime(String name, int arity, String since, String summary) {
-    return constantTime(name, arity, since, summary).complexity("O(N) in the number of instances returned.");
+    return constantTime(name, arity, since, summary)
+        .complexity("O(N) in the number of instances returned.");
   }
 
   /** Declares SENTINEL, with one handler for all subcommands. */
@@ -51,7 +53,11 @@ final class SentinelDeclarations {
 
   private static Command.Builder[] subcommands() {
     return new Command.Builder[] {
-      constantTime("ckquorum", 3, "2.8.4", "Checks whether enough Sentinels are reachable for a failover.")
+      constantTime(
+              "ckquorum",
+              3,
+              "2.8.4",
+              "Checks whether enough Sentinels are reachable for a failover.")
           .arguments(MASTER),
       constantTime("config", -3, "6.2.0", "Reads or changes the global Sentinel configuration.")
           .arguments(
@@ -66,9 +72,11 @@ final class SentinelDeclarations {
               Argument.block("parameter_value", text("parameter"), text("value")).multiple()),
       constantTime("failover", -3, "2.8.4", "Forces a failover of a master to one of its replicas.")
           .arguments(MASTER, Argument.token("coordinated", "COORDINATED").optional()),
-      constantTime("get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
+      constantTime(
+              "get-primary-addr-by-name", 3, "8.0.0", "Valkey's name for GET-MASTER-ADDR-BY-NAME.")
           .arguments(MASTER),
-      constantTime("is-primary-down-by-addr", 6, "8.0.0", "Valkey's name for IS-MASTER-DOWN-BY-ADDR.")
+      constantTime(
+              "is-primary-down-by-addr", 6, "8.0.0", "Valkey's name for IS-MASTER-DOWN-BY-ADDR.")
           .arguments(
               text("ip"),
               Argument.of("port", "integer"),
@@ -77,10 +85,12 @@ final class SentinelDeclarations {
       constantTime("primary", 3, "8.0.0", "Valkey's name for MASTER.").arguments(MASTER),
       linearTime("primaries", 2, "8.0.0", "Valkey's name for MASTERS."),
       constantTime("flushconfig", 2, "2.8.4", "Writes the configuration file."),
-      constantTime("get-master-addr-by-name", 3, "2.8.4", "Returns the current address of a master.")
+      constantTime(
+              "get-master-addr-by-name", 3, "2.8.4", "Returns the current address of a master.")
           .arguments(MASTER),
       constantTime("help", 2, "6.2.0", "Lists the subcommands."),
-      linearTime("info-cache", -3, "3.2.0", "Returns the cached INFO of masters and their replicas.")
+      linearTime(
+              "info-cache", -3, "3.2.0", "Returns the cached INFO of masters and their replicas.")
           .arguments(text("nodename").multiple()),
       constantTime(
               "is-master-down-by-addr",
@@ -103,15 +113,21 @@ final class SentinelDeclarations {
       constantTime("myid", 2, "6.2.0", "Returns the ID of this Sentinel."),
       linearTime("pending-scripts", 2, "2.8.4", "Lists the running and queued scripts."),
       constantTime("remove", 3, "2.8.4", "Stops monitoring a master.").arguments(MASTER),
-      linearTime("replicas", 3, "5.0.0", "Returns the state of a master's replicas.").arguments(MASTER),
-      linearTime("reset", 3, "2.8.4", "Resets the state of matching masters, keeping their addresses.")
+      linearTime("replicas", 3, "5.0.0", "Returns the state of a master's replicas.")
+          .arguments(MASTER),
+      linearTime(
+              "reset", 3, "2.8.4", "Resets the state of matching masters, keeping their addresses.")
           .arguments(Argument.of("pattern", "pattern")),
       linearTime("sentinels", 3, "2.8.4", "Lists the other Sentinels that monitor a master.")
           .arguments(MASTER),
       constantTime("set", -5, "2.8.4", "Changes the monitoring settings of a master.")
           .arguments(
               MASTER, Argument.block("option_value", text("option"), text("value")).multiple()),
-      constantTime("simulate-failure", -3, "3.2.0", "Simulates a crash of this Sentinel during a failover.")
+      constantTime(
+              "simulate-failure",
+              -3,
+              "3.2.0",
+              "Simulates a crash of this Sentinel during a failover.")
           .arguments(
               Argument.oneOf(
                       "mode",

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The plugin that runs a server as a Sentinel, without a dataset.
  *
- * <p>Every server instantiates this class, just to ask {@code appliesTo} whether the plugin applies. So
- * the class creates its components only in Sentinel mode.
+ * <p>Every server instantiates this class, just to ask {@code appliesTo} whether the plugin
+ * applies. So the class creates its components only in Sentinel mode.
  */
 public final class SentinelPart implements ServerPart {
   private @Nullable SystemWorld world;

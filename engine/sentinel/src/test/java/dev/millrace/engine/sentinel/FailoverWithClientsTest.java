@@ -79,7 +79,8 @@ class FailoverWithClientsTest {
             SentinelProcess.stock(directives));
     await()
         .atMost(TIMEOUT)
-        .untilAsserted(() -> assertThat(sentinels).allSatisfy(FailoverWithClientsTest::assertDiscoveryComplete));
+        .untilAsserted(() ->
+            assertThat(sentinels).allSatisfy(FailoverWithClientsTest::assertDiscoveryComplete));
   }
 
   private static void assertDiscoveryComplete(SentinelProcess sentinel) {

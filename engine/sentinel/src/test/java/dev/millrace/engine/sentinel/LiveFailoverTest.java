@@ -37,7 +37,8 @@ class LiveFailoverTest {
 
         await()
             .atMost(TIMEOUT)
-            .until(() -> query(sentinel, "GET-MASTER-ADDR-BY-NAME").contains(", " + replica.port()));
+            .until(
+                () -> query(sentinel, "GET-MASTER-ADDR-BY-NAME").contains(", " + replica.port()));
         // Reconnect, because Sentinel disconnects the clients of a promoted replica.
         try (RespClient client = RespClient.connect(replica.port())) {
           assertThat(client.text("APPEND", "k", "w")).isEqualTo("2");

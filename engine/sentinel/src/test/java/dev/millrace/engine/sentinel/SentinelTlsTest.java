@@ -47,7 +47,8 @@ class SentinelTlsTest {
 
   /** The configuration lines that enable TLS on a Sentinel. */
   private static String tls(Certificates certificates) throws Exception {
-    String[] arguments = certificates.serverArguments(ServerProcess.freePort(), "--tls-replication", "yes");
+    String[] arguments =
+        certificates.serverArguments(ServerProcess.freePort(), "--tls-replication", "yes");
     StringBuilder lines = new StringBuilder();
     for (int i = 0; i < arguments.length; i += 2) {
       lines.append(arguments[i].substring(2)).append(' ').append(arguments[i + 1]).append('\n');

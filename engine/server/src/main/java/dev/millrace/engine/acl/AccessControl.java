@@ -440,7 +440,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    */
   public void load(String content, String file, @Nullable Client caller) throws AclException {
     try {
-      Map<String, AclUser> loaded = new UserLines(rules, commands.version()).parseFile(content, file);
+      Map<String, AclUser> loaded =
+          new UserLines(rules, commands.version()).parseFile(content, file);
       loaded.putIfAbsent(DEFAULT, unlimited());
       replaceUsers(loaded, caller);
     } finally {

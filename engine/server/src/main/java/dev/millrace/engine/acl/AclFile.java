@@ -1,6 +1,6 @@
 package dev.millrace.engine.acl;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.RewrittenFile;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;
@@ -24,7 +24,7 @@ public final class AclFile {
       return WrittenText.read(file);
     } catch (IOException e) {
       throw new IOException(
-          "Error loading ACLs, opening file '" + file + "': " + FileTrouble.cause(e), e);
+          "Error loading ACLs, opening file '" + file + "': " + FileErrors.cause(e), e);
     }
   }
 

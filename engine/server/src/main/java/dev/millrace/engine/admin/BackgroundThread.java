@@ -1,6 +1,6 @@
 package dev.millrace.engine.admin;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.Callable;
@@ -56,7 +56,7 @@ public final class BackgroundThread implements OffExecutor, AutoCloseable {
     try {
       result = work.call();
     } catch (Exception e) {
-      Exception failure = FileTrouble.withReadableMessage(e);
+      Exception failure = FileErrors.withReadableMessage(e);
       callbackExecutor.execute(() -> callback.accept(null, failure));
       return;
     }

@@ -14,8 +14,8 @@ public interface OffExecutor {
   /**
    * Runs {@code work} on another thread.
    *
-   * @param callback called on the executor thread with either the result or the failure; the other is
-   *     null
+   * @param callback called on the executor thread with either the result or the failure; the other
+   *     is null
    */
   <T> void run(Callable<T> work, BiConsumer<@Nullable T, @Nullable Exception> callback);
 }

@@ -546,8 +546,8 @@ public final class Client {
 
   /**
    * Buffers a push message for a client that has turned off replies with CLIENT REPLY. If written
-   * now, the message would be discarded with the current reply. {@link #flushDeferredMessages} writes it
-   * later.
+   * now, the message would be discarded with the current reply. {@link #flushDeferredMessages}
+   * writes it later.
    */
   public void deferMessage(long address, long bytes) {
     if (deferredMessages == null) {

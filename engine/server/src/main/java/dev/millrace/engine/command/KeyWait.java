@@ -131,7 +131,8 @@ public final class KeyWait implements Client.Blocker {
   /** A key and the queue of clients blocked on it. */
   static final class WaitedKey extends KeyTable.Key<WaitedKey> {
     /**
-     * Bit mask of the value types that the queued clients wait for; see {@link KeyWaiters#typeMask}.
+     * Bit mask of the value types that the queued clients wait for; see {@link
+     * KeyWaiters#typeMask}.
      */
     int wanted;
 

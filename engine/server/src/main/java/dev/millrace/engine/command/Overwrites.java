@@ -38,7 +38,9 @@ public final class Overwrites {
     // Use present(), because it also finds expired keys. The event must be published even if the
     // new value has already expired.
     long entry =
-        before == NOTHING ? 0 : database.findIncludingExpired(address, call.length(key), call.keyHash(key));
+        before == NOTHING
+            ? 0
+            : database.findIncludingExpired(address, call.length(key), call.keyHash(key));
     if (entry == 0) {
       return;
     }
@@ -53,10 +55,10 @@ public final class Overwrites {
   }
 
   private static int typeOf(Call call, Database database, int key) {
-    long entry = database.findIncludingExpired(call.address(key), call.length(key), call.keyHash(key));
+    long entry =
+        database.findIncludingExpired(call.address(key), call.length(key), call.keyHash(key));
     boolean exists =
-        entry != 0
-            && !(Entry.hasExpiry(entry) && call.keyspace().hasPassed(Entry.expireAt(entry)));
+        entry != 0 && !(Entry.hasExpiry(entry) && call.keyspace().hasPassed(Entry.expireAt(entry)));
     return exists ? Entry.type(entry) : NOTHING;
   }
 }

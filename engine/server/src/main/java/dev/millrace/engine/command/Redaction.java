@@ -40,7 +40,8 @@ public final class Redaction {
    * Whether an argument comes at most {@code reach} positions after the given keyword. For example,
    * the password in {@code AUTH username password} comes two positions after AUTH.
    */
-  private static boolean follows(Request request, int argument, int from, int reach, byte[] keyword) {
+  private static boolean follows(
+      Request request, int argument, int from, int reach, byte[] keyword) {
     for (int before = 1; before <= reach; before++) {
       if (argument - before >= from - 1 && request.is(argument - before, keyword)) {
         return true;

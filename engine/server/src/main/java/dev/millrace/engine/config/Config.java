@@ -278,7 +278,9 @@ public final class Config {
     for (int i = 0; i < directives.size(); i++) {
       try {
         Directive directive = directives.get(i);
-        setOne(directive, OtherVersions.translateValue(directive.name(), namesAndValues.get(2 * i + 1)));
+        setOne(
+            directive,
+            OtherVersions.translateValue(directive.name(), namesAndValues.get(2 * i + 1)));
       } catch (ConfigException refused) {
         restore(directives, before, i - 1);
         throw failed(namesAndValues.get(2 * i), refused.text());

@@ -1,6 +1,6 @@
 package dev.millrace.engine.config;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
@@ -96,7 +96,11 @@ public final class ConfigLoader {
     } catch (LineRefusedException refused) {
       Location location = locations.getOrDefault(lines, List.of()).get(refused.line());
       throw ConfigFileException.at(
-          product, location.included, location.number, location.line, String.valueOf(refused.getMessage()));
+          product,
+          location.included,
+          location.number,
+          location.line,
+          String.valueOf(refused.getMessage()));
     }
   }
 
@@ -220,7 +224,7 @@ public final class ConfigLoader {
     try {
       files = IncludePattern.files(path);
     } catch (IOException unreadable) {
-      throw new ConfigException("Can't list '" + pattern + "': " + FileTrouble.of(unreadable));
+      throw new ConfigException("Can't list '" + pattern + "': " + FileErrors.of(unreadable));
     }
     for (Path file : files) {
       load(read(file.toAbsolutePath(), file.toString()), " " + file, depth + 1);
@@ -235,7 +239,7 @@ public final class ConfigLoader {
           "Fatal error, can't open config file '"
               + displayName
               + "': "
-              + FileTrouble.cause(unreadable)
+              + FileErrors.cause(unreadable)
               + "\n");
     }
   }

@@ -138,7 +138,9 @@ public final class ConfigRewriter {
         continue;
       }
       if (name != null && words != null) {
-        oldLineIndexes.computeIfAbsent(lineKey(name, words), _ -> new ArrayDeque<>()).add(lines.size());
+        oldLineIndexes
+            .computeIfAbsent(lineKey(name, words), _ -> new ArrayDeque<>())
+            .add(lines.size());
       }
       lines.add(line);
     }

@@ -18,7 +18,8 @@ final class ListFormats {
   /** Addresses to listen on. A leading minus marks an address as optional. */
   static final class Bind implements ValueDirective.Format<List<String>> {
     @Override
-    public List<String> parse(List<String> words, @Nullable List<String> before, List<String> current)
+    public List<String> parse(
+        List<String> words, @Nullable List<String> before, List<String> current)
         throws ConfigException {
       if (words.size() > BIND_ADDRESSES_MAX) {
         throw new ConfigException("Too many bind addresses specified.");
@@ -42,7 +43,8 @@ final class ListFormats {
   /** The format of a list of percentiles, each from 0 to 100. */
   static final class Percentiles implements ValueDirective.Format<List<Double>> {
     @Override
-    public List<Double> parse(List<String> words, @Nullable List<Double> before, List<Double> current)
+    public List<Double> parse(
+        List<String> words, @Nullable List<Double> before, List<Double> current)
         throws ConfigException {
       List<Double> result = new ArrayList<>();
       if (words.size() == 1 && words.get(0).isEmpty()) {

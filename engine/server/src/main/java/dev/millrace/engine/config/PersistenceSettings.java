@@ -10,7 +10,7 @@ import static dev.millrace.engine.config.Declarations.Trait.IMMUTABLE;
 import static dev.millrace.engine.config.Declarations.Trait.MANY_ARGUMENTS;
 import static dev.millrace.engine.config.Declarations.Trait.PROTECTED;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.keyspace.JsonDialect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
@@ -225,7 +225,7 @@ public final class PersistenceSettings {
         throw new ConfigException("Not a directory");
       }
     } catch (InvalidPathException invalid) {
-      throw new ConfigException(FileTrouble.cause(invalid));
+      throw new ConfigException(FileErrors.cause(invalid));
     }
     throw new ConfigException("No such file or directory");
   }

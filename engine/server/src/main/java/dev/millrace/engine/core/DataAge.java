@@ -187,7 +187,9 @@ public final class DataAge {
     awaitedNanos = nanoClock.getAsLong();
   }
 
-  /** Called when the dataset is replaced. The age is unknown until the next {@link #updatePosition}. */
+  /**
+   * Called when the dataset is replaced. The age is unknown until the next {@link #updatePosition}.
+   */
   void datasetReplaced() {
     received = -1;
     applied = -1;

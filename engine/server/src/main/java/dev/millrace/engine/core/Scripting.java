@@ -73,7 +73,7 @@ public final class Scripting implements AutoCloseable {
    * wait.
    */
   public Periodic warmUp(long startedMillis) {
-    return new ScriptsMadeReady(scripts::prepare, startedMillis);
+    return new LuaPreloader(scripts::prepare, startedMillis);
   }
 
   private static boolean mayEvict(MemorySettings settings) {

@@ -1,7 +1,7 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterLink;
@@ -87,10 +87,10 @@ final class DatasetSwitch {
 
   private final Environment environment;
   private final ExecutorCalls executor;
-  private final CopyTakeover takeover;
+  private final DatasetTakeover takeover;
   private final DiskLog disk;
 
-  DatasetSwitch(ExecutorCalls executor, CopyTakeover takeover, DiskLog disk) {
+  DatasetSwitch(ExecutorCalls executor, DatasetTakeover takeover, DiskLog disk) {
     this.environment = executor.environment();
     this.executor = executor;
     this.takeover = takeover;
@@ -146,7 +146,7 @@ final class DatasetSwitch {
             step == Step.DONE ? LogKeeper.Change::done : begun -> begun.cancel("it is not wanted");
         return step;
       } catch (IOException e) {
-        LOG.error("Cannot replace the AOF, will retry: {}", FileTrouble.of(e));
+        LOG.error("Cannot replace the AOF, will retry: {}", FileErrors.of(e));
         throw e;
       } finally {
         endChange(end);

@@ -167,7 +167,8 @@ final class Delay implements AutoCloseable {
         offset,
         stream.offset());
     LogReread reread = rereadFrom.apply(offset);
-    delayedApply = new DelayedApply(applier, stream, schedule, limitFile, reread, clock, isBasePending);
+    delayedApply =
+        new DelayedApply(applier, stream, schedule, limitFile, reread, clock, isBasePending);
     position.setDelayed(delayedApply);
   }
 

@@ -1,6 +1,6 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -103,7 +103,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     } catch (IOException e) {
       failure = e;
       LOG.error(
-          "cannot apply the AOF after offset {}: {}", applier.appliedOffset(), FileTrouble.of(e));
+          "cannot apply the AOF after offset {}: {}", applier.appliedOffset(), FileErrors.of(e));
       return;
     }
     submittedOffset += length;

@@ -23,7 +23,7 @@ import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PluginCommands;
 import dev.millrace.engine.replication.Failover;
 import dev.millrace.engine.replication.MasterSide;
-import dev.millrace.engine.replication.ReplicasAtEnd;
+import dev.millrace.engine.replication.ReplicasAtShutdown;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.tracking.Tracking;
@@ -192,8 +192,8 @@ public final class Following implements AutoCloseable {
             snapshots,
             core.scripts(),
             listeners.tracking());
-    CopyTakeover takeover =
-        new CopyTakeover(
+    DatasetTakeover takeover =
+        new DatasetTakeover(
             link,
             core.loading(),
             queue,
@@ -229,7 +229,14 @@ public final class Following implements AutoCloseable {
         queue,
         position,
         new FullSyncStarter(
-            config, executor, takeover, dataset.keyspace, disk, datasetSwitch, lostMaster, partialBase),
+            config,
+            executor,
+            takeover,
+            dataset.keyspace,
+            disk,
+            datasetSwitch,
+            lostMaster,
+            partialBase),
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
@@ -314,7 +321,7 @@ public final class Following implements AutoCloseable {
   }
 
   /** The replicas that a shutdown waits for. */
-  public ReplicasAtEnd replicasAtEnd() {
+  public ReplicasAtShutdown replicasAtEnd() {
     return masterSide.replicasAtEnd(failover);
   }
 

@@ -7,7 +7,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.UnloadableCopyException;
+import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.RdbAux;
@@ -58,12 +58,12 @@ final class FullSync implements MasterLink.Copy {
   private final Environment environment;
   private final Config config;
   private final ExecutorCalls executor;
-  private final CopyTakeover takeover;
-  private final CopyOffer offer;
+  private final DatasetTakeover takeover;
+  private final FullSyncOffer offer;
   private final MasterLink link;
-  private final CopyTerms terms;
+  private final FullSyncConditions terms;
   private final SecondDatasetRoom room;
-  private final CopyStore log;
+  private final FullSyncStore log;
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final List<byte[]> libraries = new ArrayList<>();
@@ -80,11 +80,11 @@ final class FullSync implements MasterLink.Copy {
   FullSync(
       Config config,
       ExecutorCalls executor,
-      CopyTakeover takeover,
-      CopyOffer offer,
-      CopyTerms terms,
+      DatasetTakeover takeover,
+      FullSyncOffer offer,
+      FullSyncConditions terms,
       SecondDatasetRoom room,
-      CopyStore log,
+      FullSyncStore log,
       DatasetSwitch datasetSwitch,
       LostMaster lostMaster) {
     this.environment = executor.environment();
@@ -112,7 +112,10 @@ final class FullSync implements MasterLink.Copy {
         beginLoadingAlongside();
         load(new TeeChannel(rdb, log.draft()), offer.bytes());
       } else {
-        if (!isSmall && log.isResumed() && !hasDataset() && terms.loadsAlongside(offer.bytes(), room)) {
+        if (!isSmall
+            && log.isResumed()
+            && !hasDataset()
+            && terms.loadsAlongside(offer.bytes(), room)) {
           // Clients got -LOADING before this transfer was interrupted. Enter the loading state now,
           // so that they get the same error while the rest of the RDB arrives.
           beginLoadingAlongside();
@@ -120,7 +123,7 @@ final class FullSync implements MasterLink.Copy {
         loadStored(log.store(rdb));
       }
     } catch (IOException e) {
-      if (e instanceof UnloadableCopyException || e instanceof BaseMismatchException) {
+      if (e instanceof UnloadableRdbException || e instanceof BaseMismatchException) {
         log.reject();
       }
       report(e);
@@ -213,10 +216,10 @@ final class FullSync implements MasterLink.Copy {
     try {
       read(from, into, loader);
     } catch (RdbFormatException | RuntimeException e) {
-      throw new UnloadableCopyException(String.valueOf(e.getMessage()), e);
+      throw new UnloadableRdbException(String.valueOf(e.getMessage()), e);
     } catch (OutOfMemoryError e) {
       room.onOutOfMemory();
-      throw new UnloadableCopyException("there is not enough memory: " + e.getMessage(), e);
+      throw new UnloadableRdbException("there is not enough memory: " + e.getMessage(), e);
     }
     auxFields = loader.aux();
     into.keyspace.skipped().logTotals();

@@ -20,13 +20,14 @@ import org.jspecify.annotations.Nullable;
 final class FullSyncStarter {
   private final Config config;
   private final ExecutorCalls executor;
-  private final CopyTakeover takeover;
+  private final DatasetTakeover takeover;
   private final Keyspace keyspace;
   private final DiskLog disk;
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final PartialBaseKeeper partialBase;
-  private final SecondDatasetRoom room = new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
+  private final SecondDatasetRoom room =
+      new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
 
   /**
    * Creates the starter.
@@ -36,7 +37,7 @@ final class FullSyncStarter {
   FullSyncStarter(
       Config config,
       ExecutorCalls executor,
-      CopyTakeover takeover,
+      DatasetTakeover takeover,
       Keyspace keyspace,
       DiskLog disk,
       DatasetSwitch datasetSwitch,
@@ -56,7 +57,7 @@ final class FullSyncStarter {
    * Prepares to receive a full sync that cannot be resumed after a disconnect. The live dataset is
    * not affected yet.
    */
-  MasterLink.Copy begin(CopyOffer offer) throws IOException, InterruptedException {
+  MasterLink.Copy begin(FullSyncOffer offer) throws IOException, InterruptedException {
     discardPartialBase(offer.link());
     return begin(offer, executor.call(() -> terms(offer)), null);
   }
@@ -68,19 +69,22 @@ final class FullSyncStarter {
    */
   MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start)
       throws IOException, InterruptedException {
-    CopyOffer offer =
-        new CopyOffer(link, id, start.base().offset(), start.base().bytes(), JsonDialect.MILLRACE);
-    CopyTerms terms = executor.call(() -> terms(offer));
+    FullSyncOffer offer =
+        new FullSyncOffer(
+            link, id, start.base().offset(), start.base().bytes(), JsonDialect.MILLRACE);
+    FullSyncConditions terms = executor.call(() -> terms(offer));
     return begin(offer, terms, partialBase.acquire(link, start, terms.log()));
   }
 
-  private MasterLink.Copy begin(CopyOffer offer, CopyTerms terms, @Nullable CopyStore resumable)
+  private MasterLink.Copy begin(
+      FullSyncOffer offer, FullSyncConditions terms, @Nullable FullSyncStore resumable)
       throws IOException {
-    CopyStore log =
+    FullSyncStore log =
         resumable != null
             ? resumable
-            : new CopyLog(terms.log(), offer.offset(), config.persistence::directory);
-    return new FullSync(config, executor, takeover, offer, terms, room, log, datasetSwitch, lostMaster);
+            : new FullSyncLog(terms.log(), offer.offset(), config.persistence::directory);
+    return new FullSync(
+        config, executor, takeover, offer, terms, room, log, datasetSwitch, lostMaster);
   }
 
   @Nullable BasePart receivedPart() throws InterruptedException {
@@ -95,8 +99,8 @@ final class FullSyncStarter {
     partialBase.discardFor(link);
   }
 
-  private CopyTerms terms(CopyOffer offer) {
-    return new CopyTerms(
+  private FullSyncConditions terms(FullSyncOffer offer) {
+    return new FullSyncConditions(
         config.replication.replDisklessLoad.value(),
         keyspace.size(),
         keyspace.usedBytes(),

@@ -1,6 +1,6 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.statefile.StateFile;
@@ -73,7 +73,7 @@ final class LineFile implements AutoCloseable {
           file.write(latest);
           return file;
         },
-        (_, failure) -> callback.accept(failure == null ? null : FileTrouble.of(failure)));
+        (_, failure) -> callback.accept(failure == null ? null : FileErrors.of(failure)));
   }
 
   private void report(@Nullable String failure) {
@@ -90,7 +90,7 @@ final class LineFile implements AutoCloseable {
       try {
         file.writeLast(content);
       } catch (IOException e) {
-        report(FileTrouble.of(e));
+        report(FileErrors.of(e));
       }
     }
   }

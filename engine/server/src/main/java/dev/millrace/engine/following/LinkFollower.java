@@ -86,7 +86,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
   @Override
   public MasterLink.@Nullable Position choosePosition(
-      MasterLink from, MasterLink.Position local, MasterHistory master) throws InterruptedException {
+      MasterLink from, MasterLink.Position local, MasterHistory master)
+      throws InterruptedException {
     MasterLink.Position wanted = rejoin.choosePosition(from, local, master);
     // An unchanged position can mean that a rollback failed. The rollback may have flushed the
     // dataset first, and we would then need a full sync. So compute the position again.
@@ -104,7 +105,8 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
-  public void onPartialResync(MasterLink from, @Nullable ReplicationId id) throws InterruptedException {
+  public void onPartialResync(MasterLink from, @Nullable ReplicationId id)
+      throws InterruptedException {
     vetting.accepted(from);
     executor.call(() -> {
       if (link.is(from)) {
@@ -139,7 +141,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.Copy startFullSync(MasterLink from, ReplicationId id, long offset, long bytes)
       throws IOException, InterruptedException {
     vetting.beforeFullSync(from, id);
-    return fullSyncs.begin(new CopyOffer(from, id, offset, bytes, vetting.dialectOf(from)));
+    return fullSyncs.begin(new FullSyncOffer(from, id, offset, bytes, vetting.dialectOf(from)));
   }
 
   @Override

@@ -3,7 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.link.ChunkPool;
 import dev.millrace.engine.persistence.DiskLog;
@@ -50,8 +50,8 @@ final class LogReread implements AutoCloseable {
   }
 
   /**
-   * Starts the reader thread at {@code offset}. The thread reads nothing until {@link #readUpTo} tells
-   * it how far to read.
+   * Starts the reader thread at {@code offset}. The thread reads nothing until {@link #readUpTo}
+   * tells it how far to read.
    */
   LogReread start(long offset) {
     end = offset;
@@ -78,7 +78,7 @@ final class LogReread implements AutoCloseable {
         }
       } catch (IOException e) {
         if (!closed) {
-          LOG.error("cannot read the AOF at offset {}: {}", at, FileTrouble.of(e));
+          LOG.error("cannot read the AOF at offset {}: {}", at, FileErrors.of(e));
           environment.parkNanos(RETRY_NANOS);
         }
       } catch (InterruptedException e) {
@@ -155,7 +155,8 @@ final class LogReread implements AutoCloseable {
   /** Whether a segment begins at {@code offset}. */
   boolean isSegmentStart(long offset) {
     SegmentedLog current = log.log();
-    return current != null && current.segments().stream().anyMatch(one -> one.range().start() == offset);
+    return current != null
+        && current.segments().stream().anyMatch(one -> one.range().start() == offset);
   }
 
   /**

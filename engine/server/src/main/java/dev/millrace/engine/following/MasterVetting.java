@@ -66,7 +66,8 @@ final class MasterVetting {
             && former.isAtRiskFrom(sample.position().id(), null)
             && !connection.request("PING").startsWith("-LOADING");
     MasterHistory history = mayBeUnrelated ? MasterHistory.query(connection) : null;
-    Findings findings = new Findings(link, sample, query.isAnsweredByMillrace(), baseDialect, history);
+    Findings findings =
+        new Findings(link, sample, query.isAnsweredByMillrace(), baseDialect, history);
     if (!link.isClosed()) {
       latest = findings;
     }

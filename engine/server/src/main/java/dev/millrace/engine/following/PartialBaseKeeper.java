@@ -3,7 +3,7 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.PartialBase;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.engine.admin.BackgroundThread;
@@ -67,7 +67,7 @@ final class PartialBaseKeeper implements AutoCloseable {
       PartialBase found = log == null ? null : PartialBase.findIn(log);
       retained = found == null ? null : new Retained(found, log);
     } catch (IOException e) {
-      LOG.warn("Cannot resume the full sync from before this start: {}", FileTrouble.of(e));
+      LOG.warn("Cannot resume the full sync from before this start: {}", FileErrors.of(e));
     }
   }
 
@@ -85,7 +85,7 @@ final class PartialBaseKeeper implements AutoCloseable {
       held.partial.requireInPlace();
       return held.partial.part();
     } catch (IOException e) {
-      LOG.warn("Cannot resume the full sync: {}", FileTrouble.of(e));
+      LOG.warn("Cannot resume the full sync: {}", FileErrors.of(e));
       return null;
     } finally {
       release();
@@ -98,14 +98,14 @@ final class PartialBaseKeeper implements AutoCloseable {
    *
    * @return null if no file can be created; the transfer is then not resumable
    */
-  @Nullable CopyStore acquire(MasterLink link, BasePart start, @Nullable SegmentedLog log)
+  @Nullable FullSyncStore acquire(MasterLink link, BasePart start, @Nullable SegmentedLog log)
       throws IOException, InterruptedException {
     fileLock.acquire();
-    CopyStore store = null;
+    FullSyncStore store = null;
     try {
       FullSync.requireCurrentLink(!link.isClosed());
       PartialBase partial = start.isResumed() ? resume(start, log) : create(start.base(), log);
-      store = partial == null ? null : new ResumableCopyLog(log, partial, link, this::release);
+      store = partial == null ? null : new ResumableFullSyncLog(log, partial, link, this::release);
       return store;
     } finally {
       if (store == null) {
@@ -127,7 +127,9 @@ final class PartialBaseKeeper implements AutoCloseable {
       throws IOException {
     discard();
     PartialBase partial =
-        log == null ? createAnonymous(base) : log.isInMemory() ? null : PartialBase.createIn(log, base);
+        log == null
+            ? createAnonymous(base)
+            : log.isInMemory() ? null : PartialBase.createIn(log, base);
     if (partial == null) {
       LOG.warn(
           "This full sync starts again if its link breaks. To be resumed, it needs a writable {} with room for twice the {} bytes of the master's base",
@@ -157,7 +159,7 @@ final class PartialBaseKeeper implements AutoCloseable {
         failure = e;
       }
     }
-    LOG.warn("Cannot write the master's base to a file: {}", FileTrouble.of(failure));
+    LOG.warn("Cannot write the master's base to a file: {}", FileErrors.of(failure));
     return null;
   }
 
@@ -225,7 +227,7 @@ final class PartialBaseKeeper implements AutoCloseable {
       try {
         held.partial.close();
       } catch (IOException e) {
-        LOG.warn("Cannot close the partial base: {}", FileTrouble.of(e));
+        LOG.warn("Cannot close the partial base: {}", FileErrors.of(e));
       } finally {
         release();
       }

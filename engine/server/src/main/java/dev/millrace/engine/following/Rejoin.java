@@ -1,6 +1,6 @@
 package dev.millrace.engine.following;
 
-import dev.millrace.backlog.ForkPoint;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.following.link.MasterHistory;
@@ -30,7 +30,7 @@ final class Rejoin {
   // The replication history that the master reported last, and the target of the last rollback if
   // that rollback failed.
   private volatile @Nullable MasterHistory master;
-  private volatile @Nullable ForkPoint failedTarget;
+  private volatile @Nullable DivergencePoint failedTarget;
 
   /**
    * Creates the instance.
@@ -55,7 +55,8 @@ final class Rejoin {
       throws InterruptedException {
     master = masterHistory;
     ReplicationHistory ours = executor.call(history);
-    ForkPoint fork = ForkPoint.of(ours, local.offset(), masterHistory.history(), masterHistory.offset());
+    DivergencePoint fork =
+        DivergencePoint.of(ours, local.offset(), masterHistory.history(), masterHistory.offset());
     if (fork == null) {
       return local;
     }

@@ -3,10 +3,10 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.LogCut;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.UnitPlaces;
+import dev.millrace.aof.UnitBoundaries;
 import dev.millrace.aof.retention.Pin;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.Environment;
-import dev.millrace.backlog.ForkPoint;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.KeyLoadDelay;
@@ -52,7 +52,7 @@ final class Rollback {
   private final PluginCommands plugins;
   private final ExecutorCalls executor;
   private final RollbackStart start;
-  private final CopyTakeover takeover;
+  private final DatasetTakeover takeover;
   private final DatasetSwitch datasetSwitch;
   private final DiskLog disk;
   private final RollbackProgress progress;
@@ -63,7 +63,7 @@ final class Rollback {
       PluginCommands plugins,
       ExecutorCalls executor,
       RollbackStart start,
-      CopyTakeover takeover,
+      DatasetTakeover takeover,
       DatasetSwitch datasetSwitch,
       DiskLog disk,
       RollbackProgress progress,
@@ -87,7 +87,7 @@ final class Rollback {
    * @return the new replication offset
    * @throws IOException with the reason if the rollback is not possible
    */
-  long run(MasterLink link, ForkPoint fork) throws IOException, InterruptedException {
+  long run(MasterLink link, DivergencePoint fork) throws IOException, InterruptedException {
     RollbackStart.State state = executor.call(start::captureState);
     SegmentedLog log = state.log();
     if (log == null) {
@@ -125,7 +125,7 @@ final class Rollback {
   }
 
   private long rollBackTo(
-      MasterLink link, ForkPoint fork, RollbackStart.State state, SegmentedLog log)
+      MasterLink link, DivergencePoint fork, RollbackStart.State state, SegmentedLog log)
       throws IOException, InterruptedException {
     BaseInfo base = baseBefore(log, fork.offset());
     long from = base == null ? 0 : base.offset();
@@ -139,7 +139,7 @@ final class Rollback {
           throw new IOException("the AOF from offset " + from + " is no longer retained");
         }
         log.checks().requireIntactFrom(from);
-        offset = UnitPlaces.lastBoundary(log, new UnitScanner(), fork.offset());
+        offset = UnitBoundaries.lastBoundary(log, new UnitScanner(), fork.offset());
         long bytes = (base == null ? 0 : base.bytes()) + offset - from;
         progress.begin(offset, bytes);
         LOG.info(
@@ -152,11 +152,12 @@ final class Rollback {
           flushOldDataset(link, state, bytes);
         }
         database = past.load(log, base, offset, new LoadMonitor(link, past, alongside));
-        cut = new LogCut(log, new ForkPoint(fork.id(), offset));
+        cut = new LogCut(log, new DivergencePoint(fork.id(), offset));
       }
       try (cut) {
         past.moveTo(next.keyspace);
-        ReplicationHistory history = state.history().rolledBackTo(new ForkPoint(fork.id(), offset));
+        ReplicationHistory history =
+            state.history().rolledBackTo(new DivergencePoint(fork.id(), offset));
         datasetSwitch.run(
             link,
             new TruncatedLog(log, cut, base),

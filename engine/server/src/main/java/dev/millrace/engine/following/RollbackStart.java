@@ -46,7 +46,7 @@ final class RollbackStart {
   private final Replication replication;
   private final ReplicaCondition condition;
   private final Keyspace keyspace;
-  private final CopyTakeover takeover;
+  private final DatasetTakeover takeover;
 
   RollbackStart(
       Config config,
@@ -55,7 +55,7 @@ final class RollbackStart {
       Replication replication,
       ReplicaCondition condition,
       Keyspace keyspace,
-      CopyTakeover takeover) {
+      DatasetTakeover takeover) {
     this.config = config;
     this.keeper = keeper;
     this.disk = disk;

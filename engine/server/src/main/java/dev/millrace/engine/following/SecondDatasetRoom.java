@@ -59,8 +59,8 @@ final class SecondDatasetRoom {
   }
 
   /**
-   * Records that a load succeeded. This undoes {@link #onOutOfMemory()}, so the next load may again keep
-   * the current dataset if there is enough memory.
+   * Records that a load succeeded. This undoes {@link #onOutOfMemory()}, so the next load may again
+   * keep the current dataset if there is enough memory.
    */
   void onLoadSucceeded() {
     ranOutOfMemory = false;

@@ -150,8 +150,8 @@ final class StreamOwnership {
   /**
    * The position to request from a master in PSYNC.
    *
-   * @param allowsIncomplete whether an incomplete dataset is acceptable, because {@code repl-sync-less} is
-   *     on
+   * @param allowsIncomplete whether an incomplete dataset is acceptable, because {@code
+   *     repl-sync-less} is on
    */
   MasterLink.Position psyncPosition(boolean allowsIncomplete) {
     long offset = stream.offset();

@@ -14,11 +14,11 @@
  *       bytes at the master's offsets (law L1).
  *   <li>After +FULLRESYNC, the link thread loads the RDB alongside the live dataset ({@code
  *       FullSync}, {@code IncomingDataset}). It also stores the RDB as the next base snapshot
- *       ({@code CopyLog}). Once the RDB is complete, {@code DatasetSwitch} atomically replaces the
- *       AOF, stream and dataset (law L5).
+ *       ({@code FullSyncLog}). Once the RDB is complete, {@code DatasetSwitch} atomically replaces
+ *       the AOF, stream and dataset (law L5).
  *   <li>A full sync from a Millrace master is resumable, because the master identifies its
  *       snapshot. A partially received snapshot is kept in a file ({@code PartialBaseKeeper}), and
- *       the next connection requests the rest ({@code ResumableCopyLog}).
+ *       the next connection requests the rest ({@code ResumableFullSyncLog}).
  *   <li>With +RDBCHANNELSYNC (Redis 8.0) or +DUALCHANNELSYNC (Valkey 8.0), the RDB arrives on a
  *       second connection, while the stream is buffered in a bounded anonymous file ({@code
  *       StreamAhead}). Losing the first connection then requires only another PSYNC. With {@code

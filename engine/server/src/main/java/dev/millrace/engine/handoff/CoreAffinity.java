@@ -124,7 +124,8 @@ public final class CoreAffinity {
       return false;
     }
     int currentCore = (int) Calls.GETCPU.call(errno, 0, 0, 0, 0);
-    return currentCore >= 0 && (currentCore == core || (isAsleep.getAsBoolean() && bind(currentCore)));
+    return currentCore >= 0
+        && (currentCore == core || (isAsleep.getAsBoolean() && bind(currentCore)));
   }
 
   private synchronized boolean bind(int currentCore) {

@@ -43,7 +43,9 @@ final class MemoryRoom {
   /** The memory available to the keyspace, based on the last measurement of client memory. */
   long bytes() {
     // Fast path: this runs before each command, and usually there is no limit.
-    return config.memory.maxmemory.value() == 0 ? Long.MAX_VALUE : bytesLeft(clients.countedBytes());
+    return config.memory.maxmemory.value() == 0
+        ? Long.MAX_VALUE
+        : bytesLeft(clients.countedBytes());
   }
 
   /**

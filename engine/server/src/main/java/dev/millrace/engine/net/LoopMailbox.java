@@ -70,10 +70,7 @@ final class LoopMailbox {
 
   /** Wakes the loop unless it is already awake. Any thread. */
   void wake() {
-    if (!queue.isEmpty()
-        && !awake.get()
-        && awake.compareAndSet(false, true)
-        && !driver.wake()) {
+    if (!queue.isEmpty() && !awake.get() && awake.compareAndSet(false, true) && !driver.wake()) {
       drainAfterStop();
     }
   }

@@ -66,7 +66,7 @@ public final class NetworkServer {
   /**
    * The TLS acceptor. It stays null until TLS is enabled, because the TLS classes are slow to load.
    */
-  private volatile @Nullable TlsEntrance tls;
+  private volatile @Nullable TlsAcceptor tls;
 
   private final Map<Long, Connection> connections = new ConcurrentHashMap<>();
   private final AtomicLong lastId = new AtomicLong();
@@ -151,7 +151,7 @@ public final class NetworkServer {
    */
   public void listenTls(List<String> addresses, int port, TlsEngines engines) throws IOException {
     if (tls == null && port != 0) {
-      tls = new TlsEntrance(this, engines);
+      tls = new TlsAcceptor(this, engines);
     }
     if (tls != null) {
       tls.listeners().relisten(addresses, port);

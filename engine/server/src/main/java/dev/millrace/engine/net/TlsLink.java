@@ -32,7 +32,7 @@ final class TlsLink implements Link, Endpoint {
   }
 
   final PeerClock peerClock = new PeerClock(System.nanoTime());
-  private final TlsEntrance acceptor;
+  private final TlsAcceptor acceptor;
   private final Link socket;
   private final LoopMailbox mailbox;
   private final TlsRecords records;
@@ -49,7 +49,7 @@ final class TlsLink implements Link, Endpoint {
   private boolean inputEnded;
   private int plaintextInFlight;
 
-  TlsLink(TlsEntrance acceptor, Link socket, LoopMailbox mailbox, TlsRecords records) {
+  TlsLink(TlsAcceptor acceptor, Link socket, LoopMailbox mailbox, TlsRecords records) {
     this.acceptor = acceptor;
     this.socket = socket;
     this.mailbox = mailbox;

@@ -8,7 +8,7 @@
  *
  * <p>An event loop copies its input into the connection's off-heap buffer and decodes it in place.
  * It also looks up each command and hashes the command's first key. On {@code tls-port},
- * connections first pass through {@code TlsEntrance} (decision 0018). {@code Offering} decides when
+ * connections first pass through {@code TlsAcceptor} (decision 0018). {@code Offering} decides when
  * and on which core the executor is woken (decision 0009).
  */
 @NullMarked

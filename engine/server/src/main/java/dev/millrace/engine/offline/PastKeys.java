@@ -127,7 +127,7 @@ public final class PastKeys implements AutoCloseable {
   private PastKeys(KeySelection selection) throws IOException {
     past =
         new PastDataset(
-            ConfigOfTool.with(List.of("--databases", DATABASES)),
+            ToolConfig.with(List.of("--databases", DATABASES)),
             ServerParts.load(),
             EvictionPolicy.NOEVICTION);
     types = new StoredTypes(past.dataset().keyspace);

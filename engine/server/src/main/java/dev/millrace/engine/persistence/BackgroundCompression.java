@@ -4,7 +4,7 @@ import dev.millrace.aof.RateLimit;
 import dev.millrace.aof.SegmentCompression;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.PersistenceSettings;
@@ -78,7 +78,7 @@ final class BackgroundCompression implements Periodic {
         outcome = State.IDLE;
       }
     } catch (IOException | RuntimeException e) {
-      String cause = FileTrouble.of(e);
+      String cause = FileErrors.of(e);
       if (!cause.equals(lastFailure)) {
         LOG.warn("Cannot compress an AOF segment, which stays plain; retrying: {}", cause);
       }

@@ -64,7 +64,7 @@ public final class BaseRequests implements Slice {
   private final Bases bases;
   private final Snapshots snapshots;
   private final DatasetState dataset;
-  private final Supplier<LogOfOneBase.Opener> standaloneTarget;
+  private final Supplier<SingleBaseLog.Opener> standaloneTarget;
   private final LongSupplier monotonicMillis;
   private final Set<Cause> queue = EnumSet.noneOf(Cause.class);
   private final Cooldown retry = new Cooldown(RETRY_MILLIS);
@@ -74,8 +74,8 @@ public final class BaseRequests implements Slice {
   /**
    * Creates an empty queue.
    *
-   * @param standaloneTarget opens the directory to which BGREWRITEAOF writes its snapshot if the server has
-   *     no persistent AOF
+   * @param standaloneTarget opens the directory to which BGREWRITEAOF writes its snapshot if the
+   *     server has no persistent AOF
    */
   BaseRequests(
       LogKeeper keeper,
@@ -84,7 +84,7 @@ public final class BaseRequests implements Slice {
       Bases bases,
       Snapshots snapshots,
       DatasetState dataset,
-      Supplier<LogOfOneBase.Opener> standaloneTarget,
+      Supplier<SingleBaseLog.Opener> standaloneTarget,
       LongSupplier monotonicMillis) {
     this.keeper = keeper;
     this.disk = disk;

@@ -114,7 +114,10 @@ public final class Bases {
     return isInProgress() && !standalone;
   }
 
-  /** Whether a base snapshot is being written, either for the live AOF or by {@link #takeStandalone}. */
+  /**
+   * Whether a base snapshot is being written, either for the live AOF or by {@link
+   * #takeStandalone}.
+   */
   public boolean isInProgress() {
     return taking && !cancelled;
   }
@@ -193,9 +196,10 @@ public final class Bases {
    * Writes the dataset as a standalone AOF that consists of one base snapshot. The target directory
    * must not hold the live AOF. Requires {@link #canBegin}.
    */
-  public void takeStandalone(LogOfOneBase.Opener target, ReplicationHistory history, long nowMillis) {
+  public void takeStandalone(
+      SingleBaseLog.Opener target, ReplicationHistory history, long nowMillis) {
     long offset = begin(nowMillis, true);
-    LogOfOneBase log = new LogOfOneBase(target, offset, history);
+    SingleBaseLog log = new SingleBaseLog(target, offset, history);
     snapshots.start(log, fileAt(offset), header.apply(offset), log::complete, this::ended);
   }
 

@@ -137,7 +137,10 @@ public final class DigestsAtOffset {
     }
     Path file = directory.get().resolve("temp-digest-" + environment.nanoTime() + ".rdb");
     Set<Integer> parts =
-        reached.stream().map(DigestRequest::part).filter(part -> part >= 0).collect(Collectors.toSet());
+        reached.stream()
+            .map(DigestRequest::part)
+            .filter(part -> part >= 0)
+            .collect(Collectors.toSet());
     AtomicReference<@Nullable RdbDigest> digest = new AtomicReference<>();
     snapshots.start(
         SnapshotStore.UNSYNCED_FILES,
@@ -156,7 +159,10 @@ public final class DigestsAtOffset {
   }
 
   private static void notifyListeners(
-      List<DigestRequest> reached, long offset, @Nullable RdbDigest digest, SnapshotOutcome outcome) {
+      List<DigestRequest> reached,
+      long offset,
+      @Nullable RdbDigest digest,
+      SnapshotOutcome outcome) {
     if (digest != null && outcome.result() == SnapshotOutcome.Result.DONE) {
       reached.forEach(each -> each.listener().taken(offset, digest));
       return;

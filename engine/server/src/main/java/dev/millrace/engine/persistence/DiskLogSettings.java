@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.FsyncPolicy;
 import dev.millrace.aof.LogOptions;
-import dev.millrace.aof.RecoveryTerms;
+import dev.millrace.aof.RecoveryOptions;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
@@ -69,7 +69,7 @@ public final class DiskLogSettings {
       throws IOException {
     return SegmentedLog.open(
         options(environment, config.persistence),
-        new RecoveryTerms(
+        new RecoveryOptions(
             !config.replication.replicaof.value().isSet(),
             config.persistence.aofLoadTruncated.value()),
         directory,

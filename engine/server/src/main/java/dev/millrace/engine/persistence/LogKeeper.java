@@ -272,9 +272,7 @@ public final class LogKeeper implements KeptLog {
 
   /** Bytes of the replication stream that remain unwritten because of an AOF error. */
   long unwritableBytes() {
-    return writeError() == null
-        ? 0
-        : Math.max(0, stream.offset() - disk.require().writtenOffset());
+    return writeError() == null ? 0 : Math.max(0, stream.offset() - disk.require().writtenOffset());
   }
 
   /** The number of bytes a restart would read. */
@@ -288,14 +286,18 @@ public final class LogKeeper implements KeptLog {
    */
   long segmentBytes() {
     long configured = state.hasJournal() ? config.persistence.aofSegmentSize.value() : 0;
-    return configured > 0 && disk.require().isInMemory() ? Math.min(configured, MEMORY_SEGMENT_BYTES_MAX) : configured;
+    return configured > 0 && disk.require().isInMemory()
+        ? Math.min(configured, MEMORY_SEGMENT_BYTES_MAX)
+        : configured;
   }
 
   /** The AOF options, adjusted if the AOF only serves replicas. */
   LogOptions options() {
     LogOptions configured = DiskLogSettings.options(disk.environment(), config.persistence);
     // An AOF that only serves replicas is never rolled back, so one base snapshot is enough.
-    return purpose == Purpose.REPLICAS ? configured.withFsync(FsyncPolicy.NO).withBasesKept(1) : configured;
+    return purpose == Purpose.REPLICAS
+        ? configured.withFsync(FsyncPolicy.NO).withBasesKept(1)
+        : configured;
   }
 
   /**

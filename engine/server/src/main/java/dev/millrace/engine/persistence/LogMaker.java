@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.LogKeeper.Change;
@@ -32,7 +32,7 @@ final class LogMaker {
   private final Environment environment;
   private final LogKeeper keeper;
   private final DiskLog disk;
-  private final LogPlaces places;
+  private final LogLocations places;
   private final Snapshots snapshots;
   private final RdbHeaders headers;
   private final Executor executor;
@@ -41,7 +41,7 @@ final class LogMaker {
   LogMaker(
       LogKeeper keeper,
       DiskLog disk,
-      LogPlaces places,
+      LogLocations places,
       Snapshots snapshots,
       RdbHeaders headers,
       Executor executor) {
@@ -73,7 +73,7 @@ final class LogMaker {
     if (!isOnDisk) {
       disk.abortSpaceWait();
     }
-    LogPlaces.StartPoint startPoint = places.at(change.offset(), keeper.options());
+    LogLocations.StartPoint startPoint = places.at(change.offset(), keeper.options());
     Runnable steps =
         () -> {
           String failure = open(change, purpose, startPoint, isOnDisk);
@@ -94,7 +94,7 @@ final class LogMaker {
 
   /** Opens the new AOF and starts its journal. Returns an error message, or null on success. */
   private @Nullable String open(
-      Change change, Purpose purpose, LogPlaces.StartPoint startPoint, boolean isOnDisk) {
+      Change change, Purpose purpose, LogLocations.StartPoint startPoint, boolean isOnDisk) {
     while (!change.hasJournalEnded()) {
       if (disk.state().isWaiting()) {
         // The old AOF's writer is waiting for the disk. Make it discard its unwritten bytes and
@@ -107,16 +107,19 @@ final class LogMaker {
     SegmentedLog next = null;
     try {
       next =
-          purpose == Purpose.RESTART ? places.forRestart(startPoint) : places.forReplicas(startPoint, isOnDisk);
+          purpose == Purpose.RESTART
+              ? places.forRestart(startPoint)
+              : places.forReplicas(startPoint, isOnDisk);
       change.startJournal(next);
       return null;
     } catch (IOException | RuntimeException e) {
-      String failure = FileTrouble.of(e);
-      LOG.error("cannot start the AOF in {}: {}", startPoint.directory().resolveSibling(""), failure, e);
+      String failure = FileErrors.of(e);
+      LOG.error(
+          "cannot start the AOF in {}: {}", startPoint.directory().resolveSibling(""), failure, e);
       try (SegmentedLog _ = next) {
         change.resumeFormer();
       } catch (IOException again) {
-        LOG.error("cannot continue the former AOF: {}", FileTrouble.of(again));
+        LOG.error("cannot continue the former AOF: {}", FileErrors.of(again));
       }
       return failure;
     }

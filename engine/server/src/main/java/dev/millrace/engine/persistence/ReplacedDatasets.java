@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
@@ -83,7 +83,7 @@ public final class ReplacedDatasets {
   private static @Nullable String report(SnapshotOutcome outcome, Path file) {
     if (outcome.result() != SnapshotOutcome.Result.DONE) {
       Throwable failure = outcome.failure();
-      return failure == null ? "the snapshot was cancelled" : FileTrouble.of(failure);
+      return failure == null ? "the snapshot was cancelled" : FileErrors.of(failure);
     }
     LOG.warn(
         "The master is not known to continue this server's replication history, so the {} keys that its full sync"

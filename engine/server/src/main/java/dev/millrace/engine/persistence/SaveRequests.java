@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.engine.admin.Persistence.Outcome;
 import dev.millrace.engine.admin.Persistence.Cancelled;
+import dev.millrace.engine.admin.Persistence.Outcome;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;

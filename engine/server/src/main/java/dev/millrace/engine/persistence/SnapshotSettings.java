@@ -2,7 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.PersistenceSettings;
-import dev.millrace.engine.snapshot.KeySaveRest;
+import dev.millrace.engine.snapshot.SnapshotDelay;
 import dev.millrace.engine.snapshot.SnapshotFile;
 import java.util.function.LongSupplier;
 
@@ -26,7 +26,7 @@ public final class SnapshotSettings {
         SOFT_BYTES,
         CONGESTED_BYTES,
         bytesPerSecond,
-        new KeySaveRest(settings.rdbKeySaveDelay.intValue()),
+        new SnapshotDelay(settings.rdbKeySaveDelay.intValue()),
         settings.directory(),
         environment);
   }

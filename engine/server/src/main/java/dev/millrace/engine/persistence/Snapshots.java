@@ -57,8 +57,8 @@ public final class Snapshots implements Slice {
   /**
    * Takes snapshots of the keyspace.
    *
-   * @param hasPartialWrites whether the keyspace holds partial writes of an abandoned script, which must not
-   *     be saved
+   * @param hasPartialWrites whether the keyspace holds partial writes of an abandoned script, which
+   *     must not be saved
    */
   public Snapshots(
       Keyspace keyspace,

@@ -115,7 +115,7 @@ public final class Storage implements StorageAtShutdown {
         new LogMaker(
             keeper,
             disk,
-            new LogPlaces(environment, config, directories, position::history),
+            new LogLocations(environment, config, directories, position::history),
             snapshots,
             headers,
             requests::submit);
@@ -128,7 +128,7 @@ public final class Storage implements StorageAtShutdown {
             bases,
             snapshots,
             new BaseRequests.DatasetState(position, core.condition(), core.loading()),
-            () -> new LogAtRest(environment, config, directories),
+            () -> new StandaloneLog(environment, config, directories),
             () -> TimeUnit.NANOSECONDS.toMillis(environment.nanoTime()));
     persistence =
         new ServerPersistence(

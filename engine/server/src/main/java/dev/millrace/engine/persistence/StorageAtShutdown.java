@@ -27,8 +27,8 @@ public interface StorageAtShutdown {
    * AOF lacks some keys or needs a repair. The wait ends when the snapshot is written or has
    * failed.
    *
-   * @param mustLoadInRedis whether to also request a snapshot when stock Redis would need one to load
-   *     the AOF
+   * @param mustLoadInRedis whether to also request a snapshot when stock Redis would need one to
+   *     load the AOF
    */
   boolean isBaseAwaited(boolean mustLoadInRedis);
 

@@ -5,8 +5,8 @@ import dev.millrace.engine.core.TimeIndex;
 /**
  * Measures how far, in time, a consumer such as the journal lags behind the replication stream. The
  * lag is the age of the oldest byte that the consumer has not processed. It is never
- * underestimated. It may be overestimated by the sampling interval {@code resolutionNanos}, or by more
- * once the sample buffer is full. Does not allocate.
+ * underestimated. It may be overestimated by the sampling interval {@code resolutionNanos}, or by
+ * more once the sample buffer is full. Does not allocate.
  *
  * <p>Owned by: executor thread.
  */

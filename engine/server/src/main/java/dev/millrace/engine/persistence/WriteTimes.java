@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -115,7 +115,7 @@ public final class WriteTimes {
   }
 
   private void report(IOException failure) {
-    String cause = FileTrouble.of(failure);
+    String cause = FileErrors.of(failure);
     if (!cause.equals(lastFailure)) {
       lastFailure = cause;
       LOG.warn(

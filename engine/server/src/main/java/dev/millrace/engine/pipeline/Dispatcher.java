@@ -204,8 +204,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Runs {@code invokeHandler}, which dispatches commands of a slot migration. Their writes enter the
-   * replication stream atomically.
+   * Runs {@code invokeHandler}, which dispatches commands of a slot migration. Their writes enter
+   * the replication stream atomically.
    */
   public void asMigration(MigrationLabel label, Client client, Runnable work) {
     UnitEnd listener = unitEnd;
@@ -375,7 +375,9 @@ public final class Dispatcher implements AutoCloseable {
       stateError = refusalOfQueued(client.transaction());
     }
     if (stateError != null) {
-      return command.has(Trait.TELLS_HEALTH) ? ReplicaGreeting.refusal(client, stateError) : stateError;
+      return command.has(Trait.TELLS_HEALTH)
+          ? ReplicaGreeting.refusal(client, stateError)
+          : stateError;
     }
     if (busyError != null && !command.isAllowedWhileBusy(request)) {
       return busyError;

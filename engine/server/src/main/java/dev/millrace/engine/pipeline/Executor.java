@@ -499,7 +499,9 @@ public final class Executor implements Runnable {
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
     // Skip the check if the command waits for MIGRATE. The key may have expired locally. The check
     // would then reply ASK, sending the client to the target node before the key arrives there.
-    return busyError == null && wait != Reason.MIGRATE && dispatcher.refuses(client, request, nowMillis);
+    return busyError == null
+        && wait != Reason.MIGRATE
+        && dispatcher.refuses(client, request, nowMillis);
   }
 
   /**

@@ -36,7 +36,7 @@ public final class OwnProcess {
   /** Logs every error that ends a thread, and ends the process when the Java heap is exhausted. */
   public static void watchThreads() {
     Thread.setDefaultUncaughtExceptionHandler(
-        new LostThread(() -> Runtime.getRuntime().halt(LostThread.EXIT_STATUS)));
+        new UncaughtErrors(() -> Runtime.getRuntime().halt(UncaughtErrors.EXIT_STATUS)));
   }
 
   /**

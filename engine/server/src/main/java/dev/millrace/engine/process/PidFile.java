@@ -1,6 +1,6 @@
 package dev.millrace.engine.process;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.Config;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -43,7 +43,7 @@ final class PidFile {
           owner.get().pid());
       Future<?> _ = owner.get().onExit().thenRun(() -> write(file));
     } catch (IOException e) {
-      LOG.warn("Failed to write PID file: {}", FileTrouble.of(e));
+      LOG.warn("Failed to write PID file: {}", FileErrors.of(e));
     }
   }
 

@@ -1,6 +1,6 @@
 package dev.millrace.engine.process;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.keyspace.UserData;
@@ -53,7 +53,7 @@ final class ServerLogSettings {
       try {
         StandardOutputLog.moveTo(file);
       } catch (IOException e) {
-        throw new IOException("Can't open the log file: " + FileTrouble.of(e), e);
+        throw new IOException("Can't open the log file: " + FileErrors.of(e), e);
       }
     }
   }

@@ -43,8 +43,8 @@ public final class StopSignals {
    * Creates the handlers.
    *
    * @param executor runs a task on the executor thread, even during a slow script
-   * @param setShuttingDown records in the directory locks whether this server is stopping, so that a new
-   *     server waits for the locks; does file I/O
+   * @param setShuttingDown records in the directory locks whether this server is stopping, so that
+   *     a new server waits for the locks; does file I/O
    */
   public StopSignals(
       Environment environment,

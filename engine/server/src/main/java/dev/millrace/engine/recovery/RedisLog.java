@@ -114,7 +114,8 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
     Path manifest = manifest(directory, logName);
     if (Files.exists(manifest)) {
       try {
-        return !RedisManifest.read(manifest).files().stream().allMatch(RedisManifest::isMillraceFile);
+        return !RedisManifest.read(manifest).files().stream()
+            .allMatch(RedisManifest::isMillraceFile);
       } catch (IOException e) {
         return names.stream().noneMatch(RedisManifest::isMillraceFile);
       }

@@ -35,7 +35,9 @@ public final class RedisLogFile {
       boolean _ = target.dropTransaction();
       return wholeUnitsEnd(file, target.lastUnitBoundary(), e);
     }
-    return target.dropTransaction() ? wholeUnitsEnd(file, target.lastUnitBoundary(), null) : file.byteSize();
+    return target.dropTransaction()
+        ? wholeUnitsEnd(file, target.lastUnitBoundary(), null)
+        : file.byteSize();
   }
 
   private static long wholeUnitsEnd(

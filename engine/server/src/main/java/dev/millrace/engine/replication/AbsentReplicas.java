@@ -82,8 +82,8 @@ final class AbsentReplicas {
    */
   void unlistedReconnected(ReplicationId askedId, long askedOffset) {
     graces.stream()
-        .filter(
-            grace -> !grace.replica().isServer() && grace.replica().matchesPsync(askedId, askedOffset))
+        .filter(grace ->
+            !grace.replica().isServer() && grace.replica().matchesPsync(askedId, askedOffset))
         .findFirst()
         .ifPresent(graces::remove);
   }

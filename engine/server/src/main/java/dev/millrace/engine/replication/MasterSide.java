@@ -153,9 +153,12 @@ public final class MasterSide implements AutoCloseable {
   }
 
   /** The replicas that a shutdown waits for. */
-  public ReplicasAtEnd replicasAtEnd(Failover failover) {
-    return new ReplicasAtEnd(
-        replication.replicas(), replication::offset, replication::consensus, failover::isInProgress);
+  public ReplicasAtShutdown replicasAtEnd(Failover failover) {
+    return new ReplicasAtShutdown(
+        replication.replicas(),
+        replication::offset,
+        replication::consensus,
+        failover::isInProgress);
   }
 
   /**

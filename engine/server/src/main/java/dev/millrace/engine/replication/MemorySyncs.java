@@ -1,7 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.engine.persistence.Bases;
@@ -141,7 +141,7 @@ final class MemorySyncs {
       try {
         base.close();
       } catch (IOException e) {
-        LOG.warn("Cannot free the snapshot in memory: {}", FileTrouble.of(e));
+        LOG.warn("Cannot free the snapshot in memory: {}", FileErrors.of(e));
       }
     }
   }

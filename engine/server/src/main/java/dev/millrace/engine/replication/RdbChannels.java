@@ -299,7 +299,8 @@ final class RdbChannels {
   void disconnected(Replica channel) {
     Replica main = channel.main();
     if (main != null
-        && (channel.state() == Replica.State.HANDSHAKE || channel.state() == Replica.State.WAIT_BASE)) {
+        && (channel.state() == Replica.State.HANDSHAKE
+            || channel.state() == Replica.State.WAIT_BASE)) {
       Replication.close(main);
     }
   }

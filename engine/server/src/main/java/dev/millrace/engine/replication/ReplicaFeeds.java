@@ -92,7 +92,7 @@ final class ReplicaFeeds {
   }
 
   /** Negotiates the compression of a link; null for a plain link. Executor thread. */
-  @Nullable LinkCompression compressionFor(Replica replica, ReplicationTerms terms) {
+  @Nullable LinkCompression compressionFor(Replica replica, ReplicationOptions terms) {
     if (!terms.compresses() || !replica.has(Capability.ZSTD) || !replica.acknowledges()) {
       return null;
     }

@@ -45,7 +45,8 @@ public final class Replicas {
    *
    * @param askedId the requested replication ID; null if the replica has no earlier position
    */
-  void reconnected(Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
+  void reconnected(
+      Replica replica, @Nullable ReplicationId askedId, long askedOffset, long nowMillis) {
     if (!replica.isServer() && askedId != null) {
       absent.unlistedReconnected(askedId, askedOffset);
     }

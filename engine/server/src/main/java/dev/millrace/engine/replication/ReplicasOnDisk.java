@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.io.IOException;
@@ -55,7 +55,7 @@ final class ReplicasOnDisk {
       LOG.warn(
           "Ignoring {}, so replicas that were absent before this start are not listed: {}",
           file.path(),
-          FileTrouble.of(e));
+          FileErrors.of(e));
       long _ = writer.changed();
       return new ReplicasFile.Content(false, List.of());
     }
@@ -91,7 +91,7 @@ final class ReplicasOnDisk {
       try {
         file.writeLast(content());
       } catch (IOException e) {
-        report(FileTrouble.of(e));
+        report(FileErrors.of(e));
       }
     }
   }
@@ -132,7 +132,7 @@ final class ReplicasOnDisk {
           file.write(content);
           return content;
         },
-        (_, failure) -> then.accept(failure == null ? null : FileTrouble.of(failure)));
+        (_, failure) -> then.accept(failure == null ? null : FileErrors.of(failure)));
   }
 
   private void report(@Nullable String failure) {

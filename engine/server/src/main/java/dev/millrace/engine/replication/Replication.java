@@ -40,7 +40,7 @@ public final class Replication implements Periodic {
   private final ReplicaFeeds feeds;
   private final Clients clients;
   private final RequestRing ring;
-  private final ReplicationTerms settings;
+  private final ReplicationOptions settings;
   private final KeptLog keptLog;
   private final LongSupplier clockMillis;
   private final WriteWaits waits;
@@ -65,7 +65,7 @@ public final class Replication implements Periodic {
       FullSyncs fullSyncs,
       RequestRing ring,
       KeptLog keptLog,
-      ReplicationTerms settings,
+      ReplicationOptions settings,
       LongSupplier clockMillis) {
     this.environment = ring.environment();
     this.clockMillis = clockMillis;

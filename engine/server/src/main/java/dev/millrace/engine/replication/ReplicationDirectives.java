@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
  * SET.
  */
 public record ReplicationDirectives(ReplicationSettings directives, PersistenceSettings persistence)
-    implements ReplicationTerms {
+    implements ReplicationOptions {
   @Override
   public int pingPeriodSeconds() {
     return directives.replPingReplicaPeriod.intValue();

@@ -88,7 +88,8 @@ public final class ResyncAudit {
    * is recorded.
    */
   void restore(List<ResyncEntry> before) {
-    for (ResyncEntry known : before.subList(Math.max(0, before.size() - ENTRIES_MAX), before.size())) {
+    for (ResyncEntry known :
+        before.subList(Math.max(0, before.size() - ENTRIES_MAX), before.size())) {
       Entry entry = new Entry(known.millis(), known.decision(), 0, 0);
       entry.end = known.end();
       entries.add(entry);

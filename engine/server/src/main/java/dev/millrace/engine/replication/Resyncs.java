@@ -29,8 +29,8 @@ final class Resyncs {
   private static final Logger LOG = LoggerFactory.getLogger(Resyncs.class);
 
   /**
-   * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start} is the
-   * first offset that the replica wants.
+   * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start}
+   * is the first offset that the replica wants.
    */
   private record Psync(
       Replica replica, Connection connection, String requestedId, long start, long nowMillis) {
@@ -46,8 +46,8 @@ final class Resyncs {
   private final BaseResumptions resumptions;
   private final RdbChannels rdbChannels;
   private final Clients clients;
-  private final ReplicationTerms settings;
-  private final CommandPlaces boundaries;
+  private final ReplicationOptions settings;
+  private final CommandBoundaries boundaries;
 
   private long fullSyncCount;
   private long partialOkCount;
@@ -62,7 +62,7 @@ final class Resyncs {
       RdbChannels rdbChannels,
       Clients clients,
       RequestRing ring,
-      ReplicationTerms settings) {
+      ReplicationOptions settings) {
     this.master = master;
     this.stream = stream;
     this.feeds = feeds;
@@ -71,7 +71,7 @@ final class Resyncs {
     this.rdbChannels = rdbChannels;
     this.clients = clients;
     this.settings = settings;
-    this.boundaries = new CommandPlaces(feeds.backlog(), feeds.threads(), ring);
+    this.boundaries = new CommandBoundaries(feeds.backlog(), feeds.threads(), ring);
   }
 
   long fullSyncCount() {
@@ -93,7 +93,8 @@ final class Resyncs {
   }
 
   /**
-   * Handles PSYNC. {@code requestedId} is a replication ID or "?", and {@code firstByte} counts from 1.
+   * Handles PSYNC. {@code requestedId} is a replication ID or "?", and {@code firstByte} counts
+   * from 1.
    */
   void psync(Client client, String requestedId, long firstByte, long nowMillis) {
     Connection connection = begin(client);

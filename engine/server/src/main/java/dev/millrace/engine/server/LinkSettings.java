@@ -10,13 +10,16 @@ import java.util.function.Supplier;
 /** The settings of this server's link to its master, including the client port to announce. */
 final class LinkSettings extends ConfiguredLink {
   private final Config config;
-  private final Entrances entrances;
+  private final ClientListeners entrances;
   private final Supplier<Consensus> consensus;
   private final MasterCheck masterCheck;
 
   /** Values are read from the configuration on each call. */
   LinkSettings(
-      Config config, Entrances entrances, Supplier<Consensus> consensus, MasterCheck masterCheck) {
+      Config config,
+      ClientListeners entrances,
+      Supplier<Consensus> consensus,
+      MasterCheck masterCheck) {
     super(config, entrances.tls().layer(config.tls.replication));
     this.config = config;
     this.entrances = entrances;

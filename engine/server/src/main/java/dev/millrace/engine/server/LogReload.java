@@ -2,7 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.aof.DurableListener;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
@@ -83,7 +83,7 @@ final class LogReload {
         }
       }
     } catch (IOException e) {
-      ended.accept(NOT_LOADED + FileTrouble.of(e));
+      ended.accept(NOT_LOADED + FileErrors.of(e));
     }
   }
 
@@ -104,7 +104,7 @@ final class LogReload {
       dataset.replaceWith(from, to);
       ended.accept(null);
     } catch (IOException e) {
-      ended.accept(NOT_LOADED + FileTrouble.of(e));
+      ended.accept(NOT_LOADED + FileErrors.of(e));
     }
   }
 }

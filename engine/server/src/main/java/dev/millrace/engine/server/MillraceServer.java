@@ -1,6 +1,6 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
@@ -95,7 +95,8 @@ public final class MillraceServer {
               () -> new Thread(() -> System.exit(0), "exit").start());
       CurrentLink link = server.link();
       process.showRole(link::isSet);
-      Runtime.getRuntime().addShutdownHook(new Thread(new ShutdownHook(server, process), "shutdown"));
+      Runtime.getRuntime()
+          .addShutdownHook(new Thread(new ShutdownHook(server, process), "shutdown"));
       server.stopSignals().install();
       WarmUp warmUp = WarmUp.begin(config, server);
       server.start();
@@ -107,7 +108,7 @@ public final class MillraceServer {
       System.err.println(e.getMessage());
       return 1;
     } catch (IOException | InvalidPathException e) {
-      LOG.error("cannot start: {}", FileTrouble.of(e));
+      LOG.error("cannot start: {}", FileErrors.of(e));
       LOG.debug("stack trace of the preceding error", e);
       return 1;
     }
@@ -128,7 +129,7 @@ public final class MillraceServer {
           Runtime.getRuntime().halt(exit.status());
         }
       } catch (IOException e) {
-        LOG.error("cannot close the AOF cleanly: {}", FileTrouble.of(e), e);
+        LOG.error("cannot close the AOF cleanly: {}", FileErrors.of(e), e);
         Runtime.getRuntime().halt(1);
       } catch (InterruptedException e) {
         Thread.currentThread().interrupt();

@@ -141,7 +141,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));
       buffer.select(0, request);
-      Command called = ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
+      Command called =
+          ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
       dataset.call.begin(dataset.queryClient, request, called, dataset.clock.getAsLong());
       Objects.requireNonNull(called.handler()).run(dataset.call);
     } catch (CommandError e) {

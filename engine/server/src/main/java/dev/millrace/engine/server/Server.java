@@ -39,7 +39,7 @@ public final class Server {
   private final CurrentLink link;
   private final Subsystems subsystems;
   private final ServerLifecycle lifecycle;
-  private final ForcedEnd forcedEnd;
+  private final ShutdownWatchdog forcedEnd;
   private final Executor executor;
   private final StartLoading loading;
   private final Runnable onFatal;
@@ -79,7 +79,7 @@ public final class Server {
     OomScore oomScore = new OomScore(OomScore.PROC_FILE, config.server, link::isSet);
     subsystems = Subsystems.build(machine, core, plugins, link, this::roleChanged, onFatal);
     roleWatchers.add(oomScore::roleChanged);
-    forcedEnd = new ForcedEnd(core.environment(), this::shutdownProgress, onFatal);
+    forcedEnd = new ShutdownWatchdog(core.environment(), this::shutdownProgress, onFatal);
     lifecycle = newLifecycle(subsystems, supervision, onShutdown, forcedEnd);
     PausedExpiry pausedExpiry = new PausedExpiry(core, link::isSet);
     Rounds rounds = new Rounds(subsystems, lifecycle, pausedExpiry);
@@ -117,7 +117,10 @@ public final class Server {
   }
 
   private static ServerLifecycle newLifecycle(
-      Subsystems subsystems, Supervision supervision, Runnable onShutdown, ForcedEnd forcedEnd) {
+      Subsystems subsystems,
+      Supervision supervision,
+      Runnable onShutdown,
+      ShutdownWatchdog forcedEnd) {
     Core core = subsystems.core();
     Storage storage = subsystems.storage();
     return new ServerLifecycle(

@@ -1,6 +1,6 @@
 package dev.millrace.engine.server;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.backlog.StreamEvent;
@@ -76,7 +76,7 @@ final class ServerDebug implements DebugActions {
       dataset.addRdb(merge);
       ended.accept(null);
     } catch (IOException e) {
-      ended.accept("Error trying to load the RDB dump, check server logs: " + FileTrouble.of(e));
+      ended.accept("Error trying to load the RDB dump, check server logs: " + FileErrors.of(e));
     }
   }
 

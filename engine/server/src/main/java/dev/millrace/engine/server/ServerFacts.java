@@ -23,7 +23,7 @@ final class ServerFacts implements ServerStatus {
   private final RedisVersion version;
   private final long startedMillis;
   private final Supervision supervision;
-  private final Entrances entrances;
+  private final ClientListeners entrances;
 
   private final Replication replication;
   private final Snapshots snapshots;
@@ -36,7 +36,7 @@ final class ServerFacts implements ServerStatus {
       RedisVersion version,
       long startedMillis,
       Supervision supervision,
-      Entrances entrances,
+      ClientListeners entrances,
       Replication replication,
       Snapshots snapshots,
       ServerLifecycle lifecycle,

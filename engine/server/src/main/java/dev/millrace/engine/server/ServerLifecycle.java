@@ -10,7 +10,7 @@ import dev.millrace.engine.core.ShutdownProgress.Stage;
 import dev.millrace.engine.persistence.AofLoss;
 import dev.millrace.engine.persistence.StorageAtShutdown;
 import dev.millrace.engine.process.Supervision;
-import dev.millrace.engine.replication.ReplicasAtEnd;
+import dev.millrace.engine.replication.ReplicasAtShutdown;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.nio.file.Files;
 import java.util.ArrayList;
@@ -39,12 +39,12 @@ final class ServerLifecycle implements Lifecycle {
    *
    * @param exit starts the graceful stop on another thread and returns
    */
-  record ExitActions(Runnable exit, ForcedEnd forced) {}
+  record ExitActions(Runnable exit, ShutdownWatchdog forced) {}
 
   private final Config config;
   private final LongSupplier clockMillis;
   private final Clients clients;
-  private final ReplicasAtEnd replicas;
+  private final ReplicasAtShutdown replicas;
   private final StorageAtShutdown storage;
   private final Loading loading;
   private final ShutdownProgress progress;
@@ -68,7 +68,7 @@ final class ServerLifecycle implements Lifecycle {
       Config config,
       LongSupplier clockMillis,
       Clients clients,
-      ReplicasAtEnd replicas,
+      ReplicasAtShutdown replicas,
       StorageAtShutdown storage,
       Loading loading,
       ShutdownProgress progress,

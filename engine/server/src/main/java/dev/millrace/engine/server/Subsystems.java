@@ -30,7 +30,7 @@ record Subsystems(
     MasterSide master,
     Following following,
     Limits limits,
-    Entrances entrances) {
+    ClientListeners entrances) {
 
   /**
    * Builds the subsystems and the command dispatcher.
@@ -70,8 +70,8 @@ record Subsystems(
                 core.statistics(),
                 plugins.gatekeepers(List.of(limits.gatekeeper())),
                 List.of(observers))));
-    Entrances entrances =
-        new Entrances(machine, config, tls, clients.access(), storage.directories());
+    ClientListeners entrances =
+        new ClientListeners(machine, config, tls, clients.access(), storage.directories());
     Following following =
         new Following(
             core,
@@ -96,7 +96,8 @@ record Subsystems(
         clients.messaging().pubSub(),
         core.requests()::submit,
         tls.layer(config.tls.replication),
-        new PartContext.NodeLayers(tls.layer(config.tls.cluster), tls.acceptLayer(config.tls.cluster)),
+        new PartContext.NodeLayers(
+            tls.layer(config.tls.cluster), tls.acceptLayer(config.tls.cluster)),
         tls::material,
         () -> new ConfigRewriter(config, Users.lines(config, clients.access()), false),
         core.dataset().keyspace,
@@ -106,7 +107,7 @@ record Subsystems(
         storage.replyGate(),
         core.clock(),
         core.statistics()::progress,
-        () -> new DatasetOfPart(config));
+        () -> new PluginDataset(config));
   }
 
   /** Removes a disconnected client's state from all subsystems. */

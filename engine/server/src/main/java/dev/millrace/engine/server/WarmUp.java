@@ -128,10 +128,12 @@ final class WarmUp {
   }
 
   /** Runs the warm-up workload. Returns false if {@code shouldContinue} stopped it early. */
-  private boolean runWorkload(BooleanSupplier shouldContinue) throws InterruptedException, ExecutionException {
+  private boolean runWorkload(BooleanSupplier shouldContinue)
+      throws InterruptedException, ExecutionException {
     FutureTask<Boolean> workload =
-        new FutureTask<>(
-            () -> runTemporaryServer(FIRST_SERVER_ROUNDS, shouldContinue) && runTemporaryServer(ROUNDS, shouldContinue));
+        new FutureTask<>(() ->
+            runTemporaryServer(FIRST_SERVER_ROUNDS, shouldContinue)
+                && runTemporaryServer(ROUNDS, shouldContinue));
     OwnProcess.silentThread("warm-up-load", workload).start();
     try {
       return workload.get(MINUTES_MAX, TimeUnit.MINUTES);

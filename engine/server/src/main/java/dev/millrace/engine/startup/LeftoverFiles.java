@@ -1,6 +1,6 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.TemporaryFile;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.engine.config.Config;
@@ -104,7 +104,7 @@ final class LeftoverFiles {
         LOG.info("Removed the temporary file {}, which a killed server left behind", file);
       }
     } catch (IOException e) {
-      LOG.warn("Cannot remove the temporary file {}: {}", file, FileTrouble.of(e));
+      LOG.warn("Cannot remove the temporary file {}: {}", file, FileErrors.of(e));
     }
   }
 

@@ -99,7 +99,9 @@ final class RedisLogImport {
 
   private void write(Path converted, Runnable poll) throws IOException {
     bases.takeStandalone(
-        () -> DiskLogSettings.open(environment, config, converted), position.history(), clock.refresh());
+        () -> DiskLogSettings.open(environment, config, converted),
+        position.history(),
+        clock.refresh());
     while (bases.isInProgress()) {
       if (!snapshots.run(clock.getAsLong())) {
         environment.parkNanos(POLL_NANOS);
@@ -130,7 +132,8 @@ final class RedisLogImport {
     Path directory = config.persistence.logDirectory();
     for (Path converted : unfinishedImports(config.persistence.directory())) {
       String name = String.valueOf(converted.getFileName());
-      Path renamed = converted.resolveSibling(name.substring(0, name.length() - IMPORT_SUFFIX.length()));
+      Path renamed =
+          converted.resolveSibling(name.substring(0, name.length() - IMPORT_SUFFIX.length()));
       if (Files.exists(renamed) && RedisLog.isEmpty(directory)) {
         moveIntoPlace(converted, directory);
         LOG.warn(

@@ -133,7 +133,12 @@ public record Startup(
       SegmentedLog log = DiskLogSettings.open(environment, config);
       Recovery found = log.recovery();
       return new Startup(
-          log, null, found.history(), found.end(), 0, found.fresh() ? List.of() : savedResyncs(log));
+          log,
+          null,
+          found.history(),
+          found.end(),
+          0,
+          found.fresh() ? List.of() : savedResyncs(log));
     } catch (AnnotatedLogException e) {
       LOG.info("a redis-server has appended to the Millrace AOF in {}", e.file());
       return ofRedisLog(environment, RedisLog.fromManifest(config));
@@ -262,14 +267,16 @@ public record Startup(
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         // Decompress the RDB if needed, because stock Redis must be able to read an AOF's base
         // snapshot.
-        EnvelopeReader plain = new EnvelopeReader(new ProgressChannel(channel, progress), Envelope.RDB)) {
+        EnvelopeReader plain =
+            new EnvelopeReader(new ProgressChannel(channel, progress), Envelope.RDB)) {
       ChannelCopy.drain(plain, draft);
       draft.adopt();
     }
   }
 
   /** A channel that reports its read progress. */
-  private record ProgressChannel(FileChannel from, LoadProgress progress) implements ReadableByteChannel {
+  private record ProgressChannel(FileChannel from, LoadProgress progress)
+      implements ReadableByteChannel {
     @Override
     public int read(ByteBuffer buffer) throws IOException {
       int n = from.read(buffer);

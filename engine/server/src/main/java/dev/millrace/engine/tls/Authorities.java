@@ -36,7 +36,8 @@ final class Authorities {
    *
    * @param verifier null if no CA can be trusted
    */
-  private record CachedVerifier(List<X509Certificate> valid, @Nullable X509ExtendedTrustManager verifier) {}
+  private record CachedVerifier(
+      List<X509Certificate> valid, @Nullable X509ExtendedTrustManager verifier) {}
 
   private final List<X509Certificate> all;
   private final InstantSource clock;

@@ -57,7 +57,7 @@ final class BoringSsl implements AutoCloseable {
    *
    * @throws SSLException if BoringSSL rejects the certificate, the key or the ciphers
    */
-  static BoringSsl open(ServerTerms terms, LongSupplier nanoClock) throws SSLException {
+  static BoringSsl open(TlsServerOptions terms, LongSupplier nanoClock) throws SSLException {
     BoringSsl opened = new BoringSsl(terms, nanoClock);
     try {
       opened.testHandshake(terms);
@@ -68,7 +68,7 @@ final class BoringSsl implements AutoCloseable {
     }
   }
 
-  private BoringSsl(ServerTerms terms, LongSupplier nanoClock) throws SSLException {
+  private BoringSsl(TlsServerOptions terms, LongSupplier nanoClock) throws SSLException {
     context =
         (ReferenceCountedOpenSslContext)
             SslContextBuilder.forServer(
@@ -95,7 +95,7 @@ final class BoringSsl implements AutoCloseable {
    * is off. Netty derives the key types from the TLS 1.2 ciphers in the list, so it cannot use a
    * list of only TLS 1.3 suites.
    */
-  private static @Nullable List<String> ciphers(ServerTerms terms) {
+  private static @Nullable List<String> ciphers(TlsServerOptions terms) {
     if (!terms.allows("TLSv1.2")) {
       return null;
     }
@@ -122,7 +122,7 @@ final class BoringSsl implements AutoCloseable {
    * Starts a handshake with an in-memory client, to detect a bad key now. BoringSSL would otherwise
    * reject the key only when the first real client connects.
    */
-  private void testHandshake(ServerTerms terms) throws SSLException {
+  private void testHandshake(TlsServerOptions terms) throws SSLException {
     SslContext clients =
         SslContextBuilder.forClient()
             .sslProvider(SslProvider.OPENSSL_REFCNT)

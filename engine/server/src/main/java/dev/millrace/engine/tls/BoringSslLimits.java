@@ -33,7 +33,7 @@ final class BoringSslLimits {
    * Returns why BoringSSL cannot serve this configuration, if there is a reason. The native library
    * is loaded only after the checks that do not need it.
    */
-  static Optional<String> unsupportedReason(ServerTerms terms) {
+  static Optional<String> unsupportedReason(TlsServerOptions terms) {
     return javaProperty()
         .or(() -> keyType(terms))
         .or(() -> tls13Suites(terms))
@@ -53,7 +53,7 @@ final class BoringSslLimits {
    * certificates are not known yet. They are assumed to use the same key types as the CAs and this
    * server's own client certificate.
    */
-  private static Optional<String> keyType(ServerTerms terms) {
+  private static Optional<String> keyType(TlsServerOptions terms) {
     List<X509Certificate> certificates = new ArrayList<>();
     certificates.add(terms.identity().chain().getFirst());
     if (terms.asksForClientCertificates()) {
@@ -78,7 +78,7 @@ final class BoringSslLimits {
         : key.getAlgorithm();
   }
 
-  private static Optional<String> tls13Suites(ServerTerms terms) {
+  private static Optional<String> tls13Suites(TlsServerOptions terms) {
     if (!terms.allows("TLSv1.3")) {
       return Optional.empty();
     }
@@ -103,7 +103,7 @@ final class BoringSslLimits {
    * Returns a message if {@code tls-ciphers} selects a cipher that BoringSSL does not support. If
    * the directive is unset, BoringSSL simply uses the ciphers that it has.
    */
-  private static Optional<String> tls12Ciphers(ServerTerms terms) {
+  private static Optional<String> tls12Ciphers(TlsServerOptions terms) {
     if (!terms.allows("TLSv1.2") || !terms.settings().ciphers.isSet()) {
       return Optional.empty();
     }

@@ -1,6 +1,6 @@
 package dev.millrace.engine.tls;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.ConfigException;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class CertificateFiles {
         }
       }
     } catch (IOException e) {
-      throw new ConfigException(directory + ": " + FileTrouble.cause(e));
+      throw new ConfigException(directory + ": " + FileErrors.cause(e));
     }
     if (found.isEmpty()) {
       throw new ConfigException(directory + " contains no certificate");

@@ -63,7 +63,11 @@ final class Pbes2Key {
     byte[] salt = Der.bytes(kdfParameters, Der.OCTET_STRING);
     return switch (function) {
       case SCRYPT ->
-          new Scrypt(salt, Der.integer(kdfParameters), Der.integer(kdfParameters), Der.integer(kdfParameters))
+          new Scrypt(
+                  salt,
+                  Der.integer(kdfParameters),
+                  Der.integer(kdfParameters),
+                  Der.integer(kdfParameters))
               .key(password, keyBytes);
       case PBKDF2 -> {
         PBEKeySpec spec =
@@ -78,7 +82,8 @@ final class Pbes2Key {
 
   /** Reads the hash algorithm from PBKDF2's optional parameters; SHA1 by default. */
   private static String hash(ByteBuffer kdfParameters) throws NoSuchAlgorithmException {
-    if (kdfParameters.hasRemaining() && kdfParameters.get(kdfParameters.position()) != Der.SEQUENCE) {
+    if (kdfParameters.hasRemaining()
+        && kdfParameters.get(kdfParameters.position()) != Der.SEQUENCE) {
       Der.integer(kdfParameters); // skip the key length: the cipher determines it
     }
     if (!kdfParameters.hasRemaining()) {

@@ -1,6 +1,6 @@
 package dev.millrace.engine.tls;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.WrittenText;
 import java.io.IOException;
@@ -37,7 +37,7 @@ record PemBlock(String label, @Nullable String encryption, byte[] content) {
       }
       text = WrittenText.read(file);
     } catch (IOException e) {
-      throw new ConfigException(file + ": " + FileTrouble.cause(e));
+      throw new ConfigException(file + ": " + FileErrors.cause(e));
     }
     List<PemBlock> blocks = new ArrayList<>();
     String label = null;

@@ -77,7 +77,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
 
   Tls(TlsSettings settings, Path directory, LongSupplier nanoClock) throws ConfigException {
     authorities = authorities(settings, directory);
-    serverIdentity = identity(directory, settings.certFile, settings.keyFile, settings.keyFilePass.value());
+    serverIdentity =
+        identity(directory, settings.certFile, settings.keyFile, settings.keyFilePass.value());
     Identity clientIdentity =
         settings.clientCertFile.isSet()
             ? identity(
@@ -103,10 +104,12 @@ public final class Tls implements SocketLayer, AutoCloseable {
       case OPTIONAL -> parameters.setWantClientAuth(true);
       case NO -> parameters.setNeedClientAuth(false);
     }
-    ServerTerms terms = new ServerTerms(settings, serverIdentity, clientIdentity, trusted, parameters);
+    TlsServerOptions terms =
+        new TlsServerOptions(settings, serverIdentity, clientIdentity, trusted, parameters);
     choice = choose(terms, nanoClock);
     boolean javaPreferred = prefersJava(terms);
-    storm = new StormEngine(() -> javaPreferred ? tryBoringSsl(terms, nanoClock).boringSsl() : null);
+    storm =
+        new StormEngine(() -> javaPreferred ? tryBoringSsl(terms, nanoClock).boringSsl() : null);
   }
 
   private void admitted(X509Certificate client) {
@@ -118,12 +121,12 @@ public final class Tls implements SocketLayer, AutoCloseable {
    * the server asks for client certificates. A client's certificate may have a key type that
    * BoringSSL rejects.
    */
-  private static boolean prefersJava(ServerTerms terms) {
+  private static boolean prefersJava(TlsServerOptions terms) {
     return terms.asksForClientCertificates()
         && terms.settings().engine.value() == TlsSettings.Engine.AUTO;
   }
 
-  private static EngineChoice choose(ServerTerms terms, LongSupplier nanoClock) {
+  private static EngineChoice choose(TlsServerOptions terms, LongSupplier nanoClock) {
     if (terms.settings().engine.value() == TlsSettings.Engine.JAVA) {
       return new EngineChoice(null, "tls-engine is java");
     }
@@ -139,7 +142,7 @@ public final class Tls implements SocketLayer, AutoCloseable {
     return tryBoringSsl(terms, nanoClock);
   }
 
-  private static EngineChoice tryBoringSsl(ServerTerms terms, LongSupplier nanoClock) {
+  private static EngineChoice tryBoringSsl(TlsServerOptions terms, LongSupplier nanoClock) {
     Optional<String> reason = BoringSslLimits.unsupportedReason(terms);
     if (reason.isPresent()) {
       return new EngineChoice(null, reason.get());

@@ -148,7 +148,8 @@ class AclBesideRedisTest {
             "quit")) {
       Object[] command = ("ACL|DRYRUN|bob|" + call).split("\\|");
       conversation.call(0, command);
-      conversation.call(0, Arrays.stream(command).map(w -> w.equals("bob") ? "default" : w).toArray());
+      conversation.call(
+          0, Arrays.stream(command).map(w -> w.equals("bob") ? "default" : w).toArray());
     }
     conversation.play("0 ACL|DRYRUN|nosuch|get|a");
   }
@@ -311,7 +312,8 @@ class AclBesideRedisTest {
 
   @Test
   void shouldListCategoriesAsRedisDoes() {
-    conversation.play("0 ACL|CAT\n0 ACL|CAT|nosuch\n0 ACL|CAT|a|b\n0 ACL|USERS\n0 ACL|NOSUCH\n0 ACL");
+    conversation.play(
+        "0 ACL|CAT\n0 ACL|CAT|nosuch\n0 ACL|CAT|a|b\n0 ACL|USERS\n0 ACL|NOSUCH\n0 ACL");
     // Compare only commands that both servers have; Millrace has additional ones.
     TreeSet<String> known = names(conversation.ours(0));
     known.retainAll(names(conversation.real(0)));

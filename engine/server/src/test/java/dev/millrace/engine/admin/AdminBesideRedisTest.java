@@ -249,7 +249,9 @@ class AdminBesideRedisTest {
       String name, Map<String, Object> ours, Map<String, Object> theirs) {
     assertThat(ours).as(name).containsKeys("summary", "complexity");
     for (String field : List.of("since", "group", "arguments")) {
-      assertThat(ours.get(field)).as("%s of %s", field, name).isEqualTo(withoutDeprecation(theirs.get(field)));
+      assertThat(ours.get(field))
+          .as("%s of %s", field, name)
+          .isEqualTo(withoutDeprecation(theirs.get(field)));
     }
     if (ours.get("subcommands") != null) {
       Map<String, Object> ourChildren = new TreeMap<>(Wire.map(ours.get("subcommands")));

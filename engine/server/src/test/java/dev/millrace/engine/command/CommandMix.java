@@ -257,7 +257,8 @@ final class CommandMix {
     }
   }
 
-  private static void introspection(SideBySide both, RandomCommands make, int client, boolean inMulti) {
+  private static void introspection(
+      SideBySide both, RandomCommands make, int client, boolean inMulti) {
     Object key = anyKey(make);
     switch (make.below(inMulti ? 4 : 7)) {
       case 0 ->
@@ -300,7 +301,8 @@ final class CommandMix {
     String[] ttl = {"0", Long.toString(make.secondsToLive() * 1000)};
     String ttlMillis = ttl[make.below(2)];
     String reply = both.ourReply(client, "RESTORE", target, ttlMillis, payload(their), "REPLACE");
-    String expected = both.theirReply(client, "RESTORE", target, ttlMillis, payload(our), "REPLACE");
+    String expected =
+        both.theirReply(client, "RESTORE", target, ttlMillis, payload(our), "REPLACE");
     if (!reply.equals(expected)) {
       throw new AssertionError("RESTORE of a value DUMP gave: " + reply + " beside " + expected);
     }

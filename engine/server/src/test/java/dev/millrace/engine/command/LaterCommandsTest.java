@@ -198,8 +198,7 @@ class LaterCommandsTest {
         .onKeyEvent(
             new KeyEventListener() {
               @Override
-              public void onEvent(
-                  int kind, String event, Database database, long key, int length) {
+              public void onEvent(int kind, String event, Database database, long key, int length) {
                 events.add(event);
               }
 

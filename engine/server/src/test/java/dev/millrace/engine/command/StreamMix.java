@@ -81,7 +81,8 @@ final class StreamMix {
   }
 
   static UnaryOperator<String> withoutTimestamps() {
-    return reply -> IDLE.matcher(TIMESTAMP.matcher(reply).replaceAll(":T\r\n")).replaceAll("$1:T\r\n");
+    return reply ->
+        IDLE.matcher(TIMESTAMP.matcher(reply).replaceAll(":T\r\n")).replaceAll("$1:T\r\n");
   }
 
   private static UnaryOperator<String> withoutIdleTimes() {

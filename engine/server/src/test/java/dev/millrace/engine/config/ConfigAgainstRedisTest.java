@@ -301,11 +301,13 @@ class ConfigAgainstRedisTest {
     List<String> ours = Files.readAllLines(ourFile, StandardCharsets.ISO_8859_1);
     int theirEnd = theirs.indexOf(signature);
     int ourEnd = ours.indexOf(signature);
-    assertThat(comparableLines(ours.subList(0, ourEnd))).isEqualTo(comparableLines(theirs.subList(0, theirEnd)));
+    assertThat(comparableLines(ours.subList(0, ourEnd)))
+        .isEqualTo(comparableLines(theirs.subList(0, theirEnd)));
     // Compare the lines that CONFIG REWRITE has appended. Ignore their order, because Redis writes
     // them in hash table order.
     assertThat(comparableLines(ours.subList(ourEnd, ours.size())))
-        .containsExactlyInAnyOrderElementsOf(comparableLines(theirs.subList(theirEnd, theirs.size())));
+        .containsExactlyInAnyOrderElementsOf(
+            comparableLines(theirs.subList(theirEnd, theirs.size())));
   }
 
   /**

@@ -72,7 +72,8 @@ class ConfigLoaderTest {
   void shouldExpandGlobsInIncludedDirectoryNames() throws Exception {
     for (String subdirectory : List.of("b.d", "a.d", ".old.d", "c")) {
       Files.createDirectory(directory.resolve(subdirectory));
-      Files.writeString(directory.resolve(subdirectory).resolve("r.conf"), "dbfilename " + subdirectory + "\n");
+      Files.writeString(
+          directory.resolve(subdirectory).resolve("r.conf"), "dbfilename " + subdirectory + "\n");
     }
     Files.writeString(directory.resolve("file.d"), "not a directory");
 

@@ -80,7 +80,9 @@ class OtherVersionsTest {
       throws Exception {
     Path file = Files.writeString(directory.resolve("r.conf"), "consensus-voters 127.0.0.1:1\n");
     loader.load(Files.readString(file));
-    assertThat(config.consensus.applyConstraints(config.replication, config.persistence, config.cluster))
+    assertThat(
+            config.consensus.applyConstraints(
+                config.replication, config.persistence, config.cluster))
         .isNull();
 
     new ConfigRewriter(config, List.of(), false).write(file);

@@ -51,8 +51,8 @@ class FullSyncTest extends TakeoverFixture {
   private CompletableFuture<Void> receive() {
     byte[] rdb = parts.storage.bases().emptyRdb(MASTER_OFFSET);
     return CompletableFuture.runAsync(() -> {
-      CopyOffer offer =
-          new CopyOffer(link, MASTER_ID, MASTER_OFFSET, rdb.length, JsonDialect.MILLRACE);
+      FullSyncOffer offer =
+          new FullSyncOffer(link, MASTER_ID, MASTER_OFFSET, rdb.length, JsonDialect.MILLRACE);
       try (MasterLink.Copy copy = starter.begin(offer)) {
         copy.receive(Channels.newChannel(new ByteArrayInputStream(rdb)));
         copy.install();

@@ -247,7 +247,8 @@ class RollbackTest extends TakeoverFixture {
         new ReplicationHistory(SHARED, List.of(new Earlier(older, end)), false));
     ReplicationHistory masterHistory =
         new ReplicationHistory(MASTER_ID, List.of(new Earlier(older, end + 50)), false);
-    CompletableFuture<Position> rejoined = rejoinAsync(new MasterHistory(masterHistory, 0, end + 100, false));
+    CompletableFuture<Position> rejoined =
+        rejoinAsync(new MasterHistory(masterHistory, 0, end + 100, false));
     finish(rejoined);
     assertThat(rejoined).isCompletedWithValue(new Position(older, end, false));
     assertThat(rejoin.historyOf(MASTER_ID)).isEqualTo(masterHistory);

@@ -51,7 +51,7 @@ abstract class TakeoverFixture {
   int inUseChecks;
 
   final ExecutorCalls executor = new ExecutorCalls(parts.requests);
-  CopyTakeover takeover;
+  DatasetTakeover takeover;
   DatasetSwitch switching;
 
   private boolean isLogInUse() {
@@ -78,7 +78,7 @@ abstract class TakeoverFixture {
             scripts,
             tracking);
     takeover =
-        new CopyTakeover(
+        new DatasetTakeover(
             parts.link,
             loading,
             parts.queue,

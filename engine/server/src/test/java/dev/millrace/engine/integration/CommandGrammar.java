@@ -43,7 +43,8 @@ final class CommandGrammar {
   }
 
   /** A command template. */
-  record Template(String name, Comparison comparison, boolean fragile, boolean blocking, Part root) {
+  record Template(
+      String name, Comparison comparison, boolean fragile, boolean blocking, Part root) {
     /** Generates a random command from this template. */
     List<Object> make(RandomArguments arguments) {
       List<Object> command = new ArrayList<>();

@@ -63,9 +63,11 @@ class CompressedLinkTest {
     Certificates certificates = new Certificates(directory.resolve("certificates"));
     String[] arguments = compressing("--tls-replication", "yes");
     int port = ServerProcess.freePort();
-    try (InProcessServer master = InProcessServer.start(certificates.serverArguments(port, arguments));
+    try (InProcessServer master =
+            InProcessServer.start(certificates.serverArguments(port, arguments));
         InProcessServer replica =
-            InProcessServer.start(certificates.serverArguments(ServerProcess.freePort(), arguments))) {
+            InProcessServer.start(
+                certificates.serverArguments(ServerProcess.freePort(), arguments))) {
       replicateAndCatchUp(master, port, replica);
     }
   }
@@ -105,9 +107,11 @@ class CompressedLinkTest {
     Certificates certificates = new Certificates(directory.resolve("certificates"));
     String[] arguments = compressing("--aof-compression", "yes", "--tls-replication", tls);
     int tlsPort = ServerProcess.freePort();
-    try (InProcessServer master = InProcessServer.start(certificates.serverArguments(tlsPort, arguments));
+    try (InProcessServer master =
+            InProcessServer.start(certificates.serverArguments(tlsPort, arguments));
         InProcessServer replica =
-            InProcessServer.start(certificates.serverArguments(ServerProcess.freePort(), arguments));
+            InProcessServer.start(
+                certificates.serverArguments(ServerProcess.freePort(), arguments));
         SlowLink link = SlowLink.to(tls.equals("yes") ? tlsPort : master.port(), FAST)) {
       replica.follow(link.port());
       Followers.awaitLink(replica);

@@ -53,7 +53,8 @@ class DelayedReplicaTest {
       replica.client().text("SELECT", "3");
       assertThat(replica.client().text("EXISTS", "later")).isEqualTo("0");
       assertThat(state(replica)).isEqualTo("delayed");
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(3));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isLessThan(Duration.ofSeconds(3));
 
       await().atMost(TIMEOUT).until(() -> replica.client().text("EXISTS", "later").equals("1"));
       assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
@@ -365,7 +366,10 @@ class DelayedReplicaTest {
         awaitJournaled(master, replica);
         if (random.nextBoolean()) {
           replica.client().call("MILLRACE", "APPLY", "RESUME");
-          await().alias(label).atMost(TIMEOUT).until(() -> replica.digest().equals(master.digest()));
+          await()
+              .alias(label)
+              .atMost(TIMEOUT)
+              .until(() -> replica.digest().equals(master.digest()));
         }
       }
       replica.client().call("MILLRACE", "APPLY", "RESUME");
@@ -389,7 +393,8 @@ class DelayedReplicaTest {
       assertThat(RespClient.render(client.call("MILLRACE", "APPLY", "NEVER")))
           .contains("ERR syntax error");
     }
-    assertThat(LiveServer.startupFailure(directory, "--appendonly", "no", "--repl-apply-delay", "5"))
+    assertThat(
+            LiveServer.startupFailure(directory, "--appendonly", "no", "--repl-apply-delay", "5"))
         .contains("repl-apply-delay requires the AOF: set appendonly yes");
   }
 

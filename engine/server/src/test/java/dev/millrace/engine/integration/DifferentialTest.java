@@ -160,7 +160,9 @@ class DifferentialTest {
         }
         byte[] ourExpiry = bytes(our.wire("PEXPIRETIME", key));
         byte[] theirExpiry = bytes(their.wire("PEXPIRETIME", key));
-        assertThat(Replies.same(ourExpiry, theirExpiry, Comparison.BUT_FOR_TIMES)).as(context).isTrue();
+        assertThat(Replies.same(ourExpiry, theirExpiry, Comparison.BUT_FOR_TIMES))
+            .as(context)
+            .isTrue();
         Object ourDump = Objects.requireNonNull(our.call("DUMP", key));
         Object theirDump = Objects.requireNonNull(their.call("DUMP", key));
         assertThat(our.text("RESTORE", "exchanged", "0", theirDump)).as(context).isEqualTo("OK");

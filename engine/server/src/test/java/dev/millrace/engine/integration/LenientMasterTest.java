@@ -85,7 +85,9 @@ class LenientMasterTest {
 
   private static void assertApplied(RespClient client, List<Case> cases) {
     for (Case testCase : cases) {
-      assertThat(client.text(args(testCase.read, testCase))).as(testCase.writes).isEqualTo(testCase.expected);
+      assertThat(client.text(args(testCase.read, testCase)))
+          .as(testCase.writes)
+          .isEqualTo(testCase.expected);
     }
   }
 

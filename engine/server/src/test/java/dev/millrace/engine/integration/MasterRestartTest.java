@@ -22,7 +22,9 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 @Tag("server")
 class MasterRestartTest {
-  private static final String[] REPLICAOF_ARGS = {"--replicaof", "127.0.0.1 " + ServerProcess.freePort()};
+  private static final String[] REPLICAOF_ARGS = {
+    "--replicaof", "127.0.0.1 " + ServerProcess.freePort()
+  };
 
   @TempDir private Path parent = Path.of("");
 
@@ -31,7 +33,8 @@ class MasterRestartTest {
   }
 
   /**
-   * Starts the master. It always uses the same port, which the replicas get from {@link #REPLICAOF_ARGS}.
+   * Starts the master. It always uses the same port, which the replicas get from {@link
+   * #REPLICAOF_ARGS}.
    */
   private InProcessServer master() throws IOException {
     return start("master", "--port", REPLICAOF_ARGS[1].split(" ")[1]);

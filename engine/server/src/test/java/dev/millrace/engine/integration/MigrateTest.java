@@ -168,7 +168,8 @@ class MigrateTest {
       Future<String> migration =
           send(
               threads,
-              List.of("MIGRATE", "127.0.0.1", "" + stalledTarget.getLocalPort(), "large", "0", "300"));
+              List.of(
+                  "MIGRATE", "127.0.0.1", "" + stalledTarget.getLocalPort(), "large", "0", "300"));
       try (Socket accepted = stalledTarget.accept()) {
         accepted.getOutputStream().write(new byte[] {'+', 'O', 'K', '\r', '\n'});
         assertThat(migration.get()).startsWith("-IOERR");

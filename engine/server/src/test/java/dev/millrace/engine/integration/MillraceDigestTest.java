@@ -152,8 +152,10 @@ class MillraceDigestTest {
       String first, String oneCommand, String otherCommand) throws Exception {
     try (InProcessServer one = InProcessServer.start(Files.createDirectory(in("one")));
         InProcessServer other = InProcessServer.start(Files.createDirectory(in("other")))) {
-      List.of(first, oneCommand).forEach(command -> one.client().text((Object[]) command.split(" ")));
-      List.of(first, otherCommand).forEach(command -> other.client().text((Object[]) command.split(" ")));
+      List.of(first, oneCommand)
+          .forEach(command -> one.client().text((Object[]) command.split(" ")));
+      List.of(first, otherCommand)
+          .forEach(command -> other.client().text((Object[]) command.split(" ")));
 
       Map<String, Object> ofOne = digest(one.client(), "PARTS");
       Map<String, Object> ofOther = digest(other.client(), "PARTS");

@@ -41,7 +41,8 @@ final class RandomArguments {
    * The caller must not replace such a key with a random argument.
    */
   static boolean isFixedTypeKey(Object argument) {
-    return FIXED_TYPE_PREFIXES.stream().anyMatch(kind -> argument.toString().startsWith(kind + ":"));
+    return FIXED_TYPE_PREFIXES.stream()
+        .anyMatch(kind -> argument.toString().startsWith(kind + ":"));
   }
 
   private static final String[] EDGES = {

@@ -121,7 +121,8 @@ class RdbChannelTest {
       try (RespClient second = RespClient.connect(master.port())) {
         assertThat(second.call("REPLCONF", "rdb-channel", "1", "main-ch-client-id", "999999"))
             .isEqualTo(new RespError("ERR Unrecognized RDB client id: 999999"));
-        assertThat(second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", channelReply[1]))
+        assertThat(
+                second.text("REPLCONF", "rdb-channel", "1", "main-ch-client-id", channelReply[1]))
             .isEqualTo("OK");
         String[] answer = second.text("PSYNC", "?", "-1").split(" ");
         assertThat(answer).hasSize(3);

@@ -203,7 +203,9 @@ class RejoinTest {
       // it. The first server and its replica must therefore both roll back.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
-      assertThat(third.infoNumber("stats", "sync_full")).as(() -> resyncs(third)).isEqualTo(fullSyncs);
+      assertThat(third.infoNumber("stats", "sync_full"))
+          .as(() -> resyncs(third))
+          .isEqualTo(fullSyncs);
       assertThat(first.infoNumber("stats", "sync_full"))
           .as(() -> resyncs(first))
           .isEqualTo(firstFullSyncs);

@@ -54,7 +54,8 @@ final class Replies {
     for (int i = 0; i < our.size(); i++) {
       String a = our.get(i);
       String b = their.get(i);
-      if (a.equals(b) || i > 0 && IMPLEMENTATION_FIELDS.contains(withoutBulkPrefix(our.get(i - 1)))) {
+      if (a.equals(b)
+          || i > 0 && IMPLEMENTATION_FIELDS.contains(withoutBulkPrefix(our.get(i - 1)))) {
         continue;
       }
       boolean times =

@@ -125,7 +125,8 @@ class ResumedFullSyncTest {
     "--repl-compression zstd,--repl-compression zstd --repl-rdb-channel no",
     "'',--repl-apply-delay 1"
   })
-  void aFullSyncResumesInEveryConfiguration(String masterOptions, String replicaOptions) throws IOException {
+  void aFullSyncResumesInEveryConfiguration(String masterOptions, String replicaOptions)
+      throws IOException {
     InProcessServer master = start("master", args(masterOptions));
     InProcessServer replica = start("replica", args(replicaOptions));
     replica.client().text("SET", "old", "data");
@@ -142,7 +143,8 @@ class ResumedFullSyncTest {
         start("master", certificates.serverArguments(port, "--tls-replication", "yes"));
     InProcessServer replica =
         start(
-            "replica", certificates.serverArguments(ServerProcess.freePort(), "--tls-replication", "yes"));
+            "replica",
+            certificates.serverArguments(ServerProcess.freePort(), "--tls-replication", "yes"));
     Traffic.set(master.port(), "key", Integer.MAX_VALUE, 1000, BASE_BYTES);
 
     syncThroughTwoBreaks(master, own(SlowLink.to(port, FAST)), replica);

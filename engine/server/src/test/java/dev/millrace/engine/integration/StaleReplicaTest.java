@@ -45,9 +45,7 @@ class StaleReplicaTest {
   }
 
   private static void awaitReply(Peer server, String prefix, Object... command) {
-    await()
-        .atMost(Followers.TIMEOUT)
-        .until(() -> server.client().wire(command).startsWith(prefix));
+    await().atMost(Followers.TIMEOUT).until(() -> server.client().wire(command).startsWith(prefix));
   }
 
   @Test

@@ -142,7 +142,8 @@ class TlsReplicationTest {
       long startNanos = System.nanoTime();
       assertThat(server.client().text("REPLICAOF", "NO", "ONE")).isEqualTo("OK");
       assertThat(server.client().text("SET", "k", "v")).isEqualTo("OK");
-      assertThat(Duration.ofNanos(System.nanoTime() - startNanos)).isLessThan(Duration.ofSeconds(5));
+      assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
+          .isLessThan(Duration.ofSeconds(5));
     }
   }
 }

@@ -69,7 +69,8 @@ class TlsTest {
   }
 
   private InProcessServer serve(String... more) throws Exception {
-    return InProcessServer.start(directory.resolve("data"), certificates.serverArguments(port, more));
+    return InProcessServer.start(
+        directory.resolve("data"), certificates.serverArguments(port, more));
   }
 
   private RespClient connect() throws Exception {

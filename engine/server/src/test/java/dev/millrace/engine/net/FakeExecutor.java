@@ -146,7 +146,8 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
   private void handle(Object event) throws InterruptedException {
     switch (event) {
       case Connected opened -> {
-        opened.connection.attachment(new Client(new ReplyWriter(pool, opened.connection), password));
+        opened.connection.attachment(
+            new Client(new ReplyWriter(pool, opened.connection), password));
         connected.add(opened.connection);
       }
       case Disconnected closed -> {

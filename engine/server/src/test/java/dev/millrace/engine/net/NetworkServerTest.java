@@ -283,7 +283,8 @@ class NetworkServerTest {
       assertThat(connection.localAddress()).isEqualTo("127.0.0.1:" + server.server.port());
       assertThat(connection.isOpen()).isTrue();
       connection.close();
-      assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS)).isEqualTo(new RawClient.Answer("", true));
+      assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS))
+          .isEqualTo(new RawClient.Answer("", true));
       awaitDisconnects(server, 1);
       assertThat(connection.isOpen()).isFalse();
       connection.close();

@@ -93,7 +93,8 @@ class WaitingRequestsTest {
     server.unpark(connection);
 
     assertReplies(pipeline.replies);
-    assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS)).isEqualTo(new RawClient.Answer("", true));
+    assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS))
+        .isEqualTo(new RawClient.Answer("", true));
   }
 
   @Test

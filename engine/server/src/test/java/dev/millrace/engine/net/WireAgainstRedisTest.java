@@ -144,7 +144,9 @@ class WireAgainstRedisTest {
       List<RawClient.Answer> ourReplies = answers(ours.server.port(), INCOMPLETE, 60);
       for (int i = 0; i < INCOMPLETE.size(); i++) {
         RawClient.Answer silence = new RawClient.Answer("", false);
-        assertThat(theirReplies.get(i)).as("Redis and %s", show(INCOMPLETE.get(i))).isEqualTo(silence);
+        assertThat(theirReplies.get(i))
+            .as("Redis and %s", show(INCOMPLETE.get(i)))
+            .isEqualTo(silence);
         assertThat(ourReplies.get(i)).as("we and %s", show(INCOMPLETE.get(i))).isEqualTo(silence);
       }
     }
@@ -203,7 +205,8 @@ class WireAgainstRedisTest {
     String theirs = client.read(ours.length());
     assertThat(theirs).as("round %d: %s", round, line).isEqualTo(ours);
     if (ours.startsWith("-")) {
-      assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS)).isEqualTo(new RawClient.Answer("", true));
+      assertThat(client.readRemaining(RawClient.TIMEOUT_MILLIS))
+          .isEqualTo(new RawClient.Answer("", true));
       client.close();
       evalClient = null;
     }

@@ -7,8 +7,8 @@ import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.LogCut;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.Environment;
-import dev.millrace.backlog.ForkPoint;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.LogKeeper.Change;
 import dev.millrace.engine.persistence.LogKeeper.Purpose;
@@ -66,8 +66,8 @@ class LogChangeCrashTest {
     }
   }
 
-  private static LogPlaces places(StreamOnDisk store) {
-    return new LogPlaces(
+  private static LogLocations places(StreamOnDisk store) {
+    return new LogLocations(
         Environment.SYSTEM,
         store.config,
         new LogDirectories(Environment.SYSTEM, store.config),
@@ -78,7 +78,7 @@ class LogChangeCrashTest {
   void recoveryShouldIgnoreANewAofWithoutABaseSnapshot() throws IOException {
     createOlderAof();
     try (StreamOnDisk store = new StreamOnDisk(directory)) {
-      LogPlaces places = places(store);
+      LogLocations places = places(store);
       store.appendEcho("unheard");
       Change change = store.start(Purpose.RESTART);
       assertThat(recoverCopy()).isEqualTo("older");
@@ -86,7 +86,8 @@ class LogChangeCrashTest {
           change,
           () -> {
             assertThat(recoverCopy()).isEqualTo("older");
-            SegmentedLog next = places.forRestart(places.at(change.offset(), store.keeper.options()));
+            SegmentedLog next =
+                places.forRestart(places.at(change.offset(), store.keeper.options()));
             assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
             return next;
           });
@@ -104,7 +105,7 @@ class LogChangeCrashTest {
   void recoveryShouldIgnoreAnAofThatOnlyServesReplicas() throws IOException {
     createOlderAof();
     try (StreamOnDisk store = new StreamOnDisk(directory)) {
-      LogPlaces places = places(store);
+      LogLocations places = places(store);
       store.appendEcho("unheard");
       Change change = store.start(Purpose.REPLICAS);
       store.complete(
@@ -181,7 +182,7 @@ class LogChangeCrashTest {
       SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
       store.keeper.resume(log);
       store.appendEcho("shared");
-      ForkPoint fork = new ForkPoint(log.history().id(), store.stream.offset());
+      DivergencePoint fork = new DivergencePoint(log.history().id(), store.stream.offset());
       store.appendEcho("lost");
       store.awaitWritten();
       try (LogCut cut = new LogCut(log, fork)) {

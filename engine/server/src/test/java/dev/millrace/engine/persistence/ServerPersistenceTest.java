@@ -63,7 +63,8 @@ class ServerPersistenceTest {
     parts = new StorageParts(store, dataset, () -> nowMillis);
     snapshots = parts.snapshots;
     bases = parts.bases;
-    saves = new RdbSaves(snapshots, () -> file, () -> parts.headers.ofFile(store.stream.offset()), 0);
+    saves =
+        new RdbSaves(snapshots, () -> file, () -> parts.headers.ofFile(store.stream.offset()), 0);
     saveRequests = new SaveRequests(store.config.persistence, dataset.call, snapshots, saves);
     persistence =
         new ServerPersistence(

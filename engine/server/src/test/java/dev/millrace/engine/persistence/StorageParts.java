@@ -34,8 +34,9 @@ final class StorageParts {
             ring,
             () -> SnapshotSettings.options(system, store.config.persistence, () -> 0));
     bases = new Bases(snapshots, store.keeper::mayBeginBase, store.stream::roll, headers::ofBase);
-    LogPlaces places =
-        new LogPlaces(system, store.config, new LogDirectories(system, store.config), position::history);
+    LogLocations places =
+        new LogLocations(
+            system, store.config, new LogDirectories(system, store.config), position::history);
     requests =
         new BaseRequests(
             store.keeper,

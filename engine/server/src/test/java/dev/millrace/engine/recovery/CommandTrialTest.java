@@ -47,7 +47,8 @@ class CommandTrialTest {
    * that stops replication.
    */
   private String apply(Request request) {
-    Command command = ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
+    Command command =
+        ((Command) Objects.requireNonNull(request.command())).resolveSubcommand(request);
     Dataset dataset = served.dataset();
     dataset.call.begin(dataset.internal, request, command, dataset.clock.getAsLong());
     try {

@@ -14,7 +14,7 @@ import dev.millrace.engine.persistence.StorageAtShutdown;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.AttachedReplicas;
 import dev.millrace.engine.replication.Consensus;
-import dev.millrace.engine.replication.ReplicasAtEnd;
+import dev.millrace.engine.replication.ReplicasAtShutdown;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -51,13 +51,15 @@ class ServerLifecycleTest {
   private int savesStarted;
   private Consumer<Result> saveEnded = _ -> {};
   private final ShutdownProgress progress = new ShutdownProgress();
-  private final ForcedEnd forcedEnd = new ForcedEnd(Environment.SYSTEM, progress::steps, () -> {});
+  private final ShutdownWatchdog forcedEnd =
+      new ShutdownWatchdog(Environment.SYSTEM, progress::steps, () -> {});
   private final ServerLifecycle lifecycle =
       new ServerLifecycle(
           fixture.config,
           () -> nowMillis,
           fixture.clients,
-          new ReplicasAtEnd(replicas.all, () -> streamEnd, () -> Consensus.NONE, () -> failingOver),
+          new ReplicasAtShutdown(
+              replicas.all, () -> streamEnd, () -> Consensus.NONE, () -> failingOver),
           new Disk(),
           loading,
           progress,

@@ -275,7 +275,8 @@ class ShutdownTest {
       long bytes = Files.size(server.directory().resolve("dump.rdb"));
       server.kill();
 
-      CompletableFuture<Void> terminated = CompletableFuture.runAsync(() -> terminateWhenLoading(server));
+      CompletableFuture<Void> terminated =
+          CompletableFuture.runAsync(() -> terminateWhenLoading(server));
       assertThatThrownBy(() -> server.restart("--key-load-delay", "100000"))
           .hasMessageContaining("exited with status 0");
       terminated.get();

@@ -23,7 +23,8 @@ import java.util.Map;
  */
 final class RdbImage implements RdbVisitor {
   /** The value and metadata of one key. The value string holds one byte per char. */
-  record Item(String value, boolean integerEncoded, long expireAtMillis, long idleSeconds, int frequency) {}
+  record Item(
+      String value, boolean integerEncoded, long expireAtMillis, long idleSeconds, int frequency) {}
 
   final Map<String, String> aux = new LinkedHashMap<>();
   final Map<Integer, Map<String, Item>> databases = new LinkedHashMap<>();

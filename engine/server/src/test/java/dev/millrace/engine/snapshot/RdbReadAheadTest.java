@@ -49,7 +49,9 @@ class RdbReadAheadTest {
       }
       Object withoutReadAhead = outcome(() -> RdbImage.read(new ByteArrayInputStream(bytes), 4096));
       Pieces pieces = new Pieces(bytes, 20 + random.nextInt(1000), null);
-      assertThat(outcome(() -> RdbImage.readAhead(pieces))).as("cycle %d", cycle).isEqualTo(withoutReadAhead);
+      assertThat(outcome(() -> RdbImage.readAhead(pieces)))
+          .as("cycle %d", cycle)
+          .isEqualTo(withoutReadAhead);
       refused += withoutReadAhead instanceof String ? 1 : 0;
     }
     assertThat(refused).isBetween(500, 999);

@@ -145,7 +145,8 @@ class RestoreFuzzTest {
         if (body.length > LARGE && random.nextInt(LARGE_ONE_IN) != 0) {
           body = payloads.get(random.nextInt(payloads.size()));
         }
-        byte[] damaged = OldPayloads.withFooter(Damage.corrupt(random, body), 1 + random.nextInt(12));
+        byte[] damaged =
+            OldPayloads.withFooter(Damage.corrupt(random, body), 1 + random.nextInt(12));
         try {
           restored += restoreAndUse(runner, damaged) ? 1 : 0;
         } catch (RuntimeException | AssertionError e) {

@@ -147,7 +147,9 @@ final class SlicedValueCommands {
   }
 
   private List<Object> hash(String key) {
-    return random.nextBoolean() ? randomMembers("HDEL", key, "%s") : randomMembers("HSET", key, "%s", value());
+    return random.nextBoolean()
+        ? randomMembers("HDEL", key, "%s")
+        : randomMembers("HSET", key, "%s", value());
   }
 
   private List<Object> expireField(String key) {

@@ -99,7 +99,7 @@ class SnapshotFileTest {
         2L * CHUNK,
         16L * CHUNK,
         () -> bytesPerSecond,
-        KeySaveRest.NONE,
+        SnapshotDelay.NONE,
         directory,
         Environment.SYSTEM);
   }

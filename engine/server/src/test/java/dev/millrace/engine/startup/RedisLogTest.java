@@ -157,7 +157,8 @@ class RedisLogTest {
     // Simulate a crash after the Redis AOF was renamed, but before the imported AOF took its place.
     Path renamedAof = renamedAof("appendonlydir");
     Files.move(
-        directory.resolve("appendonlydir"), renamedAof.resolveSibling(renamedAof.getFileName() + ".import"));
+        directory.resolve("appendonlydir"),
+        renamedAof.resolveSibling(renamedAof.getFileName() + ".import"));
     try (InProcessServer again = InProcessServer.start(directory, WITH_AOF)) {
       assertDataset(again, originalDigest);
       assertThat(renamedAof("appendonlydir")).isEqualTo(renamedAof);

@@ -93,7 +93,8 @@ public final class Certificates {
    */
   public SSLSocket connect(int port, @Nullable X509Bundle clientCertificate) throws Exception {
     SSLContext context = SSLContext.getInstance("TLS");
-    KeyManager[] keys = clientCertificate == null ? null : clientCertificate.toKeyManagerFactory().getKeyManagers();
+    KeyManager[] keys =
+        clientCertificate == null ? null : clientCertificate.toKeyManagerFactory().getKeyManagers();
     context.init(keys, ca.toTrustManagerFactory().getTrustManagers(), null);
     SSLSocket socket =
         (SSLSocket) context.getSocketFactory().createSocket(InetAddress.getLoopbackAddress(), port);

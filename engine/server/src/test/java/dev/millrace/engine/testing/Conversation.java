@@ -15,8 +15,8 @@ import java.util.Locale;
  *
  * <p>After each command, every client sends a PING, whose reply marks the end of that client's
  * pending messages. Inside MULTI the PING would be queued, so the comparison waits until the
- * transaction ends. A blocked client ({@link #sendBlocking}) is polled with CLIENT LIST instead, and
- * compared once it is unblocked.
+ * transaction ends. A blocked client ({@link #sendBlocking}) is polled with CLIENT LIST instead,
+ * and compared once it is unblocked.
  *
  * <p>Owned by: the test's thread.
  */
@@ -229,9 +229,13 @@ public final class Conversation implements AutoCloseable {
         if (each == pair) {
           our.append(got.substring(before.length()));
         }
-        assertThat(normalize(got)).as("client %d after %s", i, description).isEqualTo(normalize(wanted));
+        assertThat(normalize(got))
+            .as("client %d after %s", i, description)
+            .isEqualTo(normalize(wanted));
       } else if (each == pair) {
-        assertThat(normalize(our.toString())).as(description).isEqualTo(normalize(their.toString()));
+        assertThat(normalize(our.toString()))
+            .as(description)
+            .isEqualTo(normalize(their.toString()));
       }
     }
     compareBlocked(description);

@@ -6,7 +6,7 @@ import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.server.OrderlyEnd;
+import dev.millrace.engine.server.GracefulShutdown;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
@@ -43,7 +43,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
   private final List<RespClient> clients = new ArrayList<>();
   private int port = ServerProcess.freePort();
   private @Nullable Server server;
-  private OrderlyEnd end = new OrderlyEnd();
+  private GracefulShutdown end = new GracefulShutdown();
 
   private InProcessServer(
       @Nullable Path directory, Supplier<ServerParts> parts, String... arguments) {
@@ -89,7 +89,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
     }
     List<String> all = new ArrayList<>(arguments);
     all.addAll(List.of(more));
-    OrderlyEnd ending = new OrderlyEnd();
+    GracefulShutdown ending = new GracefulShutdown();
     end = ending;
     Runnable onFatal =
         () -> {

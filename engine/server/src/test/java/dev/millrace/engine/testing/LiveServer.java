@@ -30,7 +30,7 @@ public final class LiveServer extends ProcessPeer {
 
   private static final String JAVA =
       Path.of(System.getProperty("java.home"), "bin", "java").toString();
-  private static final List<String> CLASS_PATH = KeptClasses.options(withFlags(), MAIN);
+  private static final List<String> CLASS_PATH = ServerAotCache.options(withFlags(), MAIN);
 
   private final List<String> jvmFlags;
   private final List<String> arguments;

@@ -60,7 +60,8 @@ public final class StreamLoad {
     return switch (random.nextInt(16)) {
       case 0 -> arguments("XDELEX " + key + references + " IDS 2" + id() + id());
       case 1, 2 ->
-          arguments("XACKDEL " + key + " " + any(GROUPS) + references + " IDS 3" + id() + id() + id());
+          arguments(
+              "XACKDEL " + key + " " + any(GROUPS) + references + " IDS 3" + id() + id() + id());
       case 3 -> arguments("XTRIM " + key + trim() + references);
       case 4 -> arguments("XADD " + key + references + trim() + " " + ++newest + "-0 n 1");
       default -> common();

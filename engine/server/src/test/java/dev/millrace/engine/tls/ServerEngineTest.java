@@ -214,7 +214,8 @@ class ServerEngineTest {
     ping(tls, engineOf(clientContext(client)));
     assertRefused(tls, engineOf(clientContext(expired)));
     assertRefused(
-        tls, engineOf(clientContext(new CertificateBuilder().subject("CN=c").buildIssuedBy(expired))));
+        tls,
+        engineOf(clientContext(new CertificateBuilder().subject("CN=c").buildIssuedBy(expired))));
   }
 
   @ParameterizedTest
@@ -278,7 +279,8 @@ class ServerEngineTest {
         new String[] {variant.protocol.equals("TLSv1.2") ? "TLSv1.3" : "TLSv1.2"});
     assertRefused(tls, other);
 
-    try (Conversation connection = new Conversation(engineOf(clientContext(client)), tls.serverEngine())) {
+    try (Conversation connection =
+        new Conversation(engineOf(clientContext(client)), tls.serverEngine())) {
       ByteBuffer plain = ByteBuffer.wrap("PING\r\nPING\r\n".getBytes(StandardCharsets.US_ASCII));
       assertThatThrownBy(() -> connection.server.engine.unwrap(plain, ByteBuffer.allocate(20_000)))
           .isInstanceOf(SSLException.class);
@@ -388,7 +390,8 @@ class ServerEngineTest {
     assertRefused(tls, engineOf(clientContext(null)));
     assertThat(boringSsl.references()).isOne();
 
-    try (Conversation connection = new Conversation(engineOf(clientContext(client)), tls.serverEngine())) {
+    try (Conversation connection =
+        new Conversation(engineOf(clientContext(client)), tls.serverEngine())) {
       tls.close();
       ping(connection);
       assertThat(boringSsl.references()).isOne();

@@ -133,7 +133,8 @@ final class Readiness {
     }
     boolean repliesWait = server.config().persistence.appendfsync.text().equals("always");
     if ((repliesWait && exceedsDiskLimit(info, "aof_current_fsync_microseconds"))
-        || (purpose == Purpose.WRITES && exceedsDiskLimit(info, "write_stall_current_microseconds"))) {
+        || (purpose == Purpose.WRITES
+            && exceedsDiskLimit(info, "write_stall_current_microseconds"))) {
       return Optional.of("Clients have been waiting for the disk for more than 5 s.");
     }
     return Optional.empty();

@@ -6,7 +6,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.part.OwnDataset;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.persistence.DiskLog;
@@ -134,7 +134,7 @@ final class WriteRoutes implements AutoCloseable {
           try {
             return Response.json(query.of(aof));
           } catch (IOException e) {
-            return Response.line(SERVICE_UNAVAILABLE, "Cannot read the AOF: " + FileTrouble.of(e));
+            return Response.line(SERVICE_UNAVAILABLE, "Cannot read the AOF: " + FileErrors.of(e));
           }
         },
         readers);

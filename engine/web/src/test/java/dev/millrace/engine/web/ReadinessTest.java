@@ -36,7 +36,8 @@ class ReadinessTest {
         .get()
         .asString()
         .contains("consensus_state:following");
-    assertThat(Readiness.checkMember(info("master_link_status:up", "consensus_in_sync:1"))).isEmpty();
+    assertThat(Readiness.checkMember(info("master_link_status:up", "consensus_in_sync:1")))
+        .isEmpty();
   }
 
   @Test

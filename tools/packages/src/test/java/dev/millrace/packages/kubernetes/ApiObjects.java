@@ -58,7 +58,8 @@ final class ApiObjects {
   }
 
   <T> T require(Class<T> kind, HasMetadata referrer, String name) throws Missing {
-    return find(kind, referrer, name).orElseThrow(() -> new Missing(kind.getSimpleName() + " " + name));
+    return find(kind, referrer, name)
+        .orElseThrow(() -> new Missing(kind.getSimpleName() + " " + name));
   }
 
   List<EndpointSlice> slices(Service service) {

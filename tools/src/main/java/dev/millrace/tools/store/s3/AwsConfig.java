@@ -1,6 +1,6 @@
 package dev.millrace.tools.store.s3;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.net.URI;
@@ -152,7 +152,7 @@ final class AwsConfig {
           .type(type)
           .build();
     } catch (IOException e) {
-      throw new IOException("cannot read " + file + ": " + FileTrouble.cause(e), e);
+      throw new IOException("cannot read " + file + ": " + FileErrors.cause(e), e);
     } catch (IllegalArgumentException | IllegalStateException e) {
       // Omit the parser's message, which could quote a line with a secret.
       throw new IOException(

@@ -1,6 +1,6 @@
 package dev.millrace.tools.store.s3;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URI;
@@ -132,7 +132,7 @@ final class Clients {
       return factory.getTrustManagers();
     } catch (IOException | GeneralSecurityException e) {
       throw new IOException(
-          "cannot read CA certificates from " + file + ": " + FileTrouble.cause(e), e);
+          "cannot read CA certificates from " + file + ": " + FileErrors.cause(e), e);
     }
   }
 }

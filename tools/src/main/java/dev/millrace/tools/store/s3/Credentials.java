@@ -3,7 +3,7 @@ package dev.millrace.tools.store.s3;
 import static dev.millrace.tools.store.s3.AwsConfig.first;
 import static dev.millrace.tools.store.s3.AwsConfig.property;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.tools.store.StoreException;
 import dev.millrace.tools.store.StoreException.Kind;
 import java.io.IOException;
@@ -194,7 +194,7 @@ final class Credentials implements AutoCloseable {
                 property(profile, "aws_session_token"),
                 "it needs both aws_access_key_id and aws_secret_access_key");
           } catch (IOException e) {
-            throw new UnusableFile(FileTrouble.of(e), e);
+            throw new UnusableFile(FileErrors.of(e), e);
           }
         });
   }
@@ -287,7 +287,7 @@ final class Credentials implements AutoCloseable {
     try {
       return Files.readString(file).strip();
     } catch (IOException e) {
-      throw new UnusableFile(FileTrouble.cause(e), e);
+      throw new UnusableFile(FileErrors.cause(e), e);
     }
   }
 

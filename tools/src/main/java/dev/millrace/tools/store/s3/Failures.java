@@ -164,7 +164,8 @@ record Failures(String endpoint, String region, String origin) {
       }
     }
     String reason =
-        redact(Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()), keys);
+        redact(
+            Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName()), keys);
     return new StoreException(
         kind, address + ": the request to " + endpoint + " failed: " + reason + advice);
   }

@@ -65,7 +65,7 @@ final class Move implements Runnable {
   private final Retries retries = new Retries(nowMillis());
   private @Nullable Source source;
   private @Nullable MasterLink link;
-  private @Nullable SourceQuestions control;
+  private @Nullable SourceControl control;
   private String linkError = "";
 
   Move(Task task, TargetNode target, SlotFinder finder, MasterLinkSettings settings) {
@@ -165,7 +165,7 @@ final class Move implements Runnable {
   }
 
   private void closeControl() {
-    SourceQuestions open = control;
+    SourceControl open = control;
     control = null;
     if (open != null) {
       try {
@@ -197,7 +197,7 @@ final class Move implements Runnable {
       throw copyAgain("this node was flushed during the import");
     }
     task.stage(Stage.FOLLOWING);
-    SourceQuestions connection = controlConnection(owner);
+    SourceControl connection = controlConnection(owner);
     if (isCaughtUp(connection)) {
       task.stage(Stage.TAKING_OVER);
       takeOver(owner, connection);
@@ -213,10 +213,10 @@ final class Move implements Runnable {
     return new IOException(why);
   }
 
-  private SourceQuestions controlConnection(Source owner) throws IOException {
-    SourceQuestions open = control;
+  private SourceControl controlConnection(Source owner) throws IOException {
+    SourceControl open = control;
     if (open == null) {
-      open = new SourceQuestions(owner.address(), task.slots(), settings);
+      open = new SourceControl(owner.address(), task.slots(), settings);
       control = open;
     }
     return open;
@@ -225,7 +225,7 @@ final class Move implements Runnable {
   /**
    * Whether this node and its replicas lag the source so little that the write pause will be short.
    */
-  private boolean isCaughtUp(SourceQuestions connection) throws IOException, InterruptedException {
+  private boolean isCaughtUp(SourceControl connection) throws IOException, InterruptedException {
     long end = connection.offset();
     boolean applied = isApplied(end, nowMillis() + CATCH_UP_MILLIS);
     retries.recordLag(Math.max(0, end - feed.offset()), nowMillis());
@@ -267,7 +267,7 @@ final class Move implements Runnable {
    *
    * @throws IOException if the handoff must be retried
    */
-  private void takeOver(Source owner, SourceQuestions connection)
+  private void takeOver(Source owner, SourceControl connection)
       throws IOException, InterruptedException {
     target.saveNodeFile();
     long epoch = target.reserveEpochs();
@@ -295,7 +295,8 @@ final class Move implements Runnable {
     }
   }
 
-  private void finish(CompletableFuture<Outcome> decided, SourceQuestions connection, long startMillis)
+  private void finish(
+      CompletableFuture<Outcome> decided, SourceControl connection, long startMillis)
       throws IOException, InterruptedException {
     long pausedUntil = keepPaused(decided, connection, startMillis + PAUSE_MILLIS);
     long decidedMillis = nowMillis();
@@ -326,7 +327,7 @@ final class Move implements Runnable {
    * only if the source confirms it before the previous pause ends. Otherwise the source may have
    * accepted writes in between.
    */
-  private long keepPaused(CompletableFuture<Outcome> decided, SourceQuestions connection, long until)
+  private long keepPaused(CompletableFuture<Outcome> decided, SourceControl connection, long until)
       throws InterruptedException {
     long pausedUntil = until;
     while (!awaitCondition(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
@@ -347,7 +348,7 @@ final class Move implements Runnable {
     return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
   }
 
-  private void resumeWrites(SourceQuestions connection) {
+  private void resumeWrites(SourceControl connection) {
     try {
       connection.resumeWrites();
     } catch (IOException e) {

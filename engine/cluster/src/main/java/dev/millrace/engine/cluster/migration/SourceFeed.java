@@ -5,7 +5,7 @@ import dev.millrace.engine.following.MasterDialect;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.following.link.UnloadableCopyException;
+import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.rewrite.CommandWriter;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;
@@ -119,7 +119,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
    * sync.
    */
   @Override
-  public MasterLink.Position choosePosition(MasterLink link, MasterLink.Position here, MasterHistory master) {
+  public MasterLink.Position choosePosition(
+      MasterLink link, MasterLink.Position here, MasterHistory master) {
     return here;
   }
 
@@ -172,7 +173,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
           filter.keys(),
           (System.nanoTime() - start) / 1_000_000);
     } catch (RdbFormatException e) {
-      throw new UnloadableCopyException(String.valueOf(e.getMessage()), e);
+      throw new UnloadableRdbException(String.valueOf(e.getMessage()), e);
     } catch (TargetNode.OutOfRoomException e) {
       fatalError = e;
       throw e;

@@ -53,11 +53,7 @@ final class StreamFilter implements AutoCloseable {
    * @param onFlush deletes the local keys of the slots when the source is flushed
    */
   StreamFilter(
-      BitSet slots,
-      SlotFinder finder,
-      CommandLookup lookup,
-      CommandWriter out,
-      Runnable onFlush) {
+      BitSet slots, SlotFinder finder, CommandLookup lookup, CommandWriter out, Runnable onFlush) {
     this.slots = slots;
     this.finder = finder;
     this.out = out;

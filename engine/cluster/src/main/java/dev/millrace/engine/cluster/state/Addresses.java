@@ -18,10 +18,10 @@ final class Addresses {
   private final World world;
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final DurableState durable;
 
-  Addresses(World world, Host host, Settings settings, Knowledge known, DurableState durable) {
+  Addresses(World world, Host host, Settings settings, ClusterView known, DurableState durable) {
     this.world = world;
     this.host = host;
     this.settings = settings;

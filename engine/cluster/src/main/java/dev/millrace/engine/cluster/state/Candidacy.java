@@ -34,7 +34,7 @@ final class Candidacy {
   private final World world;
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
   private final Handover handover;
@@ -53,7 +53,7 @@ final class Candidacy {
       World world,
       Host host,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       Sender sender,
       DurableState durable,
       Handover handover,

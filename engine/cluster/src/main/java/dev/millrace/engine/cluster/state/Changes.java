@@ -31,7 +31,7 @@ public final class Changes {
   private final World world;
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Roles roles;
   private final Handover handover;
   private final Candidacy candidacy;
@@ -42,7 +42,7 @@ public final class Changes {
       World world,
       Host host,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       Roles roles,
       Handover handover,
       Candidacy candidacy,

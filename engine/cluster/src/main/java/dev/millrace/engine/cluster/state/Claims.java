@@ -12,7 +12,7 @@ final class Claims {
 
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Roles roles;
   private final Sender sender;
   private final DurableState durable;
@@ -20,7 +20,7 @@ final class Claims {
   Claims(
       Host host,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       Roles roles,
       Sender sender,
       DurableState durable) {

@@ -19,7 +19,7 @@ public final class Cluster {
   private static final Logger LOG = LoggerFactory.getLogger(Cluster.class);
 
   private final World world;
-  private final Knowledge known;
+  private final ClusterView known;
   private final NodesText text;
   private final Traffic traffic = new Traffic();
   private final DurableState durable;
@@ -28,7 +28,7 @@ public final class Cluster {
   private final Failures failures;
   private final Claims claims;
   private final Changes changes;
-  private final Echoes echoes;
+  private final DeliveryReceipts echoes;
   private final EpochCollision collision;
   private final Witnesses witnesses;
   private final Handoffs handoffs;
@@ -41,13 +41,13 @@ public final class Cluster {
   /** Creates a node whose state is empty until {@link #begin}. */
   public Cluster(World world, Host host, Settings settings) {
     this.world = world;
-    known = new Knowledge(world, host);
+    known = new ClusterView(world, host);
     text = new NodesText(known, settings.busUsesTls());
     durable = new DurableState(world, text::file);
     sender = new Sender(world, host, settings, known, durable, traffic);
     condition = new Condition(world, settings, known, sender);
     failures = new Failures(world, settings, known, sender, durable);
-    echoes = new Echoes(known, sender);
+    echoes = new DeliveryReceipts(known, sender);
     collision = new EpochCollision(world, settings, known, sender, durable);
     handoffs = new Handoffs(world, host, known, sender, durable);
     witnesses = new Witnesses(known, sender, echoes);

@@ -27,14 +27,14 @@ final class Condition {
 
   private final World world;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private State state = State.STARTING;
   private String fault = "";
   private long firstCheckMillis = NEVER;
   private long inMinorityMillis = NEVER;
 
-  Condition(World world, Settings settings, Knowledge known, Sender sender) {
+  Condition(World world, Settings settings, ClusterView known, Sender sender) {
     this.world = world;
     this.settings = settings;
     this.known = known;
@@ -107,8 +107,7 @@ final class Condition {
       return;
     }
     long wait =
-        Math.clamp(
-            settings.nodeTimeout(), AFTER_PARTITION_MILLIS_MIN, AFTER_PARTITION_MILLIS_MAX);
+        Math.clamp(settings.nodeTimeout(), AFTER_PARTITION_MILLIS_MIN, AFTER_PARTITION_MILLIS_MAX);
     if (ok && master && now - inMinorityMillis < wait) {
       return;
     }

@@ -52,8 +52,8 @@ final class DurableState {
   }
 
   /**
-   * Runs an action once every change recorded by {@link #saveBeforeSending} is on disk. Use this for actions
-   * that clients or other nodes can observe.
+   * Runs an action once every change recorded by {@link #saveBeforeSending} is on disk. Use this
+   * for actions that clients or other nodes can observe.
    */
   void whenSaved(Runnable action) {
     if (writer.isSaved(lastRequiredChange)) {
@@ -64,8 +64,8 @@ final class DurableState {
   }
 
   /**
-   * Sends a packet once every change recorded by {@link #saveBeforeSending} is on disk. If too much is
-   * already waiting, drops the packet and returns false.
+   * Sends a packet once every change recorded by {@link #saveBeforeSending} is on disk. If too much
+   * is already waiting, drops the packet and returns false.
    */
   boolean sendWhenSaved(Link link, byte[] packet, long bytesMax) {
     if (!writer.isSaved(lastRequiredChange)) {

@@ -21,13 +21,13 @@ final class EpochCollision {
 
   private final World world;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
   private @Nullable Attempt attempt;
 
   EpochCollision(
-      World world, Settings settings, Knowledge known, Sender sender, DurableState durable) {
+      World world, Settings settings, ClusterView known, Sender sender, DurableState durable) {
     this.world = world;
     this.settings = settings;
     this.known = known;
@@ -83,7 +83,7 @@ final class EpochCollision {
   }
 
   private boolean isConfirmed(Attempt current) {
-    // Count the masters here, because Knowledge.size is not yet computed right after startup.
+    // Count the masters here, because ClusterView.size is not yet computed right after startup.
     long masters = 1 + known.otherVoters().count();
     return 1 + known.otherVoters().filter(current.second::hasAnswered).count() > masters / 2;
   }

@@ -11,10 +11,10 @@ final class EpochReservation {
   /** The epoch with which the migration target claims the slots. */
   final long claim;
 
-  private final Knowledge known;
+  private final ClusterView known;
   private final RollCall masters;
 
-  EpochReservation(Knowledge known, Sender sender) {
+  EpochReservation(ClusterView known, Sender sender) {
     this.known = known;
     masters = new RollCall(sender);
     claim = known.currentEpoch + 1;

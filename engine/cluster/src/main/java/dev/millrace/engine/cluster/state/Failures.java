@@ -20,11 +20,11 @@ final class Failures {
 
   private final World world;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
 
-  Failures(World world, Settings settings, Knowledge known, Sender sender, DurableState durable) {
+  Failures(World world, Settings settings, ClusterView known, Sender sender, DurableState durable) {
     this.world = world;
     this.settings = settings;
     this.known = known;

@@ -48,7 +48,7 @@ public final class Handoffs {
 
   private final World world;
   private final Host host;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
   private Runnable resumeWrites = () -> {};
@@ -57,7 +57,7 @@ public final class Handoffs {
   private @Nullable SlotImport incoming;
   private @Nullable Runnable postponedFailover;
 
-  Handoffs(World world, Host host, Knowledge known, Sender sender, DurableState durable) {
+  Handoffs(World world, Host host, ClusterView known, Sender sender, DurableState durable) {
     this.world = world;
     this.host = host;
     this.known = known;

@@ -16,7 +16,7 @@ final class Heartbeats {
 
   private final World world;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final Traffic traffic;
   private final Failures failures;
@@ -25,7 +25,7 @@ final class Heartbeats {
   Heartbeats(
       World world,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       Sender sender,
       Traffic traffic,
       Failures failures) {
@@ -52,7 +52,8 @@ final class Heartbeats {
         introduceSelf(node);
         checkNode(node);
       } else {
-        failures.displaced(node, world.now() - Math.max(node.displacedMillis, node.dataReceivedMillis));
+        failures.displaced(
+            node, world.now() - Math.max(node.displacedMillis, node.dataReceivedMillis));
       }
     }
   }

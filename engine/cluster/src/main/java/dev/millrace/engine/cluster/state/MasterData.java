@@ -216,7 +216,8 @@ public final class MasterData {
    * arrives.
    */
   public boolean mayHaveLeftShard() {
-    return hasOrphanedKeys() || (syncedEpoch.isPresent() && nodes.self().shard().dataReceivedMillis == 0);
+    return hasOrphanedKeys()
+        || (syncedEpoch.isPresent() && nodes.self().shard().dataReceivedMillis == 0);
   }
 
   /**

@@ -42,11 +42,11 @@ public final class NodesText {
 
   private static final String BYTE_ORDER_MARK = "\uFEFF";
 
-  private final Knowledge known;
+  private final ClusterView known;
 
   private final boolean busUsesTls;
 
-  NodesText(Knowledge known, boolean busUsesTls) {
+  NodesText(ClusterView known, boolean busUsesTls) {
     this.busUsesTls = busUsesTls;
     this.known = known;
   }
@@ -242,7 +242,10 @@ public final class NodesText {
     Node node = node(words.get(0), world);
     String[] addressFields = words.get(1).split(",", -1);
     node.address(address(addressFields[0]));
-    node.profile(Profile.of(addressFields.length > 1 && !addressFields[1].contains("=") ? addressFields[1] : "", ""));
+    node.profile(
+        Profile.of(
+            addressFields.length > 1 && !addressFields[1].contains("=") ? addressFields[1] : "",
+            ""));
     for (String field : addressFields) {
       readField(node, field);
     }

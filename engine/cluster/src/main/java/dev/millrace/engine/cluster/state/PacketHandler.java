@@ -28,7 +28,7 @@ final class PacketHandler {
   private final World world;
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Handlers handlers;
   private final Sender sender;
   private final DurableState durable;
@@ -42,14 +42,14 @@ final class PacketHandler {
       Votes votes,
       Candidacy candidacy,
       Handover handover,
-      Echoes echoes,
+      DeliveryReceipts echoes,
       EpochCollision collision) {}
 
   PacketHandler(
       World world,
       Host host,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       Handlers handlers,
       Sender sender,
       DurableState durable) {
@@ -77,7 +77,8 @@ final class PacketHandler {
       handleOwn(link, packet.type());
       return;
     }
-    boolean isFirst = link.direction() == Link.Direction.TO ? link.pongsReceived == 0 : expected == null;
+    boolean isFirst =
+        link.direction() == Link.Direction.TO ? link.pongsReceived == 0 : expected == null;
     Node from = identifySender(link, header);
     if (from != null) {
       from.dataReceivedMillis = world.now();
@@ -287,7 +288,8 @@ final class PacketHandler {
    * reply supplies the real one.
    */
   private void meet(Link link, Header header) {
-    Node handshakeNode = new Node(RandomId.next(world), EnumSet.of(NodeFlag.HANDSHAKE), world.now());
+    Node handshakeNode =
+        new Node(RandomId.next(world), EnumSet.of(NodeFlag.HANDSHAKE), world.now());
     handshakeNode.address(Addresses.ofSender(link, header));
     known.nodes.add(handshakeNode);
   }

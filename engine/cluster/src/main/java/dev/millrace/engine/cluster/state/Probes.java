@@ -20,12 +20,12 @@ final class Probes {
 
   private final World world;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Map<Address, Link> links = new LinkedHashMap<>();
   private Address previousAddress = Address.UNKNOWN;
   private long probedMillis;
 
-  Probes(World world, Settings settings, Knowledge known) {
+  Probes(World world, Settings settings, ClusterView known) {
     this.world = world;
     this.settings = settings;
     this.known = known;

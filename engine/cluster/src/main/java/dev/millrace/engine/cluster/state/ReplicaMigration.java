@@ -22,12 +22,12 @@ final class ReplicaMigration {
 
   private final World world;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Condition condition;
   private final Roles roles;
 
   ReplicaMigration(
-      World world, Settings settings, Knowledge known, Condition condition, Roles roles) {
+      World world, Settings settings, ClusterView known, Condition condition, Roles roles) {
     this.world = world;
     this.settings = settings;
     this.known = known;

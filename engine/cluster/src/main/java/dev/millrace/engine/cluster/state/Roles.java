@@ -12,7 +12,7 @@ final class Roles {
   private static final Logger LOG = LoggerFactory.getLogger(Roles.class);
 
   private final Host host;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
   private final Condition condition;
@@ -20,7 +20,7 @@ final class Roles {
 
   Roles(
       Host host,
-      Knowledge known,
+      ClusterView known,
       Sender sender,
       DurableState durable,
       Condition condition,

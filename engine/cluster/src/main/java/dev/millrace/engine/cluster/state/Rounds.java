@@ -6,7 +6,7 @@ import dev.millrace.engine.cluster.wire.NodeFlag;
 /** A node's periodic work, run ten times a second. */
 final class Rounds {
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final DurableState durable;
   private final Heartbeats heartbeats;
   private final Roles roles;
@@ -16,7 +16,7 @@ final class Rounds {
 
   Rounds(
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       DurableState durable,
       Heartbeats heartbeats,
       Roles roles,

@@ -21,7 +21,7 @@ final class Sender {
   private final World world;
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final DurableState durable;
   private final Traffic traffic;
   private final GossipChoice gossip;
@@ -35,7 +35,7 @@ final class Sender {
       World world,
       Host host,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       DurableState durable,
       Traffic traffic) {
     this.world = world;

@@ -15,7 +15,7 @@ public final class SlotChanges {
 
   private final Host host;
   private final Settings settings;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Roles roles;
   private final Sender sender;
   private final DurableState durable;
@@ -23,7 +23,7 @@ public final class SlotChanges {
   SlotChanges(
       Host host,
       Settings settings,
-      Knowledge known,
+      ClusterView known,
       Roles roles,
       Sender sender,
       DurableState durable) {

@@ -23,14 +23,14 @@ final class SlotExport {
 
   final long importer;
   final BitSet slots;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final DurableState durable;
   private Stage stage = Stage.PAUSED;
   private long deadlineMillis;
   private long epoch;
 
-  SlotExport(long importer, BitSet slots, Knowledge known, Sender sender, DurableState durable) {
+  SlotExport(long importer, BitSet slots, ClusterView known, Sender sender, DurableState durable) {
     this.importer = importer;
     this.slots = (BitSet) slots.clone();
     this.known = known;

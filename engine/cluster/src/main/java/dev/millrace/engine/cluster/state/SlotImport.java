@@ -22,7 +22,7 @@ final class SlotImport {
   final long epoch;
   final Consumer<Outcome> then;
   private final Node source;
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
   private final long claimedMillis;
   private final List<Node> successors;
@@ -47,7 +47,7 @@ final class SlotImport {
   SlotImport(
       BitSet slots,
       Node source,
-      Knowledge known,
+      ClusterView known,
       Sender sender,
       long nowMillis,
       Consumer<Outcome> then) {

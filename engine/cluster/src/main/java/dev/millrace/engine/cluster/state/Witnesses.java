@@ -43,12 +43,12 @@ final class Witnesses {
     }
   }
 
-  private final Knowledge known;
+  private final ClusterView known;
   private final Sender sender;
-  private final Echoes echoes;
+  private final DeliveryReceipts echoes;
   private List<Check> checks = new ArrayList<>();
 
-  Witnesses(Knowledge known, Sender sender, Echoes echoes) {
+  Witnesses(ClusterView known, Sender sender, DeliveryReceipts echoes) {
     this.known = known;
     this.sender = sender;
     this.echoes = echoes;

@@ -7,7 +7,7 @@
  * (incoming packets).
  *
  * <ul>
- *   <li>State: {@code Knowledge} holds the {@code Nodes}, the {@code SlotTable} and the epochs;
+ *   <li>State: {@code ClusterView} holds the {@code Nodes}, the {@code SlotTable} and the epochs;
  *       {@code NodesText} reads and writes it.
  *   <li>Slot ownership: {@code Claims}. Replication topology: {@code Roles}, {@code
  *       ReplicaMigration}.

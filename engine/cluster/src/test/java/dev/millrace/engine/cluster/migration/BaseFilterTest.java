@@ -120,7 +120,8 @@ class BaseFilterTest {
       assertThat(to.content(allSlots())).isEqualTo(from.content(allSlots()));
       assertThat(to.runOk("XADD", "s", "IDMP", "shop", "order", "*", "a", 1)).isEqualTo(first);
       assertThat(
-              to.runOk("XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "CLAIM", 9, "STREAMS", "s", ">"))
+              to.runOk(
+                  "XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "CLAIM", 9, "STREAMS", "s", ">"))
           .contains("\n3-0");
     }
   }

@@ -96,10 +96,7 @@ class TwoMastersTest {
     awaitText(first, "-BUSY", "PING");
     long before = pongsReceived();
 
-    await()
-        .atMost(TwoMasters.TIMEOUT)
-        .pollInSameThread()
-        .until(() -> pongsReceived() > before + 2);
+    await().atMost(TwoMasters.TIMEOUT).pollInSameThread().until(() -> pongsReceived() > before + 2);
 
     assertThat(first.text("SCRIPT", "KILL")).isEqualTo("OK");
   }

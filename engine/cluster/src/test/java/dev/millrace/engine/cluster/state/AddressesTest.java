@@ -29,7 +29,9 @@ class AddressesTest {
     member.packetHandler.handle(
         requireNonNull(displaced.outbound()),
         new Packet(
-            PacketType.PONG, Member.voteRequest(stranger, 99, false), new Body.Nodes(List.of(), "")));
+            PacketType.PONG,
+            Member.voteRequest(stranger, 99, false),
+            new Body.Nodes(List.of(), "")));
   }
 
   private void gossip(Address address, NodeFlag... flags) {

@@ -37,12 +37,17 @@ class ChangesTest {
   @Test
   void shouldRejectSetslotWithTheWrongOwnerOrAnInvalidNode() {
     changes.slots().addSlots(0);
-    assertRejected("I'm not the owner of hash slot 1", () -> changes.slots().setMigrating(1, other.id()));
-    assertRejected("I'm already the owner of hash slot 0", () -> changes.slots().setImporting(0, other.id()));
-    assertRejected("I don't know about node " + UNKNOWN_ID, () -> changes.slots().setMigrating(0, UNKNOWN_ID));
-    assertRejected("I don't know about node " + UNKNOWN_ID, () -> changes.slots().setImporting(1, UNKNOWN_ID));
+    assertRejected(
+        "I'm not the owner of hash slot 1", () -> changes.slots().setMigrating(1, other.id()));
+    assertRejected(
+        "I'm already the owner of hash slot 0", () -> changes.slots().setImporting(0, other.id()));
+    assertRejected(
+        "I don't know about node " + UNKNOWN_ID, () -> changes.slots().setMigrating(0, UNKNOWN_ID));
+    assertRejected(
+        "I don't know about node " + UNKNOWN_ID, () -> changes.slots().setImporting(1, UNKNOWN_ID));
     assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.slots().setOwner(0, UNKNOWN_ID));
-    assertRejected("Target node is not a master", () -> changes.slots().setMigrating(0, replica.id()));
+    assertRejected(
+        "Target node is not a master", () -> changes.slots().setMigrating(0, replica.id()));
     assertRejected("Target node is not a master", () -> changes.slots().setOwner(0, replica.id()));
   }
 
@@ -98,7 +103,8 @@ class ChangesTest {
         () -> changes.slots().setEpoch(7));
     Member alone = new Member("a");
     alone.changes.slots().setEpoch(7);
-    assertRejected("Node config epoch is already non-zero", () -> alone.changes.slots().setEpoch(8));
+    assertRejected(
+        "Node config epoch is already non-zero", () -> alone.changes.slots().setEpoch(8));
     assertThat(alone.known.currentEpoch).isEqualTo(7);
   }
 
@@ -125,7 +131,8 @@ class ChangesTest {
   void shouldRefuseToForgetItselfItsMasterOrAnUnknownNode() {
     changes.replicate(other.id());
     assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.forget(UNKNOWN_ID));
-    assertRejected("I tried hard but I can't forget myself...", () -> changes.forget(member.self.id()));
+    assertRejected(
+        "I tried hard but I can't forget myself...", () -> changes.forget(member.self.id()));
     assertRejected("Can't forget my master!", () -> changes.forget(other.id()));
   }
 
@@ -133,7 +140,8 @@ class ChangesTest {
   void replicateShouldRequireAnEmptyNodeAndAMasterAsTarget() {
     assertRejected("Unknown node " + UNKNOWN_ID, () -> changes.replicate(UNKNOWN_ID));
     assertRejected("Can't replicate myself", () -> changes.replicate(member.self.id()));
-    assertRejected("I can only replicate a master, not a replica.", () -> changes.replicate(replica.id()));
+    assertRejected(
+        "I can only replicate a master, not a replica.", () -> changes.replicate(replica.id()));
     changes.slots().addSlots(0);
     assertRejected(
         "To set a master the node must be empty and without assigned slots.",

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * A fake {@link World}. The test advances the clock, completes disk writes and inspects sent
  * packets.
  */
-final class FakeWorld extends StillWorld {
+final class FakeWorld extends StubWorld {
   private final ArrayDeque<Consumer<@Nullable String>> writing = new ArrayDeque<>();
   private boolean slowDisk;
   private long elapsedMillis;

@@ -28,7 +28,7 @@ final class Member implements Settings {
 
   final FakeWorld world = new FakeWorld();
   final FakeHost host = new FakeHost();
-  final Knowledge known = new Knowledge(world, host);
+  final ClusterView known = new ClusterView(world, host);
   final DurableState durable = new DurableState(world, new NodesText(known, false)::file);
   final Sender sender = new Sender(world, host, this, known, durable, new Traffic());
   final Failures failures = new Failures(world, this, known, sender, durable);
@@ -39,7 +39,7 @@ final class Member implements Settings {
   final Votes votes = new Votes(world, this, known, sender, durable);
   final Candidacy candidacy =
       new Candidacy(world, host, this, known, sender, durable, handover, roles);
-  final Echoes echoes = new Echoes(known, sender);
+  final DeliveryReceipts echoes = new DeliveryReceipts(known, sender);
   final EpochCollision collision = new EpochCollision(world, this, known, sender, durable);
   final SlotChanges slotChanges = new SlotChanges(host, this, known, roles, sender, durable);
   final Changes changes =
@@ -66,8 +66,8 @@ final class Member implements Settings {
   }
 
   /** Returns the state that a restart would load from this node's nodes.conf. */
-  Knowledge restarted() throws NodesFileException {
-    Knowledge read = new Knowledge(world, host);
+  ClusterView restarted() throws NodesFileException {
+    ClusterView read = new ClusterView(world, host);
     new NodesText(read, false).read(new NodesText(known, false).file(), world);
     return read;
   }
@@ -153,7 +153,8 @@ final class Member implements Settings {
             false,
             false);
     Body body = new Body.Nodes(List.of(), "");
-    packetHandler.handle(requireNonNull(from.outbound()), new Packet(PacketType.PONG, header, body));
+    packetHandler.handle(
+        requireNonNull(from.outbound()), new Packet(PacketType.PONG, header, body));
   }
 
   private static Header header(Node from, long epoch, boolean forced) {

@@ -33,15 +33,15 @@ class NodesTextTest {
           + " 1797928184042 1797928182540 4 disconnected\n"
           + "vars currentEpoch 6 lastVoteEpoch 5\n";
 
-  private static Knowledge read(String file) throws NodesFileException {
-    Knowledge known = new Knowledge(new StillWorld(), new QuietHost());
-    new NodesText(known, false).read(file, new StillWorld());
+  private static ClusterView read(String file) throws NodesFileException {
+    ClusterView known = new ClusterView(new StubWorld(), new QuietHost());
+    new NodesText(known, false).read(file, new StubWorld());
     return known;
   }
 
   @Test
   void shouldParseANodesConfWrittenByRedis() throws NodesFileException {
-    Knowledge known = read(FILE);
+    ClusterView known = read(FILE);
     Node self = known.self();
     assertThat(self.id()).isEqualTo(REPLICA);
     assertThat(self.address()).isEqualTo(new Address("127.0.0.1", 7002, 0, 17002));
@@ -88,7 +88,7 @@ class NodesTextTest {
     String later =
         FILE.replace(
             "@17004 ", "@17004,,tls-port=0,shard-id=95b08a2b4d0a0f0a2a2dcb1b5f3a0e1d2c3b4a59 ");
-    Knowledge known = read(later);
+    ClusterView known = read(later);
     assertThat(Objects.requireNonNull(known.nodes.find(MASTER)).hostname()).isEmpty();
   }
 
@@ -110,7 +110,7 @@ class NodesTextTest {
 
   @Test
   void shouldMergeAdjacentSlotsIntoRanges() {
-    Knowledge known = new Knowledge(new StillWorld(), new QuietHost());
+    ClusterView known = new ClusterView(new StubWorld(), new QuietHost());
     Node node = new Node(MASTER, java.util.Set.of(NodeFlag.MASTER, NodeFlag.MYSELF), 0);
     known.nodes.self(node);
     known.nodes.add(node);
@@ -123,7 +123,7 @@ class NodesTextTest {
   void shouldPreserveRedis72ShardIdsAndTlsPorts() throws NodesFileException {
     String later =
         FILE.replace("@17004 ", "@17004,,tls-port=8004,shard-id=" + "5".repeat(40) + " ");
-    Knowledge known = read(new NodesText(read(later), false).file());
+    ClusterView known = read(new NodesText(read(later), false).file());
     assertThat(Objects.requireNonNull(known.nodes.find(OTHER)).shardId()).isEqualTo("5".repeat(40));
     Address address = Objects.requireNonNull(known.nodes.find(MASTER)).address();
     assertThat(address.portFor(false, false)).isEqualTo(7004);

@@ -33,6 +33,7 @@ public record Answer(boolean granted, @Nullable Group group) {
     if (tokens.isEmpty() || !List.of(GRANTED, REFUSED).contains(tokens.getFirst())) {
       throw new IllegalArgumentException("invalid reply from a voter: " + tokens);
     }
-    return new Answer(tokens.getFirst().equals(GRANTED), Group.of(tokens.subList(1, tokens.size())));
+    return new Answer(
+        tokens.getFirst().equals(GRANTED), Group.of(tokens.subList(1, tokens.size())));
   }
 }

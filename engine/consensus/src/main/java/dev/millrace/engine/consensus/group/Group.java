@@ -117,7 +117,8 @@ public record Group(
   /** Returns a copy whose commit offset is at least {@code offset}. */
   Group committedUpTo(long offset) {
     long highest = Math.max(committed, offset);
-    return new Group(id, epoch, version, leader, members, candidates, highest, forcedEpoch, bypassed);
+    return new Group(
+        id, epoch, version, leader, members, candidates, highest, forcedEpoch, bypassed);
   }
 
   /** Starts the next epoch. The previous leader loses its membership unless it is re-elected. */

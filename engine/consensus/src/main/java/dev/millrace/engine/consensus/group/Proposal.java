@@ -176,7 +176,11 @@ public sealed interface Proposal {
           count != 8
               ? null
               : new Checkpoint(
-                  tokens.get(1), tokens.get(2), number(tokens, 3), leader(tokens), number(tokens, 7));
+                  tokens.get(1),
+                  tokens.get(2),
+                  number(tokens, 3),
+                  leader(tokens),
+                  number(tokens, 7));
       default -> null;
     };
   }

@@ -92,7 +92,8 @@ public final class MarksPart implements ServerPart {
     Mark mark = Mark.parse(text);
     Running current = running();
     if (mark != null) {
-      current.server()
+      current
+          .server()
           .executor()
           .execute(() -> {
             current.marks().received(mark);
@@ -149,7 +150,8 @@ public final class MarksPart implements ServerPart {
 
   private void save(Running current, long lag) {
     isSaving = true;
-    current.files()
+    current
+        .files()
         .run(
             () -> {
               current.file().write(lag);

@@ -139,7 +139,8 @@ final class FollowerPace {
     History history = histories.computeIfAbsent(node, _ -> new History());
     boolean resetsBackoff = now - history.backoffUntil > 2 * BACKOFF_MAX_NANOS;
     history.backoffNanos =
-        Math.clamp(resetsBackoff ? 0 : 2 * history.backoffNanos, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
+        Math.clamp(
+            resetsBackoff ? 0 : 2 * history.backoffNanos, BACKOFF_MIN_NANOS, BACKOFF_MAX_NANOS);
     history.backoffUntil = now + history.backoffNanos;
     history.isDismissed = true;
   }

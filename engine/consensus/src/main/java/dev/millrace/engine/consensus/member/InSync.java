@@ -492,8 +492,8 @@ class InSync {
     // Stop requiring ACKs from a non-member only when no pending proposal can still add it to the
     // in-sync set. That is certain once the group's version has advanced, because the voters refuse
     // proposals for an older version.
-    peers.removeIf(
-        peer -> !peer.isMember && peer.proposedInVersion != 0 && peer.proposedInVersion < group.version());
+    peers.removeIf(peer ->
+        !peer.isMember && peer.proposedInVersion != 0 && peer.proposedInVersion < group.version());
   }
 
   private void dismissed(Peer peer, Group group) {

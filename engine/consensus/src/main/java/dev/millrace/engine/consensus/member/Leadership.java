@@ -220,7 +220,8 @@ final class Leadership {
               case LEAVING -> inSync.release(notice.node());
               case CONFIRM ->
                   followers().stream()
-                      .anyMatch(each -> each.node().equals(notice.node()) && inSync.isCaughtUp(each));
+                      .anyMatch(
+                          each -> each.node().equals(notice.node()) && inSync.isCaughtUp(each));
               default -> handOver(notice.node());
             };
         yield isDone ? Verdict.OK : Verdict.DECLINED;
@@ -294,6 +295,8 @@ final class Leadership {
     // never come, because key expiry keeps appending to the stream. So after a deadline, wait only
     // for the writes from before the handover.
     boolean isOverdue = host.nanos() - pending.since >= timeout / QUIET_DIVISOR;
-    return committedOffset() >= (isOverdue ? pending.drainTo : host.end()) ? pending.successor : null;
+    return committedOffset() >= (isOverdue ? pending.drainTo : host.end())
+        ? pending.successor
+        : null;
   }
 }

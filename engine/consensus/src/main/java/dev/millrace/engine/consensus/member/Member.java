@@ -400,7 +400,8 @@ public class Member implements CommitOffset.Source {
   }
 
   private boolean mayStand(Group view) {
-    return mayLead(view) && (candidacy.isEligible(view) || (takeover != null && !takeover.isOver()));
+    return mayLead(view)
+        && (candidacy.isEligible(view) || (takeover != null && !takeover.isOver()));
   }
 
   boolean hasCommitted(Group view) {
@@ -530,7 +531,8 @@ public class Member implements CommitOffset.Source {
       rollCall.askLeader(known);
       watch.sendProfile(known);
     } else if (mayStand(known)
-        && watch.hasWaitedEnough(now, requests.lastReply(), host.lastHeard() + withMargin(timeout))) {
+        && watch.hasWaitedEnough(
+            now, requests.lastReply(), host.lastHeard() + withMargin(timeout))) {
       becomeCandidate(
           "Lost contact with leader " + watch.address() + ": this node is now a candidate");
     }

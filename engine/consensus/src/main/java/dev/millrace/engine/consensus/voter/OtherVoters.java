@@ -49,7 +49,8 @@ final class OtherVoters {
       if (list.contains(other) && list.contains(self)) {
         return list;
       }
-      if (list.contains(other) && countConfigured(list, configured) > countConfigured(best, configured)) {
+      if (list.contains(other)
+          && countConfigured(list, configured) > countConfigured(best, configured)) {
         best = list;
       }
     }

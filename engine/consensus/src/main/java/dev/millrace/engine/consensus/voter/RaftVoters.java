@@ -181,8 +181,10 @@ final class RaftVoters implements AutoCloseable {
    */
   void transferLeadership(@Nullable ReplicaOf voter) throws IOException {
     try (RaftClient raftClient = newClient(currentVoters(), CHANGE_MILLIS, report().leader())) {
-      requireSuccess(
-          () -> raftClient.admin().transferLeadership(voter == null ? null : idOf(voter), PROPOSAL_MILLIS));
+      requireSuccess(() ->
+          raftClient
+              .admin()
+              .transferLeadership(voter == null ? null : idOf(voter), PROPOSAL_MILLIS));
     }
   }
 
@@ -212,8 +214,8 @@ final class RaftVoters implements AutoCloseable {
     throw new IOException(NO_QUORUM);
   }
 
-  private static RaftClientReply requireSuccess(CheckedSupplier<RaftClientReply, IOException> request)
-      throws IOException {
+  private static RaftClientReply requireSuccess(
+      CheckedSupplier<RaftClientReply, IOException> request) throws IOException {
     try {
       RaftClientReply reply = request.get();
       if (!reply.isSuccess()) {
@@ -239,8 +241,8 @@ final class RaftVoters implements AutoCloseable {
   }
 
   /** Creates the Raft group on a new voter, unless an earlier attempt already did. */
-  private static void createGroupOn(GroupManagementApi api, ReplicaOf voter, List<ReplicaOf> current)
-      throws IOException {
+  private static void createGroupOn(
+      GroupManagementApi api, ReplicaOf voter, List<ReplicaOf> current) throws IOException {
     if (!groupsOf(api, voter).contains(GROUP)) {
       RaftClientReply reply = api.add(groupOf(current));
       if (!reply.isSuccess()) {
@@ -270,7 +272,8 @@ final class RaftVoters implements AutoCloseable {
     }
   }
 
-  private static boolean couldVoteWithout(List<ReplicaOf> currentVoters, ReplicaOf voter, RaftGroup group) {
+  private static boolean couldVoteWithout(
+      List<ReplicaOf> currentVoters, ReplicaOf voter, RaftGroup group) {
     List<RaftPeer> others = new ArrayList<>(group.getPeers());
     boolean isAlone = others.remove(RaftPeers.peerOf(voter)) && others.isEmpty();
     return isAlone || !peersOf(currentVoters).containsAll(others);

@@ -18,7 +18,9 @@ record SentinelEvent(String channel, String text) {
     }
     String master = " @ " + name + " " + hostAndPort(to);
     if (!from.equals(to)) {
-      events.add(new SentinelEvent("+switch-master", name + " " + hostAndPort(from) + " " + hostAndPort(to)));
+      events.add(
+          new SentinelEvent(
+              "+switch-master", name + " " + hostAndPort(from) + " " + hostAndPort(to)));
       // Announce the old leader as a replica, as Sentinel does. The node-redis client needs this
       // event, because it listens for +slave and not for +switch-master.
       events.add(ofFollower("+slave", from, master));
@@ -47,7 +49,8 @@ record SentinelEvent(String channel, String text) {
   }
 
   private static SentinelEvent ofFollower(String channel, ReplicaOf follower, String master) {
-    return new SentinelEvent(channel, "slave " + follower.text() + " " + hostAndPort(follower) + master);
+    return new SentinelEvent(
+        channel, "slave " + follower.text() + " " + hostAndPort(follower) + master);
   }
 
   private static String hostAndPort(ReplicaOf address) {

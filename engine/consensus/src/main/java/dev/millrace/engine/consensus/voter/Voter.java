@@ -69,10 +69,12 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
     RaftSettings settings =
         new RaftSettings(context, listening, RaftPeers.raftPort(self), guard, deploymentGuard);
     List<ReplicaOf> running = OtherVoters.known(configured, self, context);
-    RaftVoters raft = new RaftVoters(settings, self, running.isEmpty() ? configured : running, machine);
+    RaftVoters raft =
+        new RaftVoters(settings, self, running.isEmpty() ? configured : running, machine);
     voters = raft;
     RaftProbe probe = new RaftProbe(settings, self);
-    DeploymentWatch watch = new DeploymentWatch(deployment, deploymentGuard, faults, raft, probe, configured);
+    DeploymentWatch watch =
+        new DeploymentWatch(deployment, deploymentGuard, faults, raft, probe, configured);
     health = new VoterHealth(raft, probe, catchUp, earlier, watch, this::failed);
   }
 

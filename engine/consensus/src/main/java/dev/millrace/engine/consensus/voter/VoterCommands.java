@@ -6,7 +6,7 @@ import static dev.millrace.engine.command.CommandFlag.LOADING;
 import static dev.millrace.engine.command.CommandFlag.NOSCRIPT;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
@@ -101,7 +101,8 @@ final class VoterCommands implements CommandGroup {
             .traits(Trait.FOR_SENTINEL)
             .complexity("Depends on subcommand.")
             .summary("Groups the subcommands that nodes and operators send to a voter.")
-            .subcommand(subcommand("ask", 3, "Returns the state of a group.", this::ask, text("group")))
+            .subcommand(
+                subcommand("ask", 3, "Returns the state of a group.", this::ask, text("group")))
             .subcommand(
                 subcommand(
                     "put",
@@ -117,9 +118,11 @@ final class VoterCommands implements CommandGroup {
                     this::identity,
                     text("group")))
             .subcommand(subcommand("list", 2, "Lists all voters.", this::list))
-            .subcommand(subcommand("status", 2, "Returns the state and lag of each voter.", this::status))
             .subcommand(
-                subcommand("add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
+                subcommand("status", 2, "Returns the state and lag of each voter.", this::status))
+            .subcommand(
+                subcommand(
+                    "add", 3, "Adds a running voter.", call -> change(call, RaftVoters::add)))
             .subcommand(
                 subcommand(
                     "remove",
@@ -145,8 +148,10 @@ final class VoterCommands implements CommandGroup {
                     this::leader,
                     text("master-name")))
             .subcommand(
-                subcommand("master", 3, "Returns the state of a master.", this::master, text("name")))
-            .subcommand(subcommand("masters", 2, "Returns the state of all masters.", this::masters))
+                subcommand(
+                    "master", 3, "Returns the state of a master.", this::master, text("name")))
+            .subcommand(
+                subcommand("masters", 2, "Returns the state of all masters.", this::masters))
             .subcommand(
                 subcommand(
                     "replicas",
@@ -162,7 +167,8 @@ final class VoterCommands implements CommandGroup {
                     this::replicas,
                     text("name")))
             .subcommand(
-                subcommand("sentinels", 3, "Lists the other voters.", this::sentinels, text("name"))));
+                subcommand(
+                    "sentinels", 3, "Lists the other voters.", this::sentinels, text("name"))));
     table.add(
         Command.named("role")
             .arity(1)
@@ -286,7 +292,7 @@ final class VoterCommands implements CommandGroup {
           } catch (MembershipRules.RefusedException e) {
             failure = "ERR " + e.getMessage();
           } catch (Exception e) {
-            failure = "TRYAGAIN the voters could not reach a decision: " + FileTrouble.of(e);
+            failure = "TRYAGAIN the voters could not reach a decision: " + FileErrors.of(e);
           }
           end(waiting, result, failure, answer);
         });

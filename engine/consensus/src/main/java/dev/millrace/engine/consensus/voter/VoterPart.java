@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The plugin that runs a server as a voter, without a dataset.
  *
- * <p>Every server instantiates this class, just to ask {@code appliesTo} whether the plugin applies. So
- * the class loads Ratis and its other dependencies only in voter mode.
+ * <p>Every server instantiates this class, just to ask {@code appliesTo} whether the plugin
+ * applies. So the class loads Ratis and its other dependencies only in voter mode.
  */
 public final class VoterPart implements ServerPart {
   private @Nullable Voter voter;

@@ -15,8 +15,8 @@ class InSyncTest {
   private static final Leader SELF = new Leader("a", 1, "here:1");
   private static final long TIMEOUT = TimeUnit.SECONDS.toNanos(1);
 
-  private final StillHost host = new StillHost();
-  private final Said b = new Said("b", "b:1");
+  private final StubHost host = new StubHost();
+  private final StubFollower b = new StubFollower("b", "b:1");
   private final Register register = new Register();
   private Group group =
       Objects.requireNonNull(propose(new Proposal.Lead("g", "id", 1, SELF, false)));

@@ -39,7 +39,9 @@ class MemberSimulationTest {
     for (long seed = firstSeed; seed < endSeed; seed++) {
       Simulation simulation = new Simulation(seed, Rules.ALL).run(FAILURES);
       assertLinearizable(simulation);
-      assertThat(simulation.recoversIfPossible()).as(() -> "serves:\n" + simulation.traceText()).isTrue();
+      assertThat(simulation.recoversIfPossible())
+          .as(() -> "serves:\n" + simulation.traceText())
+          .isTrue();
     }
   }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 class MemberTest {
   private static final Leader OTHER = new Leader("other", 1, "there:1");
 
-  private final StillHost host = new StillHost();
+  private final StubHost host = new StubHost();
   private final Register register = new Register();
   private boolean votersReachable = true;
 
@@ -335,7 +335,7 @@ class MemberTest {
     ticks(member, 15);
     Message.Hello first = hello("b", "b:1", 1, new Committed(1, 50));
     assertThat(member.peers().receive(first)).isEqualTo(Verdict.OK);
-    Said b = new Said("b", "b:1");
+    StubFollower b = new StubFollower("b", "b:1");
     b.hello = first;
     host.followers.add(b);
     assertThat(member.peers().receive(hello("b", "b:1", 2, Committed.NOTHING)))
@@ -426,7 +426,7 @@ class MemberTest {
     ticks(member, 15);
     Group led = Objects.requireNonNull(register.find("g"));
     propose(new Proposal.Admit("g", led.id(), led.version(), led.leader(), "other", "there:1"));
-    Said other = new Said("other", "there:1");
+    StubFollower other = new StubFollower("other", "there:1");
     other.applied = Long.MAX_VALUE;
     other.durable = Long.MAX_VALUE;
     host.followers.add(other);

@@ -253,7 +253,8 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
         known -> {
           if (known && value != null && world.minReplicasToWrite > 0) {
             long copies = world.nodes().stream().filter(node -> node.fsynced >= end).count();
-            world.require(copies > world.minReplicasToWrite, "an acknowledged write has its copies");
+            world.require(
+                copies > world.minReplicasToWrite, "an acknowledged write has its copies");
           }
           world.followerReadsServed += known && isOnFollower ? 1 : 0;
           listener.onReply(known, read);
@@ -462,7 +463,9 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   @Override
   public long leaderIdleNanos() {
     SimulatedLink current = link;
-    return current == null || current.closed || !receivedOnLink ? -1 : nanos() - byOwnClock(lastReceivedNanos);
+    return current == null || current.closed || !receivedOnLink
+        ? -1
+        : nanos() - byOwnClock(lastReceivedNanos);
   }
 
   @Override

@@ -57,7 +57,8 @@ final class SimulatedVoters {
     return before != null && random.nextInt(5) == 0 ? before : now;
   }
 
-  private void request(SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
+  private void request(
+      SimulatedNode node, Supplier<Answer> decision, Consumer<@Nullable Answer> then) {
     Consumer<@Nullable Answer> once = node.once(then);
     time.afterNanos(TIMEOUT_NANOS, () -> once.accept(null));
     if (node.isPartitionedFromVoters()) {

@@ -183,9 +183,9 @@ final class Situations {
   }
 
   /**
-   * Like {@link #restoreRecentSnapshot}, but the other nodes stay down longer. The restored node waits
-   * for them to report their offsets, times out, and may become the leader. When the others return,
-   * they must keep their newer writes.
+   * Like {@link #restoreRecentSnapshot}, but the other nodes stay down longer. The restored node
+   * waits for them to report their offsets, times out, and may become the leader. When the others
+   * return, they must keep their newer writes.
    */
   Simulation restoreRecentSnapshotAlone() {
     SimulatedNode restored = startAloneOnRecentSnapshot();

@@ -60,9 +60,11 @@ class CatchUpTest {
     CatchUp catchUp = new CatchUp(directory);
 
     assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 8), report(B, LEADER, 9))).isFalse();
-    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isTrue();
+    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 10), report(B, LEADER, 11)))
+        .isTrue();
     catchUp.begin();
-    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 10), report(B, LEADER, 11))).isFalse();
+    assertThat(catchUp.hasRecoveredEntries(report(A, FOLLOWER, 10), report(B, LEADER, 11)))
+        .isFalse();
   }
 
   @Test

@@ -34,7 +34,8 @@ class DeploymentTest {
   private Code call(MethodDescriptor<?, ?> method, ReplicaOf from, String id, ReplicaOf to) {
     EarlierVoters earlier = new EarlierVoters(List.of(), _ -> false, InetAddress::ofLiteral);
     Metadata headers =
-        new RaftPortGuard(List.of(), from.text(), _ -> true, earlier).withCredentials(new Metadata());
+        new RaftPortGuard(List.of(), from.text(), _ -> true, earlier)
+            .withCredentials(new Metadata());
     new DeploymentGuard(from, new Deployment(() -> id, ALL), faults).withDeploymentId(headers);
     AppendEntriesRequestProto request =
         AppendEntriesRequestProto.newBuilder()

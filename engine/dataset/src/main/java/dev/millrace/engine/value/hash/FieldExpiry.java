@@ -192,7 +192,11 @@ final class FieldExpiry {
   private void deleteExpired(Database database, long entry) {
     listener.sweepBegins();
     for (int i = 0; i < expired; i++) {
-      report(database, entry, FieldItem.fieldAddress(expiredItems[i]), FieldItem.fieldLength(expiredItems[i]));
+      report(
+          database,
+          entry,
+          FieldItem.fieldAddress(expiredItems[i]),
+          FieldItem.fieldLength(expiredItems[i]));
     }
     listener.sweepEnds(
         database,
@@ -210,7 +214,8 @@ final class FieldExpiry {
       return;
     }
     if (keyspace.hasPassed(at)) {
-      expiredItems = expired < expiredItems.length ? expiredItems : Arrays.copyOf(expiredItems, 2 * expired);
+      expiredItems =
+          expired < expiredItems.length ? expiredItems : Arrays.copyOf(expiredItems, 2 * expired);
       expiredItems[expired++] = item;
     } else {
       long scanMin = Memory.getLong(Entry.inlineAddress(visitedEntry) + SCAN_MIN);

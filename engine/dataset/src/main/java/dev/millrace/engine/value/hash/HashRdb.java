@@ -39,8 +39,8 @@ final class HashRdb {
   private static final int LISTPACK_WITH_EXPIRIES_EARLY = 23;
 
   /**
-   * Valkey's RDB type 22, offset by {@code RdbFormat.VALKEY_TYPE_OFFSET} to distinguish it from Redis's
-   * type 22.
+   * Valkey's RDB type 22, offset by {@code RdbFormat.VALKEY_TYPE_OFFSET} to distinguish it from
+   * Redis's type 22.
    */
   private static final int VALKEY_WITH_EXPIRIES = 0x100 + 22;
 
@@ -222,8 +222,7 @@ final class HashRdb {
     }
   }
 
-  private static void valkeyWithExpiries(ValueSource from, HashLoading loading)
-      throws IOException {
+  private static void valkeyWithExpiries(ValueSource from, HashLoading loading) throws IOException {
     for (long left = from.length(); left > 0; left--) {
       from.string();
       loading.field(from.address(), from.bytes());

@@ -156,7 +156,9 @@ final class IdTreeWalk implements Walk {
   @Override
   public boolean advance(int effort) {
     long block =
-        unchanged == 0 ? 0 : walks.blocks.open(0, state).ceiling(lastVisited.millis, lastVisited.sequence);
+        unchanged == 0
+            ? 0
+            : walks.blocks.open(0, state).ceiling(lastVisited.millis, lastVisited.sequence);
     long note = firstNote();
     boolean placed = false;
     for (long left = (long) effort * BYTES_PER_EFFORT; left > 0; ) {

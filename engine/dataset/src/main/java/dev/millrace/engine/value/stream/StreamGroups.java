@@ -334,7 +334,8 @@ public final class StreamGroups {
     }
     IdTree source = new IdTree(memory).open(stream, group + StreamGroup.PENDING);
     for (long pending = source.first(); pending != 0; pending = source.next()) {
-      long duplicate = createPending(to, copy, IdTree.millisOf(pending), IdTree.sequenceOf(pending));
+      long duplicate =
+          createPending(to, copy, IdTree.millisOf(pending), IdTree.sequenceOf(pending));
       StreamPending.delivered(
           duplicate, StreamPending.storedMillis(pending), StreamPending.deliveries(pending));
       long consumer = StreamPending.consumer(pending);

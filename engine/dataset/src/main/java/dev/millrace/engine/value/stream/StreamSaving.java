@@ -9,9 +9,9 @@ import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.WalkSequence;
 
 /**
- * Writes streams in the RDB format of Redis 7.0 ({@link StreamRdb#TYPE_V2}). The nodes and
- * pending lists can be saved incrementally. Groups, consumers and idempotency records are always
- * written in one step.
+ * Writes streams in the RDB format of Redis 7.0 ({@link StreamRdb#TYPE_V2}). The nodes and pending
+ * lists can be saved incrementally. Groups, consumers and idempotency records are always written in
+ * one step.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */

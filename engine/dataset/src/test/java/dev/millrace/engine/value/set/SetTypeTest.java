@@ -413,7 +413,8 @@ class SetTypeTest {
       assertRejected(fixture, RecordedValue.of(2, 2L, bytes("a"), bytes("a")));
       assertRejected(fixture, RecordedValue.of(2, 2L, bytes("1"), bytes("1")));
       assertRejected(fixture, RecordedValue.of(2, 1L << 40, bytes("1"), bytes("a")));
-      assertRejected(fixture, RecordedValue.of(11, (Object) new byte[] {2, 0, 0, 0, 1, 0, 0, 0, 5}));
+      assertRejected(
+          fixture, RecordedValue.of(11, (Object) new byte[] {2, 0, 0, 0, 1, 0, 0, 0, 5}));
       assertRejected(
           fixture, RecordedValue.of(11, (Object) new byte[] {2, 0, 0, 0, 2, 0, 0, 0, 5, 0, 4, 0}));
       byte[] empty = new byte[Intset.EMPTY_BYTES];

@@ -150,7 +150,9 @@ class SortedSetTypeTest {
       long entry = fixture.entry(key);
       long at = fixture.stage(1, member);
       boolean present = entry != 0 && type.find(entry, at, member.length());
-      assertThat(present).as(where()).isEqualTo(model.getOrDefault(key, Map.of()).containsKey(member));
+      assertThat(present)
+          .as(where())
+          .isEqualTo(model.getOrDefault(key, Map.of()).containsKey(member));
       if (present) {
         entry = type.remove(fixture.db(), entry, fixture.hash(key), at, member.length());
         model.get(key).remove(member);

@@ -115,7 +115,8 @@ public final class ValkeySearch implements AutoCloseable {
   }
 
   private boolean filterSelf(Step filter, @Nullable Step rest, int node) {
-    return !redis.holdsUnder(PathSearch.Rules.VALKEY_SELF, Objects.requireNonNull(filter.first), node)
+    return !redis.holdsUnder(
+            PathSearch.Rules.VALKEY_SELF, Objects.requireNonNull(filter.first), node)
         || follow(rest, node)
         || document.kind(matches.valueOf(node)) != Kind.OBJECT;
   }

@@ -19,7 +19,7 @@ final class Changes {
   private final Roster roster;
   private final Events events;
   private final StateFileWriter stateFile;
-  private final Succession succession;
+  private final MasterSwitch succession;
   private final MasterOptions masterOptions;
   private final SelfOptions selfOptions;
 
@@ -31,7 +31,7 @@ final class Changes {
       Roster roster,
       Events events,
       StateFileWriter stateFile,
-      Succession succession) {
+      MasterSwitch succession) {
     this.clock = clock;
     this.self = self;
     this.names = names;

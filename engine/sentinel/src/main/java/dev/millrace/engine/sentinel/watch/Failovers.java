@@ -14,7 +14,7 @@ final class Failovers {
   private final Candidacy candidacy;
   private final Promotion promotion;
   private final Turns turns;
-  private final Succession succession;
+  private final MasterSwitch succession;
 
   Failovers(
       World world,
@@ -24,7 +24,7 @@ final class Failovers {
       Candidacy candidacy,
       Promotion promotion,
       Turns turns,
-      Succession succession) {
+      MasterSwitch succession) {
     this.world = world;
     this.self = self;
     this.stateFile = stateFile;

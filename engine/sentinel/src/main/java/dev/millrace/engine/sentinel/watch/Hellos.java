@@ -14,7 +14,7 @@ final class Hellos {
   private final Votes votes;
   private final Events events;
   private final StateFileWriter stateFile;
-  private final Succession succession;
+  private final MasterSwitch succession;
 
   Hellos(
       Clock clock,
@@ -24,7 +24,7 @@ final class Hellos {
       Votes votes,
       Events events,
       StateFileWriter stateFile,
-      Succession succession) {
+      MasterSwitch succession) {
     this.clock = clock;
     this.self = self;
     this.names = names;

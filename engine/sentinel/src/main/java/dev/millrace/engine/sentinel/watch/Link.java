@@ -117,7 +117,10 @@ final class Link {
 
   /** Opens the Pub/Sub connection. The last command in {@code handshake} must be the SUBSCRIBE. */
   void subscribe(
-      Address address, List<List<String>> handshake, Consumer<Reply> onMessage, Consumer<String> lost) {
+      Address address,
+      List<List<String>> handshake,
+      Consumer<Reply> onMessage,
+      Consumer<String> lost) {
     Line line = new Line(address, onMessage, lost);
     if (line.isLost) {
       return;

@@ -43,7 +43,8 @@ final class LostData {
   private static boolean hasMore(Replica replica, Master master, Restart restart) {
     InfoReport replicaInfo = replica.report;
     InfoReport masterInfo = master.report;
-    boolean holdsOld = replicaInfo.history().isKnown() && replicaInfo.history().commonWith(restart.before()) > 0;
+    boolean holdsOld =
+        replicaInfo.history().isKnown() && replicaInfo.history().commonWith(restart.before()) > 0;
     if (replica.isDown || !holdsOld || masterInfo.history().continues(replicaInfo.history())) {
       return false;
     }
@@ -51,11 +52,16 @@ final class LostData {
     // this test for Redis or Valkey with an AOF, because loading their AOF restores the data but
     // not the IDs.
     boolean losesIds =
-        masterInfo.origin().mayHaveLostIds() && !(masterInfo.isMillrace() && master.lastRecognized.isMillrace());
-    if (!losesIds && replicaInfo.keys() > 0 && Collections.disjoint(masterInfo.historyIds(), replicaInfo.historyIds())) {
+        masterInfo.origin().mayHaveLostIds()
+            && !(masterInfo.isMillrace() && master.lastRecognized.isMillrace());
+    if (!losesIds
+        && replicaInfo.keys() > 0
+        && Collections.disjoint(masterInfo.historyIds(), replicaInfo.historyIds())) {
       return true;
     }
     boolean haveKeyCounts = masterInfo.keys() >= 0 && replicaInfo.keys() >= 0;
-    return haveKeyCounts ? masterInfo.keys() * 2 < replicaInfo.keys() : masterInfo.history().offset() < replicaInfo.history().offset();
+    return haveKeyCounts
+        ? masterInfo.keys() * 2 < replicaInfo.keys()
+        : masterInfo.history().offset() < replicaInfo.history().offset();
   }
 }

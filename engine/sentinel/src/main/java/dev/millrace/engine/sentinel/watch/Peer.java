@@ -12,8 +12,9 @@ final class Peer extends Instance {
   Vote vote = Vote.NONE;
 
   /**
-   * When this Sentinel last asked the peer whether the master is down. {@link #repliedAt} is when the
-   * peer last replied, and {@link #voteRequestEpoch} is the last epoch in which its vote was requested.
+   * When this Sentinel last asked the peer whether the master is down. {@link #repliedAt} is when
+   * the peer last replied, and {@link #voteRequestEpoch} is the last epoch in which its vote was
+   * requested.
    */
   long askedAt = Clock.NEVER;
 

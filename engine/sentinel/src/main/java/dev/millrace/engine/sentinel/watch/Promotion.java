@@ -31,7 +31,8 @@ final class Promotion {
     // should be from after the failure, because only then are the offsets final. Otherwise any
     // recent report will do.
     long fresh = master.isDown ? master.downSince : failover.stateSince - pingPeriod;
-    if (clock.since(failover.stateSince) <= pingPeriod && !ReplicaChoice.haveAllReported(master, fresh)) {
+    if (clock.since(failover.stateSince) <= pingPeriod
+        && !ReplicaChoice.haveAllReported(master, fresh)) {
       return;
     }
     Replica best = choice.best(master, failover.cause);

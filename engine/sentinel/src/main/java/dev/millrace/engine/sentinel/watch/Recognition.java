@@ -40,7 +40,8 @@ final class Recognition {
       // them up first. Do not record its replication IDs, which are unrelated to the master's.
       server.membership = Membership.OURS;
     } else {
-      server.membership = server.master().lineage.isKnown() ? Membership.UNRELATED : Membership.UNKNOWN;
+      server.membership =
+          server.master().lineage.isKnown() ? Membership.UNRELATED : Membership.UNKNOWN;
     }
     if (server instanceof Replica replica) {
       announce(replica, before);
@@ -109,7 +110,8 @@ final class Recognition {
     // would have been recognized earlier.
     return !server.report.following().isLinkUp()
         && master.replicas.stream()
-            .anyMatch(one -> one.membership != Membership.UNRELATED && follows(server, one.address));
+            .anyMatch(
+                one -> one.membership != Membership.UNRELATED && follows(server, one.address));
   }
 
   private boolean follows(Server server, Address address) {
@@ -143,7 +145,10 @@ final class Recognition {
    * smaller count, and at most twice the larger. A count of -1 means unknown.
    */
   private static boolean hasPlausibleSize(long keys, long ownKeys, long masterKeys) {
-    long fewest = ownKeys < 0 || masterKeys < 0 ? Math.max(ownKeys, masterKeys) : Math.min(ownKeys, masterKeys);
+    long fewest =
+        ownKeys < 0 || masterKeys < 0
+            ? Math.max(ownKeys, masterKeys)
+            : Math.min(ownKeys, masterKeys);
     return keys > 0 && 2 * keys >= fewest && keys <= 2 * Math.max(ownKeys, masterKeys);
   }
 

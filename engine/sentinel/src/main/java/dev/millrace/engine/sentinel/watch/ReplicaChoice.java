@@ -157,7 +157,8 @@ final class ReplicaChoice {
         // Rule out a replica that was disconnected for too long, unless it reports the age of its
         // data. If the age is known, an operator may accept the loss and force a failover to that
         // replica.
-        && (replica.report.following().age() != Following.Age.UNKNOWN || !wasDisconnectedTooLong(replica));
+        && (replica.report.following().age() != Following.Age.UNKNOWN
+            || !wasDisconnectedTooLong(replica));
   }
 
   /**

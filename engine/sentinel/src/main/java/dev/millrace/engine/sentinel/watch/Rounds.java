@@ -5,8 +5,8 @@ final class Rounds {
   private final Roster roster;
   private final Tilt tilt;
   private final Contact contact;
-  private final Questions questions;
-  private final Judgement judgement;
+  private final InstancePoller questions;
+  private final DownDetector judgement;
   private final Failovers failovers;
   private final Inquiry inquiry;
 
@@ -14,8 +14,8 @@ final class Rounds {
       Roster roster,
       Tilt tilt,
       Contact contact,
-      Questions questions,
-      Judgement judgement,
+      InstancePoller questions,
+      DownDetector judgement,
       Failovers failovers,
       Inquiry inquiry) {
     this.roster = roster;

@@ -37,7 +37,7 @@ public final class Sentinel {
     roster = new Roster(world, clock, names, events);
     tilt = new Tilt(world, clock);
     Votes votes = new Votes(world, clock, self, stateFile, events);
-    Succession succession = new Succession(clock, names, roster, events, scripts, stateFile);
+    MasterSwitch succession = new MasterSwitch(clock, names, roster, events, scripts, stateFile);
     hellos = new Hellos(clock, self, names, roster, votes, events, stateFile, succession);
 
     Orders orders = new Orders(names);
@@ -59,15 +59,15 @@ public final class Sentinel {
             roster,
             tilt,
             new Contact(world, clock, self, names, events, hellos),
-            new Questions(world, clock, self, names, reports),
-            new Judgement(clock, events),
+            new InstancePoller(world, clock, self, names, reports),
+            new DownDetector(clock, events),
             failovers,
             new Inquiry(world, clock, self, names, stateFile));
 
     answers = new Answers(clock, self, names, roster, scripts, stateFile);
     new Changes(world, clock, self, names, roster, events, stateFile, succession)
         .declare(answers, failovers);
-    DownQuestion downQuestion = new DownQuestion(names, roster, tilt, votes, stateFile);
+    DownQuery downQuestion = new DownQuery(names, roster, tilt, votes, stateFile);
     answers.addAsync("is-master-down-by-addr", 5, downQuestion::answer);
     answers.addAsync("is-primary-down-by-addr", 5, downQuestion::answer);
   }

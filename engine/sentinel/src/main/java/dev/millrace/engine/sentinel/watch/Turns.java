@@ -70,8 +70,12 @@ final class Turns {
   private static boolean isPending(Replica replica) {
     // Do not wait for an unverified replica that is still loading. It cannot be reconfigured until
     // loading ends, which may take a long time.
-    boolean isUndecided = replica.report.isLoading() && replica.membership != Server.Membership.OURS;
-    return !replica.isPromoted() && !replica.isDown && !isUndecided && replica.reconf != Reconf.DONE;
+    boolean isUndecided =
+        replica.report.isLoading() && replica.membership != Server.Membership.OURS;
+    return !replica.isPromoted()
+        && !replica.isDown
+        && !isUndecided
+        && replica.reconf != Reconf.DONE;
   }
 
   private void reconfigureRemaining(Master master, Address next) {

@@ -7,12 +7,12 @@
  * <ul>
  *   <li>Monitored instances: {@code Roster} has each {@code Master} with its {@code Replica}s and
  *       {@code Peer}s (other Sentinels); each is an {@code Instance} with a {@code Link}.
- *   <li>Communication: {@code Contact} connects and {@code Questions} polls; {@code Reports}
+ *   <li>Communication: {@code Contact} connects and {@code InstancePoller} polls; {@code Reports}
  *       processes INFO, and {@code Hellos} the hello messages.
  *   <li>Server identity: {@code Recognition}, based on the master's {@code Lineage}.
- *   <li>Failure detection: {@code Judgement}, {@code Inquiry} (queries peers), {@code LostData}.
+ *   <li>Failure detection: {@code DownDetector}, {@code Inquiry} (queries peers), {@code LostData}.
  *   <li>Failover: {@code Failovers} runs {@code Candidacy} with {@code Votes}, then {@code
- *       Promotion}, {@code Turns} and {@code Succession}.
+ *       Promotion}, {@code Turns} and {@code MasterSwitch}.
  *   <li>User interface: {@code Answers}, {@code Changes}, {@code Events}, {@code Scripts} and the
  *       configuration.
  * </ul>

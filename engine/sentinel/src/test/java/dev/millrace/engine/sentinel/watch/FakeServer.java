@@ -62,7 +62,8 @@ final class FakeServer {
         arguments -> {
           String candidate = arguments.get(5);
           boolean isVoteRequest = !candidate.equals("*");
-          String vote = isVoteRequest ? votes.computeIfAbsent(arguments.get(4), epoch -> candidate) : "*";
+          String vote =
+              isVoteRequest ? votes.computeIfAbsent(arguments.get(4), epoch -> candidate) : "*";
           return new Reply.Items(
               List.of(
                   new Reply.Number(seesMasterDown ? 1 : 0),

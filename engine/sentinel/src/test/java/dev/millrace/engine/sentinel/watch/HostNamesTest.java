@@ -87,7 +87,8 @@ class HostNamesTest {
     Reply refusal = new Reply.Failure("ERR Invalid IP address or hostname specified");
     assertThat(world.call("monitor", "x", "nowhere", "6379", "1")).isEqualTo(refusal);
     assertThat(world.call("monitor", "x", "redis-1", "6379", "1")).isEqualTo(Answers.OK);
-    assertThat(FakeWorld.watching().call("monitor", "x", "redis-1", "6379", "1")).isEqualTo(refusal);
+    assertThat(FakeWorld.watching().call("monitor", "x", "redis-1", "6379", "1"))
+        .isEqualTo(refusal);
   }
 
   @ParameterizedTest

@@ -35,7 +35,8 @@ class LaterVocabularyTest {
   void configSetShouldBeAtomic() {
     Reply before = call("config get announce-* loglevel");
     assertThat(call("config set announce-port 9 loglevel loud")).isInstanceOf(Reply.Failure.class);
-    assertThat(call("config set announce-port 9 announce-port 8")).isInstanceOf(Reply.Failure.class);
+    assertThat(call("config set announce-port 9 announce-port 8"))
+        .isInstanceOf(Reply.Failure.class);
     assertThat(call("config set announce-port 9 loglevel")).isInstanceOf(Reply.Failure.class);
     assertThat(call("config get announce-* loglevel")).isEqualTo(before);
     sentinel.handle(List.of("config", "set", "announce-port", "9", "loglevel", "debug"), _ -> {});

@@ -100,7 +100,8 @@ class LostDataTest {
         });
     emptied.stop();
     world.advance(10_000);
-    master.extraInfo = "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n# Keyspace\r\ndb0:keys=500\r\n";
+    master.extraInfo =
+        "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n# Keyspace\r\ndb0:keys=500\r\n";
     restartMaster("b".repeat(40), 5_000);
     master.replicas.clear();
     world.advance(90_000);
@@ -200,7 +201,8 @@ class LostDataTest {
     full.extraInfo = keys;
     emptied.extraInfo = keys;
     world.advance(10_000);
-    master.extraInfo = "millrace_version:1\r\naof_enabled:1\r\nrdb_last_load_keys_loaded:0\r\n" + keys;
+    master.extraInfo =
+        "millrace_version:1\r\naof_enabled:1\r\nrdb_last_load_keys_loaded:0\r\n" + keys;
     restartMaster("b".repeat(40), 0);
     world.advance(20_000);
 

@@ -59,7 +59,8 @@ class RecognitionTest {
   void shouldTreatAnUnrelatedServerAsDown() {
     replace(MILLRACE, MILLRACE + keys(100));
     assertThat(isReconfigured()).isFalse();
-    assertThat(replaced.received).allMatch(command -> command.matches("(CLIENT SETNAME|SUBSCRIBE) .*"));
+    assertThat(replaced.received)
+        .allMatch(command -> command.matches("(CLIENT SETNAME|SUBSCRIBE) .*"));
     assertThat(world.field("flags", "replicas", "m")).contains("s_down");
     assertThat(world.takeEvents("+unrelated-server")).hasSize(1);
   }

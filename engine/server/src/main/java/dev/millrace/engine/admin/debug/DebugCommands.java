@@ -237,9 +237,9 @@ public final class DebugCommands implements CommandGroup {
         actions.cron(call.text(2).equals("0"));
         call.reply().ok();
       }
-      case "htstats" -> DebugInsides.database(call);
-      case "htstats-key" -> DebugInsides.value(call);
-      case "listpack" -> DebugInsides.listpack(call);
+      case "htstats" -> DebugInternals.database(call);
+      case "htstats-key" -> DebugInternals.value(call);
+      case "listpack" -> DebugInternals.listpack(call);
       case "dict-resizing" -> call.reply().ok();
       case "set-disable-deny-scripts" -> {
         actions.unrestrictedScripts(!call.text(2).equals("0"));

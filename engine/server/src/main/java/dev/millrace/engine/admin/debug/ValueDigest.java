@@ -169,7 +169,11 @@ final class ValueDigest {
       mix(pairDigest, from);
       byte[] fieldDigest = pairDigest.clone();
       mix(pairDigest, from);
-      endPair(digest, pairDigest, fieldDigest, expiryDelta == 0 ? NO_EXPIRY : firstExpiry + expiryDelta - 1);
+      endPair(
+          digest,
+          pairDigest,
+          fieldDigest,
+          expiryDelta == 0 ? NO_EXPIRY : firstExpiry + expiryDelta - 1);
     }
   }
 

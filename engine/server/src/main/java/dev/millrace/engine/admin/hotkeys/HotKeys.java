@@ -189,7 +189,8 @@ public final class HotKeys implements CommandGroup, Periodic {
     }
     SlotCheck slots = cluster.get();
     Map<String, Object> fields =
-        measurement.fields(call.serverMillis(), slot -> slots == null || slots.isOwnedByShard(slot));
+        measurement.fields(
+            call.serverMillis(), slot -> slots == null || slots.isOwnedByShard(slot));
     reply.array(1);
     reply.map(fields.size());
     fields.forEach((name, value) -> {

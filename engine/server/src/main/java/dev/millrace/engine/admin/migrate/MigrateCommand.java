@@ -89,8 +89,8 @@ public final class MigrateCommand implements CommandGroup {
    * Creates the command.
    *
    * @param network runs the blocking network I/O
-   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
-   *     accepts them while it is still importing their hash slot
+   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the
+   *     target accepts them while it is still importing their hash slot
    */
   public MigrateCommand(
       Clients clients,
@@ -286,7 +286,8 @@ public final class MigrateCommand implements CommandGroup {
       return DEMOTED;
     }
     deletion.delete(
-        running.database(), outcome.acknowledged().stream().mapToObj(running.toDelete()::get).toList());
+        running.database(),
+        outcome.acknowledged().stream().mapToObj(running.toDelete()::get).toList());
     return outcome.error();
   }
 }

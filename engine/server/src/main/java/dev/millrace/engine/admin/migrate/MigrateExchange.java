@@ -58,8 +58,8 @@ final class MigrateExchange implements AutoCloseable {
   /**
    * Creates an exchange that has no keys yet.
    *
-   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the target
-   *     accepts them while it is still importing their hash slot
+   * @param clusterMode true in cluster mode. Keys are then sent with RESTORE-ASKING, so that the
+   *     target accepts them while it is still importing their hash slot
    */
   MigrateExchange(MigrateConnections connections, Target target, boolean clusterMode) {
     this.connections = connections;
@@ -163,7 +163,9 @@ final class MigrateExchange implements AutoCloseable {
     List<List<byte[]>> commands = new ArrayList<>();
     if (!target.credentials().isEmpty()) {
       List<byte[]> auth = new ArrayList<>(List.of(ascii("AUTH")));
-      target.credentials().forEach(credential -> auth.add(credential.getBytes(StandardCharsets.ISO_8859_1)));
+      target
+          .credentials()
+          .forEach(credential -> auth.add(credential.getBytes(StandardCharsets.ISO_8859_1)));
       commands.add(auth);
     }
     commands.add(List.of(ascii("SELECT"), ascii(Long.toString(target.database()))));

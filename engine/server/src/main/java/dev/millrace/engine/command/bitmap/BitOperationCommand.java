@@ -150,7 +150,8 @@ final class BitOperationCommand implements CommandGroup {
 
   private static Kind kind(Call call) {
     for (int i = 0; i < KINDS.size(); i++) {
-      if (call.is(1, KEYWORDS.get(i)) && (!KINDS.get(i).isSinceRedis82() || call.acceptsLaterOptions())) {
+      if (call.is(1, KEYWORDS.get(i))
+          && (!KINDS.get(i).isSinceRedis82() || call.acceptsLaterOptions())) {
         return KINDS.get(i);
       }
     }

@@ -89,9 +89,11 @@ final class ObjectCommands implements CommandGroup {
                     .complexity("O(1)")
                     .handledBy(this::help))
             .subcommand(
-                subcommand("freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
+                subcommand(
+                    "freq", "4.0.0", "Returns the access frequency of a key.", this::frequency))
             .subcommand(
-                subcommand("refcount", "2.2.3", "Counts the references to a value.", this::references)));
+                subcommand(
+                    "refcount", "2.2.3", "Counts the references to a value.", this::references)));
   }
 
   private static Command.Builder subcommand(

@@ -169,7 +169,9 @@ final class FieldExchangeCommands implements CommandGroup {
       call.changed(changedCount);
       if (persist) {
         propagateExpiry(call, FieldExpiryCommands.BEFORE_PERSIST_MILLIS);
-        fields(beginEffect(call, 4 + changedCount, HPERSIST).argument(FIELDS).argument(changedCount), call);
+        fields(
+            beginEffect(call, 4 + changedCount, HPERSIST).argument(FIELDS).argument(changedCount),
+            call);
       } else {
         propagateExpiry(call, at);
       }
@@ -357,7 +359,10 @@ final class FieldExchangeCommands implements CommandGroup {
 
   private void propagateExpiry(Call call, long at) {
     fields(
-        beginEffect(call, 5 + changedCount, HPEXPIREAT).argument(at).argument(FIELDS).argument(changedCount),
+        beginEffect(call, 5 + changedCount, HPEXPIREAT)
+            .argument(at)
+            .argument(FIELDS)
+            .argument(changedCount),
         call);
   }
 

@@ -85,7 +85,8 @@ final class EditCommands implements CommandGroup {
     long given = call.longArgument(2);
     // Redis 7.2 and later truncate LSET's index to 32 bits, but propagate the original index. If
     // the command comes from a master, truncate the index too, so that the same element is changed.
-    boolean truncate = call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
+    boolean truncate =
+        call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
     long index = truncate ? (int) given : given;
     if (lists.set(call.database(), entry, call.keyHash(1), index, call.address(3), call.length(3))
         == 0) {

@@ -267,7 +267,8 @@ public final class OnceCommand implements AutoCloseable {
     int effects = running.effects();
     internalClient.reply().protocol(reply.protocol());
     running.run(internalClient, nested(original), command, serverMillis, true);
-    ReplyBuffer result = Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
+    ReplyBuffer result =
+        Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
     byte[] recorded = result.chainBytes() > REPLY_BYTES_MAX ? TOO_LONG : result.chainToArray();
     for (ReplyBuffer piece = result; piece != null; piece = piece.next()) {
       reply.raw(piece.address(), piece.length());
@@ -303,7 +304,8 @@ public final class OnceCommand implements AutoCloseable {
     reply.raw(result);
   }
 
-  private void storeRecord(String recordsKey, long sequence, long last, byte[] result, SessionId session) {
+  private void storeRecord(
+      String recordsKey, long sequence, long last, byte[] result, SessionId session) {
     String number = Long.toString(sequence);
     if (sequence <= last) {
       runWrite("HSET", recordsKey, number, result);
@@ -347,7 +349,8 @@ public final class OnceCommand implements AutoCloseable {
     buffer.select(0, request);
     Command command = Objects.requireNonNull((Command) request.command());
     runner.get().run(internalClient, request, command, serverMillis, true);
-    ReplyBuffer result = Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
+    ReplyBuffer result =
+        Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
     byte[] all = result.chainToArray();
     result.discardChain();
     return all;

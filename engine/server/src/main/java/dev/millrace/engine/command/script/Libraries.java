@@ -66,7 +66,8 @@ public final class Libraries implements AutoCloseable {
 
   private ScriptState.Instance newState() throws IOException {
     LuaState fresh =
-        engine.newState(this::shouldAbort, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
+        engine.newState(
+            this::shouldAbort, () -> loading == null ? engine.killText() : LOAD_TIMEOUT);
     RedisModule redis = new RedisModule(environment, fresh, engine.calls());
     // Valkey also exposes the Lua table "redis" as "server". Add that alias regardless of
     // redis-version, because libraries from a Valkey master must always load.
@@ -77,7 +78,9 @@ public final class Libraries implements AutoCloseable {
   }
 
   private boolean shouldAbort() {
-    return loading == null ? engine.shouldAbort() : environment.nanoTime() - loadingSince > LOAD_NANOS_MAX;
+    return loading == null
+        ? engine.shouldAbort()
+        : environment.nanoTime() - loadingSince > LOAD_NANOS_MAX;
   }
 
   /** {@code redis.register_function}, called by the code of the library that is being loaded. */
@@ -94,7 +97,12 @@ public final class Libraries implements AutoCloseable {
     LuaApi.rawSetAt(lua, LuaApi.REGISTRY, reference);
     library.functions.put(
         registration.name(),
-        new Library.Function(registration.name(), registration.description(), registration.flags(), reference, library));
+        new Library.Function(
+            registration.name(),
+            registration.description(),
+            registration.flags(),
+            reference,
+            library));
     return 0;
   }
 

@@ -299,7 +299,8 @@ final class LuaReplies {
     }
   }
 
-  private static void table(long lua, int table, ReplyWriter out, int protocol, ScriptRunner runner) {
+  private static void table(
+      long lua, int table, ReplyWriter out, int protocol, ScriptRunner runner) {
     if (isText(ERR.get(lua, table))) {
       String text = LuaValues.textUntilNul(lua, -1);
       COUNTED.get(lua, table);

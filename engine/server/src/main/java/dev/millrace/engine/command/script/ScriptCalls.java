@@ -331,7 +331,8 @@ final class ScriptCalls implements AutoCloseable {
       throw LuaError.table("ERR Wrong number of args for redis.acl_check_cmd()");
     }
     boolean allowed =
-        Objects.requireNonNull(runner).mayRun(current().caller, request, command.resolveSubcommand(request));
+        Objects.requireNonNull(runner)
+            .mayRun(current().caller, request, command.resolveSubcommand(request));
     LuaApi.pushBoolean(lua, allowed ? 1 : 0);
     return 1;
   }

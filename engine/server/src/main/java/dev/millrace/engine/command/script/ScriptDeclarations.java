@@ -36,7 +36,12 @@ final class ScriptDeclarations {
 
   /** Declares a command that runs a script, such as EVAL. */
   static Command.Builder runner(
-      String name, String since, String first, boolean readOnly, boolean withNotes, String summary) {
+      String name,
+      String since,
+      String first,
+      boolean readOnly,
+      boolean withNotes,
+      String summary) {
     CommandFlag kind = readOnly ? READONLY : MAY_REPLICATE;
     String notes =
         !withNotes

@@ -64,8 +64,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
    *
    * @param runner runs commands; resolved when the first script runs
    * @param busyMillis how long a script may run before other clients get BUSY; 0 for no limit
-   * @param directories directories for a temporary copy of the Lua library, if it cannot be loaded from
-   *     memory
+   * @param directories directories for a temporary copy of the Lua library, if it cannot be loaded
+   *     from memory
    */
   public ScriptEngine(
       Environment environment,
@@ -282,7 +282,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     collect(state);
   }
 
-  private static void replyWithError(long lua, ReplyWriter reply, String name, ScriptRunner scriptRunner) {
+  private static void replyWithError(
+      long lua, ReplyWriter reply, String name, ScriptRunner scriptRunner) {
     int top = LuaApi.top(lua);
     if (LuaApi.type(lua, top) != LuaApi.TYPE_TABLE) {
       String text =

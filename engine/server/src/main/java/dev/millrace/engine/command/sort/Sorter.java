@@ -177,7 +177,11 @@ final class Sorter {
       return Boolean.compare(length != NO_WEIGHT, otherLength != NO_WEIGHT);
     }
     return compare(
-        Memory.getLong(a + WEIGHT), length, Memory.getLong(b + WEIGHT), otherLength, comparePastNul);
+        Memory.getLong(a + WEIGHT),
+        length,
+        Memory.getLong(b + WEIGHT),
+        otherLength,
+        comparePastNul);
   }
 
   private int compareElements(long a, long b, boolean whole) {

@@ -86,9 +86,11 @@ final class CombinationCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(
-        CombinationDeclarations.zunion(table.version()).handledBy(call -> reply(call, Operation.UNION)));
+        CombinationDeclarations.zunion(table.version())
+            .handledBy(call -> reply(call, Operation.UNION)));
     table.add(
-        CombinationDeclarations.zinter(table.version()).handledBy(call -> reply(call, Operation.INTER)));
+        CombinationDeclarations.zinter(table.version())
+            .handledBy(call -> reply(call, Operation.INTER)));
     table.add(CombinationDeclarations.zdiff().handledBy(call -> reply(call, Operation.DIFF)));
     table.add(
         CombinationDeclarations.zunionstore(table.version())

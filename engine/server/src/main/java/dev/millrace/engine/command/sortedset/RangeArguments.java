@@ -12,7 +12,8 @@ import dev.millrace.engine.value.sortedset.MemberPlace;
  * <p>Owned by: executor thread.
  */
 final class RangeArguments {
-  private static final CommandError BAD_SCORE_RANGE = new CommandError("ERR min or max is not a float");
+  private static final CommandError BAD_SCORE_RANGE =
+      new CommandError("ERR min or max is not a float");
   private static final CommandError BAD_LEX_RANGE =
       new CommandError("ERR min or max not valid string range item");
 

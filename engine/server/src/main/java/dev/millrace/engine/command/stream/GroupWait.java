@@ -63,7 +63,8 @@ final class GroupWait implements KeyAttempt {
       // Raise the same errors as a non-blocking call.
       reader.requireGroup(call, options, key, ReadWait.stream(call, key));
     }
-    long entry = call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
+    long entry =
+        call.database().findQuietly(call.address(key), call.length(key), call.keyHash(key));
     if (entry == 0 || Entry.type(entry) != Entry.STREAM) {
       throw NO_STREAM;
     }

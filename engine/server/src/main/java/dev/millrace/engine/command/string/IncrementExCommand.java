@@ -192,7 +192,8 @@ final class IncrementExCommand implements CommandGroup {
     return argument == 0 ? defaultValue : call.longArgument(argument, error);
   }
 
-  private static LongDouble real(Call call, int argument, LongDouble defaultValue, CommandError error) {
+  private static LongDouble real(
+      Call call, int argument, LongDouble defaultValue, CommandError error) {
     return argument == 0
         ? defaultValue
         : CounterCommands.real(call.address(argument), call.length(argument), error);

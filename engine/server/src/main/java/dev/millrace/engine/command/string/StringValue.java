@@ -54,7 +54,8 @@ public final class StringValue {
   private static void replyLarge(Call call, long entry) {
     long length = Entry.valueLength(entry);
     boolean forSocket = call.client().connection() != null && !call.client().mayNotBlock();
-    Loan loan = forSocket && length <= ZERO_COPY_BYTES_MAX ? call.keyspace().lendString(entry) : null;
+    Loan loan =
+        forSocket && length <= ZERO_COPY_BYTES_MAX ? call.keyspace().lendString(entry) : null;
     if (loan == null) {
       call.reply().bulk(Entry.valueAddress(entry), length);
     } else {

@@ -89,7 +89,7 @@ final class DatasetReceiver {
         receiveNonResumable(from, point, header);
       }
       unloadableInARow = 0;
-    } catch (UnloadableCopyException | UndecodableException | BaseMismatchException e) {
+    } catch (UnloadableRdbException | UndecodableException | BaseMismatchException e) {
       unloadableInARow++;
       throw e;
     }

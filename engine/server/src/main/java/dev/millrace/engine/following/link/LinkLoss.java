@@ -10,7 +10,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Records why the master link was lost, for the server log and INFO.
  *
- * <p>Owned by: the master link thread; any thread may call {@link #setCloseReason} and {@link #reason}.
+ * <p>Owned by: the master link thread; any thread may call {@link #setCloseReason} and {@link
+ * #reason}.
  */
 final class LinkLoss {
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
@@ -49,8 +50,10 @@ final class LinkLoss {
     String localReason = closeReason;
     closeReason = null;
     String cause =
-        failure instanceof UndecodableException ? String.valueOf(failure.getMessage()) : failure.toString();
-    if (failure instanceof UnloadableCopyException copy) {
+        failure instanceof UndecodableException
+            ? String.valueOf(failure.getMessage())
+            : failure.toString();
+    if (failure instanceof UnloadableRdbException copy) {
       what = "Cannot load the full sync from master";
       cause =
           copy.getMessage()

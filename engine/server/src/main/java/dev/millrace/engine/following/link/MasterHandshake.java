@@ -26,7 +26,8 @@ final class MasterHandshake {
    * @throws IOException on an I/O error, or with the master's reply if it rejects us
    */
   static boolean perform(
-      MasterConnection connection, MasterLinkSettings settings, boolean resumesBases) throws IOException {
+      MasterConnection connection, MasterLinkSettings settings, boolean resumesBases)
+      throws IOException {
     String pong = connection.request("PING");
     if (!pong.startsWith("+")
         && !pong.startsWith("-NOAUTH")
@@ -39,7 +40,8 @@ final class MasterHandshake {
     connection.authenticate(settings.user(), settings.password());
     settings.masterCheck().verify(connection);
     // REPLCONF errors are ignored: old masters lack the command, and the information is optional.
-    sendOptional(connection, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
+    sendOptional(
+        connection, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
     if (!settings.announcedAddress().isEmpty()) {
       sendOptional(connection, "REPLCONF", "ip-address", settings.announcedAddress());
     }

@@ -88,7 +88,9 @@ public record MasterHistory(
       return reported;
     }
     ReplicationHistory all = historyOf(connection.requestLines("MILLRACE", "HISTORY"));
-    return all == null ? reported : new MasterHistory(all, reported.oldestOffset, reported.offset, reported.isReplica);
+    return all == null
+        ? reported
+        : new MasterHistory(all, reported.oldestOffset, reported.offset, reported.isReplica);
   }
 
   /**

@@ -51,8 +51,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /**
    * The replication ID and offset to request in PSYNC.
    *
-   * @param wantsFullSync true if the replica has no usable data to continue from, and asks for a full
-   *     sync
+   * @param wantsFullSync true if the replica has no usable data to continue from, and asks for a
+   *     full sync
    */
   public record Position(ReplicationId id, long offset, boolean wantsFullSync) {}
 
@@ -61,7 +61,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     /**
      * Reads the RDB up to the end of the channel.
      *
-     * @throws UnloadableCopyException if the RDB's content cannot be loaded
+     * @throws UnloadableRdbException if the RDB's content cannot be loaded
      */
     void receive(ReadableByteChannel rdb) throws IOException, InterruptedException;
 

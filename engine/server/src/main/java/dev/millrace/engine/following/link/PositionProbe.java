@@ -114,7 +114,8 @@ public final class PositionProbe implements AutoCloseable {
       // too, the master may be down, and the age of our data must keep growing. Reporting a failure
       // would stop that, by setting the age to "unknown".
       if (!isTimeout
-          || link.lastReceivedNanos() - sampledNanos > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
+          || link.lastReceivedNanos() - sampledNanos
+              > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
         failed(e.toString());
       }
     }

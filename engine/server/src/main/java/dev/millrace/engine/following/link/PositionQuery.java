@@ -39,7 +39,8 @@ public final class PositionQuery {
     long askedNanos = environment.nanoTime();
     StreamPosition position = null;
     if (dialect == Dialect.REPLCONF) {
-      position = StreamPosition.parse(master.request("REPLCONF", "position", Long.toString(ownOffset)));
+      position =
+          StreamPosition.parse(master.request("REPLCONF", "position", Long.toString(ownOffset)));
     }
     if (position == null) {
       dialect = Dialect.INFO;

@@ -89,7 +89,8 @@ final class RdbChannel {
       buffered.start();
       receiver.receive(second, point);
       LOG.info(
-          "buffered {} bytes of the replication stream during the full sync", buffered.bufferedBytes());
+          "buffered {} bytes of the replication stream during the full sync",
+          buffered.bufferedBytes());
     } finally {
       connection = null;
     }

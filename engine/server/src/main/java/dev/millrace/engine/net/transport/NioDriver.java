@@ -112,7 +112,8 @@ final class NioDriver extends Driver {
     @Override
     void watch() {
       int interest =
-          (awaitsInput() ? SelectionKey.OP_READ : 0) | (awaitsWritable() ? SelectionKey.OP_WRITE : 0);
+          (awaitsInput() ? SelectionKey.OP_READ : 0)
+              | (awaitsWritable() ? SelectionKey.OP_WRITE : 0);
       try {
         if (registration == null) {
           registration = selector.register(new Readiness());

@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.StoredFrames;
-import dev.millrace.aof.files.FileTrouble;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.Envelope;
@@ -85,7 +85,7 @@ public final class Transfer implements Runnable {
     try (socket) {
       reader = send();
     } catch (IOException | RuntimeException | AssertionError e) {
-      sender.fail("the transfer from disk ended: " + FileTrouble.of(e));
+      sender.fail("the transfer from disk ended: " + FileErrors.of(e));
     } finally {
       if (base != null) {
         base.close();
@@ -106,7 +106,8 @@ public final class Transfer implements Runnable {
       // The SegmentSource now protects the unread part of the AOF from deletion, so release the pin
       // that did so until now (laws L3, L4).
       pin.close();
-      TransferSocket out = new TransferSocket(environment, socket, sender, opened, settings, counters);
+      TransferSocket out =
+          new TransferSocket(environment, socket, sender, opened, settings, counters);
       LinkCompression link = sender.compression();
       try (TransferEncoder encoder = link == null ? null : new TransferEncoder(out, link)) {
         if (base != null) {

@@ -65,7 +65,12 @@ public final class KeyDigests {
             long expiry = Entry.hasExpiry(entry) ? Entry.expireAt(entry) : 0;
             commands.add(List.of(argument("SELECT"), argument(database)));
             commands.add(
-                List.of(argument("RESTORE"), Entry.key(entry), argument(expiry), value, argument("ABSTTL")));
+                List.of(
+                    argument("RESTORE"),
+                    Entry.key(entry),
+                    argument(expiry),
+                    value,
+                    argument("ABSTTL")));
           });
     }
     return commands;

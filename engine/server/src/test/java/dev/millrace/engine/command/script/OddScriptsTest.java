@@ -95,7 +95,8 @@ class OddScriptsTest {
     "redis.acl_check_cmd('\0')"
   };
 
-  private static String text(SplittableRandom random, String begin, String[] pieces, int maxPieces) {
+  private static String text(
+      SplittableRandom random, String begin, String[] pieces, int maxPieces) {
     StringBuilder text = new StringBuilder(begin);
     for (int i = random.nextInt(maxPieces); i > 0; i--) {
       text.append(pieces[random.nextInt(pieces.length)]);

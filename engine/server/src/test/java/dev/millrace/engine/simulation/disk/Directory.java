@@ -63,7 +63,8 @@ final class Directory implements Inode {
     int survivalPercent = random.nextInt(101);
     Set<String> lost = new HashSet<>();
     for (Change change : unsynced) {
-      if (random.nextInt(100) < survivalPercent && Collections.disjoint(lost, change.names().keySet())) {
+      if (random.nextInt(100) < survivalPercent
+          && Collections.disjoint(lost, change.names().keySet())) {
         change.applyTo(synced);
       } else {
         lost.addAll(change.names().keySet());

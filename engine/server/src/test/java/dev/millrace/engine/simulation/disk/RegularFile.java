@@ -183,8 +183,7 @@ final class RegularFile implements Inode {
       persist(
           change,
           sector ->
-              !lost.contains(sector)
-                  && !(random.nextInt(100) < lossPercent && lost.add(sector)));
+              !lost.contains(sector) && !(random.nextInt(100) < lossPercent && lost.add(sector)));
     }
   }
 

@@ -117,9 +117,11 @@ public final class SimulatedDisk {
   /**
    * Overwrites a sector of a file with garbage. Returns false if there is no fsynced sector.
    *
-   * @param updatesMtime whether to update the modification time, as a write by another program would
+   * @param updatesMtime whether to update the modification time, as a write by another program
+   *     would
    */
-  public boolean corrupt(String directory, String name, boolean updatesMtime, RandomGenerator random) {
+  public boolean corrupt(
+      String directory, String name, boolean updatesMtime, RandomGenerator random) {
     if (!(find(Path.of(directory, name)) instanceof RegularFile file && file.corrupt(random))) {
       return false;
     }

@@ -85,7 +85,9 @@ final class Coverage {
   }
 
   void record(String logLine) {
-    Stream.of(Mechanism.values()).filter(each -> logLine.contains(each.marker)).forEach(reached::add);
+    Stream.of(Mechanism.values())
+        .filter(each -> logLine.contains(each.marker))
+        .forEach(reached::add);
   }
 
   void record(Info info) {

@@ -24,8 +24,8 @@ final class Deployment {
         member.masterAddress((draw.oneIn(3) ? members.getLast() : members.getFirst()).address());
       }
       member.trace("at " + member.address() + " has " + member.settings);
-      members.forEach(
-          other -> world.route(member.host, other.host).buffers(draw.logUniform(4 << 10, 64 << 10)));
+      members.forEach(other ->
+          world.route(member.host, other.host).buffers(draw.logUniform(4 << 10, 64 << 10)));
       members.add(member);
     }
   }

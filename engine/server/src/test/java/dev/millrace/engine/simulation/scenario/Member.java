@@ -353,7 +353,9 @@ final class Member {
    */
   void callWithRetry(Runnable onError, String... command) {
     long startNanos = world.nanos();
-    while (isRunning() && startedNanos <= startNanos && call(command) instanceof Reply.Failure refusal) {
+    while (isRunning()
+        && startedNanos <= startNanos
+        && call(command) instanceof Reply.Failure refusal) {
       require(
           world.nanos() - startNanos < Duration.ofMinutes(2).toNanos(),
           "keeps refusing " + List.of(command) + ": " + refusal);

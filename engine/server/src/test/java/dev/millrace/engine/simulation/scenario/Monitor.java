@@ -138,7 +138,10 @@ final class Monitor {
             || (info.is("aof_rewrite_in_progress", "1")
                 && member.events.since(member.startedNanos(), ROLE_CHANGE))
             || info.is("aof_last_write_status", "err");
-    if (hasAof && info.isMaster() && !isRenewing && !member.events.since(requestNanos, ROLE_CHANGE)) {
+    if (hasAof
+        && info.isMaster()
+        && !isRenewing
+        && !member.events.since(requestNanos, ROLE_CHANGE)) {
       long written = info.number("log_written_offset");
       long durable = info.number("log_durable_offset");
       member.require(

@@ -199,7 +199,8 @@ final class Operator {
     }
     promote(deployment.master());
     for (Member replica : deployment.replicas()) {
-      replica.callWithRetry("REPLICAOF", Objects.requireNonNull(replica.masterAddress()), Member.PORT);
+      replica.callWithRetry(
+          "REPLICAOF", Objects.requireNonNull(replica.masterAddress()), Member.PORT);
     }
     for (Member member : deployment.members()) {
       member.events.end(ROLE_CHANGE);

@@ -66,7 +66,7 @@ class PlantedServerMistakesTest {
     A_LACK_OF_DESCRIPTORS_REFUSES_WRITES_FOR_GOOD(
         "AOF error on a healthy disk",
         DEFAULT_SEEDS,
-        new Mutation("aof.files.FileTrouble", "isLackOfDescriptors", FALSE),
+        new Mutation("aof.files.FileErrors", "isLackOfDescriptors", FALSE),
         new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
         "without a cause",
@@ -125,8 +125,7 @@ class PlantedServerMistakesTest {
 
   @ParameterizedTest
   @EnumSource
-  void theSimulationShouldDetectTheInjectedBug(Bug bug)
-      throws ReflectiveOperationException {
+  void theSimulationShouldDetectTheInjectedBug(Bug bug) throws ReflectiveOperationException {
     LongFunction<?> mutated =
         (LongFunction<?>)
             new MutatingLoader(bug.mutations)

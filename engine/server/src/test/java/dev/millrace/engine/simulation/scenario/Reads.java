@@ -74,7 +74,8 @@ record Reads(Checks checks, Member member, Draw draw) {
     boolean isAbsent = List.of("$-1\r\n", ":0\r\n", "*0\r\n").contains(encoded(reply));
     String skipReason = !isEqual && expires && isAbsent ? "the key may have expired" : "";
     return checks.tally().shouldRun(Check.READ, skipReason) && !isEqual
-        ? "otherwise than the model: %.60s instead of %.60s".formatted(encoded(reply), expectedReply)
+        ? "otherwise than the model: %.60s instead of %.60s"
+            .formatted(encoded(reply), expectedReply)
         : "";
   }
 

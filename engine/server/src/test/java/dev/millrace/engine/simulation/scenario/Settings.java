@@ -28,13 +28,15 @@ final class Settings {
     GENERATORS.put("appendfsync", draw -> draw.of("always", "everysec", "everysec", "no"));
     GENERATORS.put("aof-write-before-reply", draw -> draw.of("no", "no", "yes"));
     GENERATORS.put("aof-segment-size", draw -> draw.logUniform(4 * KB, 64 * KB));
-    GENERATORS.put("aof-retention-size", draw -> draw.oneIn(4) ? "auto" : draw.logUniform(4 * KB, 256 * KB));
+    GENERATORS.put(
+        "aof-retention-size", draw -> draw.oneIn(4) ? "auto" : draw.logUniform(4 * KB, 256 * KB));
     GENERATORS.put("aof-retention-time", draw -> draw.oneIn(6) ? draw.between(1, 5) : 0);
     GENERATORS.put("aof-retention-grace", draw -> draw.of("0", "3", "600", "600"));
     GENERATORS.put("auto-aof-rewrite-min-size", draw -> draw.logUniform(8 * KB, 256 * KB));
     GENERATORS.put("auto-aof-rewrite-percentage", draw -> draw.of("0", "20", "100", "100"));
     GENERATORS.put("save", draw -> draw.of("", "2 1", "3600 1"));
-    GENERATORS.put("snapshot-max-rate", draw -> draw.oneIn(3) ? draw.logUniform(256 * KB, 2048 * KB) : 0);
+    GENERATORS.put(
+        "snapshot-max-rate", draw -> draw.oneIn(3) ? draw.logUniform(256 * KB, 2048 * KB) : 0);
     GENERATORS.put("repl-backlog-size", draw -> draw.logUniform(16 * KB, 64 * KB));
     GENERATORS.put("repl-log-max-gap-percent", draw -> draw.oneIn(8) ? 50 : 0);
     GENERATORS.put(

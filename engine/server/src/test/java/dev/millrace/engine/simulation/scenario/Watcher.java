@@ -218,7 +218,8 @@ final class Watcher {
 
     private History ownHistory() {
       ReplicationHistory ids = position.history();
-      return model.historyOf(ids, ids.earlier().isEmpty() ? stream.offset() : ids.previousValidUpTo());
+      return model.historyOf(
+          ids, ids.earlier().isEmpty() ? stream.offset() : ids.previousValidUpTo());
     }
 
     private void record(int database, long address, long length) {

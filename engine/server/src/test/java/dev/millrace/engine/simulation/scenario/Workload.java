@@ -146,7 +146,8 @@ final class Workload {
       case "$v" -> value(draw.logUniform(Math.max(1, valueBytesMax / 100), valueBytesMax));
       case "$j" ->
           "["
-              + ("{\"n\":" + draw.between(10, 99) + "},").repeat(draw.logUniform(1, valueBytesMax / 9))
+              + ("{\"n\":" + draw.between(10, 99) + "},")
+                  .repeat(draw.logUniform(1, valueBytesMax / 9))
               + "0]";
       case "$m" -> "m" + draw.logUniform(1, 40);
       case "$n" -> Integer.toString(draw.between(1, 50));

@@ -55,7 +55,8 @@ final class Agreement {
     return served.cardinality() == SlotTable.SLOTS ? null : "slots are served by nobody";
   }
 
-  private static @Nullable String replicaProblem(SimulatedNode node, List<SimulatedNode> liveNodes) {
+  private static @Nullable String replicaProblem(
+      SimulatedNode node, List<SimulatedNode> liveNodes) {
     Node master = node.self().master();
     SimulatedNode followed = node.server.master();
     return master == null

@@ -1,6 +1,6 @@
 package dev.millrace.engine.cluster.state.simulated;
 
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.List;
@@ -99,7 +99,7 @@ final class CountingWriters {
     }
     BitSet values = safe.get(increment.counter);
     int value = Math.toIntExact(increment.value);
-    Broken.unless(
+    InvariantViolation.unless(
         value > increment.floor && !values.get(value),
         "%s has lost writes to slot %d: it returned %d",
         increment.node,
@@ -117,7 +117,8 @@ final class CountingWriters {
     int[] before = safe.stream().mapToInt(BitSet::length).toArray();
     network.timeline.advance(millis);
     for (int i = 0; i < COUNTERS; i++) {
-      Broken.unless(safe.get(i).length() > before[i], "slot %d accepts no writes", slot(i));
+      InvariantViolation.unless(
+          safe.get(i).length() > before[i], "slot %d accepts no writes", slot(i));
     }
   }
 }

@@ -190,7 +190,8 @@ final class Faults {
   private Fault crashAtCriticalPoint(SimulatedNode node) {
     crashPoint = CrashPoint.values()[1 + random.nextInt(CrashPoint.values().length - 1)];
     crashesLeft = 1;
-    return new Fault("the next dies when it " + crashPoint, node, () -> crashPoint = CrashPoint.NONE);
+    return new Fault(
+        "the next dies when it " + crashPoint, node, () -> crashPoint = CrashPoint.NONE);
   }
 
   void onSend(SimulatedNode node, Packet packet) {

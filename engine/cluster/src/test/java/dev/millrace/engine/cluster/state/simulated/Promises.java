@@ -4,7 +4,7 @@ import dev.millrace.engine.cluster.state.Changes.Failover;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketType;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Writes;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -103,7 +103,7 @@ final class Promises {
     if (packet.type() == PacketType.VOTE) {
       long epoch = packet.header().currentEpoch();
       SimulatedNode other = votes.putIfAbsent(new Ballot(subject, epoch), to);
-      Broken.unless(
+      InvariantViolation.unless(
           other == null || other == to,
           "%s votes for %s and for %s in epoch %d",
           subject,
@@ -116,7 +116,7 @@ final class Promises {
   void onPersisted(SimulatedNode subject, String file) {
     Epochs before = persisted.getOrDefault(subject, NONE);
     Epochs now = Epochs.in(file);
-    Broken.unless(now.mayFollow(before), "%s keeps %s after %s", subject, now, before);
+    InvariantViolation.unless(now.mayFollow(before), "%s keeps %s after %s", subject, now, before);
     persisted.put(subject, now.after(before));
   }
 
@@ -147,8 +147,8 @@ final class Promises {
   private boolean resumesItsRole(SimulatedNode subject) {
     return restored.remove(subject)
         && elected.entrySet().stream()
-            .anyMatch(
-                won -> won.getValue() == subject && won.getKey().epoch == subject.self().configEpoch());
+            .anyMatch(won ->
+                won.getValue() == subject && won.getKey().epoch == subject.self().configEpoch());
   }
 
   private void checkElection(SimulatedNode subject, String replaced) {
@@ -162,7 +162,7 @@ final class Promises {
             .filter(Node::hasSlots)
             .map(node -> node == subject.self() ? replaced : node.id())
             .collect(Collectors.toSet());
-    Broken.unless(
+    InvariantViolation.unless(
         count > masters.size() / 2,
         "%s is elected in epoch %d with %d votes of %d",
         subject,
@@ -170,7 +170,8 @@ final class Promises {
         count,
         masters.size());
     SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), subject);
-    Broken.unless(other == null, "%s and %s are elected in epoch %d", other, subject, epoch);
+    InvariantViolation.unless(
+        other == null, "%s and %s are elected in epoch %d", other, subject, epoch);
     // The new master must not vote in the epoch in which it was elected. To check this, pretend
     // that it voted for itself. Any real vote in this epoch is then reported as a double vote.
     votes.put(new Ballot(subject, epoch), subject);
@@ -187,7 +188,7 @@ final class Promises {
     }
     SimulatedNode master = subject.network.withId(replaced);
     if (master != null && master.server.isMaster()) {
-      Broken.unless(
+      InvariantViolation.unless(
           writes.has(subject.server.dataset(), master.server.dataset()),
           "%s replaces %s by agreement, and has only write %d of %d",
           subject,

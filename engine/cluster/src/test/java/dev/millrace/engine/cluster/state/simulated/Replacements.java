@@ -4,7 +4,7 @@ import static java.util.Objects.requireNonNull;
 
 import dev.millrace.engine.cluster.state.Changes.Failover;
 import dev.millrace.engine.cluster.state.simulated.SimulatedNode.Volume;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Timeline;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -181,10 +181,10 @@ final class Replacements {
     int fresh = master.server.dataset();
     startInAnyOrder(replicas);
     timeline.advance(timeoutMillis);
-    Broken.unless(master.server.has(fresh), "%s has lost its new writes", master);
+    InvariantViolation.unless(master.server.has(fresh), "%s has lost its new writes", master);
     for (SimulatedNode replica : replicas) {
-      Broken.unless(replica.server.has(written), "%s has rolled back", replica);
-      Broken.unless(
+      InvariantViolation.unless(replica.server.has(written), "%s has rolled back", replica);
+      InvariantViolation.unless(
           !replica.cluster().isOk() && reportsRemedy(replica, "FAILOVER FORCE"),
           "%s is ok",
           replica);
@@ -218,7 +218,7 @@ final class Replacements {
         "the remedy is named",
         () -> nodes.stream().allMatch(n -> reportsRemedy(n, "--cluster fix")));
     for (SimulatedNode node : nodes) {
-      Broken.unless(
+      InvariantViolation.unless(
           !node.cluster().isAvailable(slot, requireNonNull(node.cluster().slots().owner(slot))),
           "%s redirects clients in a loop",
           node);
@@ -249,8 +249,9 @@ final class Replacements {
     network.hasRestoredVolumes = true;
     restored.start();
     timeline.advance(timeoutMillis);
-    Broken.unless(restored.server.has(volume.data().dataset()), "%s has lost its data", restored);
-    Broken.unless(reportsRemedy(restored, "TAKEOVER"), "%s names no remedy", restored);
+    InvariantViolation.unless(
+        restored.server.has(volume.data().dataset()), "%s has lost its data", restored);
+    InvariantViolation.unless(reportsRemedy(restored, "TAKEOVER"), "%s names no remedy", restored);
     user.failover(restored, Failover.TAKEN);
     awaitConvergence();
     requireServed(volume.data().dataset());
@@ -342,7 +343,7 @@ final class Replacements {
     user.forget(id);
     timeline.advance(90_000);
     long knowing = nodes.stream().filter(node -> node.cluster().nodes().find(id) != null).count();
-    Broken.unless(knowing == 1, "a forgotten node has joined again");
+    InvariantViolation.unless(knowing == 1, "a forgotten node has joined again");
   }
 
   /**
@@ -365,7 +366,7 @@ final class Replacements {
   }
 
   private void requireServed(int write) {
-    Broken.unless(
+    InvariantViolation.unless(
         nodes.stream().anyMatch(node -> node.self().hasSlots() && node.server.has(write)),
         "no master has write %d",
         write);
@@ -388,7 +389,7 @@ final class Replacements {
   private void await(String what, BooleanSupplier condition) {
     long end = timeline.now() + timeoutMillis;
     while (!condition.getAsBoolean()) {
-      Broken.unless(timeline.now() < end, "Not in time: %s", what);
+      InvariantViolation.unless(timeline.now() < end, "Not in time: %s", what);
       timeline.advance(100);
     }
   }

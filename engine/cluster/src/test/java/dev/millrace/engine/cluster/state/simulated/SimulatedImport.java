@@ -61,8 +61,7 @@ final class SimulatedImport {
    *
    * @param owner the source node's entry in the target's node table
    */
-  SimulatedImport(
-      SimulatedNode source, Node owner, SimulatedNode target, int slot, Bug bug) {
+  SimulatedImport(SimulatedNode source, Node owner, SimulatedNode target, int slot, Bug bug) {
     this.network = target.network;
     this.bug = bug;
     this.connection = network.random.nextLong();

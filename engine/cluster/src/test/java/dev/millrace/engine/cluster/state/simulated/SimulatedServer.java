@@ -7,7 +7,7 @@ import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Writes;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -71,7 +71,7 @@ final class SimulatedServer implements Host {
 
   /** Starts as a replica of {@code ip}, or as a master if {@code ip} is empty. */
   void start(String ip) {
-    Broken.unless(
+    InvariantViolation.unless(
         ip.isEmpty() || !hasAcceptedWrites,
         "%s has taken writes as a master, and is a replica after a crash",
         node);
@@ -191,7 +191,8 @@ final class SimulatedServer implements Host {
       Data masterData = from.server.data;
       long sentMillis = node.clock();
       network.timeline.after(
-          network.latency() + lagMillis, () -> node.receive(() -> applyCopy(link, sentMillis, masterData)));
+          network.latency() + lagMillis,
+          () -> node.receive(() -> applyCopy(link, sentMillis, masterData)));
     }
     node.after(1 + network.random.nextInt(COPY_MILLIS), () -> copy(link));
   }

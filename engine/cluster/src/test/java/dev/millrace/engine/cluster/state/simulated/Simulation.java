@@ -2,7 +2,7 @@ package dev.millrace.engine.cluster.state.simulated;
 
 import dev.millrace.engine.cluster.state.Changes.Failover;
 import dev.millrace.engine.cluster.wire.Packet;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Timeline;
 import dev.millrace.engine.simulation.Writes;
 import java.util.ArrayList;
@@ -128,10 +128,11 @@ final class Simulation implements Observer {
     timeline.advance(2_000);
     user.failover(replica, Failover.AGREED);
     timeline.advance(1_000);
-    Broken.unless(replica.self().isMaster(), "%s was to be the master, and is not", replica);
+    InvariantViolation.unless(
+        replica.self().isMaster(), "%s was to be the master, and is not", replica);
     repairAndConverge();
     for (SimulatedNode node : network.nodes) {
-      Broken.unless(!node.server.lostWrites(), "%s had writes that are lost", node);
+      InvariantViolation.unless(!node.server.lostWrites(), "%s had writes that are lost", node);
     }
   }
 
@@ -197,7 +198,7 @@ final class Simulation implements Observer {
     for (String problem = Agreement.firstProblem(liveNodes);
         problem != null;
         problem = Agreement.firstProblem(liveNodes)) {
-      Broken.unless(timeline.now() < end, "No agreement: %s", problem);
+      InvariantViolation.unless(timeline.now() < end, "No agreement: %s", problem);
       timeline.advance(1_000);
     }
   }

@@ -3,7 +3,7 @@ package dev.millrace.engine.cluster.state.simulated;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.simulated.SimulatedImport.Bug;
 import dev.millrace.engine.cluster.wire.Packet;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Writes;
 import java.util.HashMap;
 import java.util.List;
@@ -87,7 +87,7 @@ final class SlotMoveSimulation implements Observer {
   private void awaitConvergence() {
     for (int seconds = 0; Agreement.firstProblem(network.nodes) != null; seconds++) {
       String problem = String.valueOf(Agreement.firstProblem(network.nodes));
-      Broken.unless(seconds < 180, "No agreement: %s", problem);
+      InvariantViolation.unless(seconds < 180, "No agreement: %s", problem);
       network.timeline.advance(1_000);
     }
   }
@@ -155,7 +155,7 @@ final class SlotMoveSimulation implements Observer {
 
   private void completed(SimulatedNode source, SimulatedNode target, int slot) {
     completed++;
-    Broken.unless(
+    InvariantViolation.unless(
         target.cluster().slots().owner(slot) == target.self(),
         "%s has completed the import of slot %d, and does not own it",
         target,

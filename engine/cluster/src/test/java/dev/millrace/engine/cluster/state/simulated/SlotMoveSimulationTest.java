@@ -33,8 +33,7 @@ class SlotMoveSimulationTest {
   @Tag("long")
   @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
   void shouldDetectAnInjectedImporterBug(Bug bug) {
-    assertThatThrownBy(() -> completedImports(1, 60, bug))
-        .hasMessageContaining("has lost writes");
+    assertThatThrownBy(() -> completedImports(1, 60, bug)).hasMessageContaining("has lost writes");
   }
 
   private static long completedImports(long first, long last, Bug bug) {

@@ -134,7 +134,9 @@ final class User {
    * of itself.
    */
   private List<SimulatedNode> nodesMatching(Predicate<Node> kind) {
-    return network.nodes.stream().filter(node -> node.isResponsive() && kind.test(node.self())).toList();
+    return network.nodes.stream()
+        .filter(node -> node.isResponsive() && kind.test(node.self()))
+        .toList();
   }
 
   private <T> T pick(List<T> all) {
@@ -192,16 +194,27 @@ final class User {
     String command = "SETSLOT " + slot;
     return List.of(
         next ->
-            send(to, command + " IMPORTING " + from, it -> it.slots().setImporting(slot, source), next),
+            send(
+                to,
+                command + " IMPORTING " + from,
+                it -> it.slots().setImporting(slot, source),
+                next),
         next ->
-            send(from, command + " MIGRATING " + to, it -> it.slots().setMigrating(slot, target), next),
+            send(
+                from,
+                command + " MIGRATING " + to,
+                it -> it.slots().setMigrating(slot, target),
+                next),
         next -> moveKeys(slot, from, to, next),
         next -> send(to, command + " NODE " + to, it -> it.slots().setOwner(slot, target), next),
         next -> send(from, command + " NODE " + to, it -> it.slots().setOwner(slot, target), next));
   }
 
   private static void moveKeys(int slot, SimulatedNode from, SimulatedNode to, Runnable then) {
-    if (from.isResponsive() && to.isResponsive() && from.server.isMaster() && to.server.isMaster()) {
+    if (from.isResponsive()
+        && to.isResponsive()
+        && from.server.isMaster()
+        && to.server.isMaster()) {
       if (from.server.keys(slot) > 0) {
         to.server.write(slot, true);
         from.server.write(slot, false);

@@ -53,7 +53,8 @@ final class Wire implements Connection {
             return;
           }
           if (remote != null && network.connects(owner, remote)) {
-            network.timeline.after(network.latency(), remote.isAlive() ? accept(remote) : this::refused);
+            network.timeline.after(
+                network.latency(), remote.isAlive() ? accept(remote) : this::refused);
           } else if (network.timeline.now() < endMillis) {
             network.timeline.after(RESENT_AFTER_MILLIS, () -> tryConnect(ip, endMillis));
           } else {
@@ -133,7 +134,7 @@ final class Wire implements Connection {
   private void receive(Packet packet) {
     Link own = link;
     if (open && own != null) {
-      for (Packet each : Misunderstandings.of(packet, owner)) {
+      for (Packet each : PacketMutations.of(packet, owner)) {
         owner.apply(cluster -> cluster.received(own, each));
       }
     }

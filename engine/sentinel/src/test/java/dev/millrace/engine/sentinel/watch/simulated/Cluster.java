@@ -147,7 +147,8 @@ final class Cluster {
         return false;
       }
       for (SimulatedSentinel sentinel : sentinels) {
-        if (!sentinel.isResponsive() || !master.announcedHost().equals(reportedMaster(sentinel, group))) {
+        if (!sentinel.isResponsive()
+            || !master.announcedHost().equals(reportedMaster(sentinel, group))) {
           return false;
         }
       }

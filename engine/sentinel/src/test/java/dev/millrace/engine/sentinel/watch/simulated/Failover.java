@@ -17,7 +17,10 @@ record Failover(SimulatedRedis server, String host, String port, long end) {
     }
     Failover failover =
         new Failover(
-            server, arguments.get(2), arguments.get(3), server.clock() + Long.parseLong(arguments.get(5)));
+            server,
+            arguments.get(2),
+            arguments.get(3),
+            server.clock() + Long.parseLong(arguments.get(5)));
     if (server.holdsWrites) {
       return new Reply.Failure("ERR FAILOVER already in progress.");
     }

@@ -1,7 +1,7 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -110,7 +110,7 @@ final class Promises {
               && now - each.getValue() < DOWN_REPORT_MILLIS;
       count += counts ? 1 : 0;
     }
-    Broken.unless(
+    InvariantViolation.unless(
         count >= cluster.quorum, "%s holds %s to be down with %d of them", sentinel, master, count);
   }
 
@@ -120,16 +120,22 @@ final class Promises {
       forced.add(term);
       return;
     }
-    Broken.unless(state.down.contains(term.master), "%s replaces %s, which is up", sentinel, term);
+    InvariantViolation.unless(
+        state.down.contains(term.master), "%s replaces %s, which is up", sentinel, term);
     String other = leaders.putIfAbsent(term, sentinel);
-    Broken.unless(other == null || other.equals(sentinel), "%s and %s lead in %s", other, sentinel, term);
+    InvariantViolation.unless(
+        other == null || other.equals(sentinel), "%s and %s lead in %s", other, sentinel, term);
     int count = 1;
     for (SimulatedSentinel voter : cluster.sentinels) {
       boolean counts = state.id.equals(votes.get(new Ballot(voter.name, term)));
       count += counts && !voter.name.equals(sentinel) ? 1 : 0;
     }
-    Broken.unless(
-        count > cluster.sentinels.size() / 2, "%s leads in %s with %d votes", sentinel, term, count);
+    InvariantViolation.unless(
+        count > cluster.sentinels.size() / 2,
+        "%s leads in %s with %d votes",
+        sentinel,
+        term,
+        count);
   }
 
   void onSend(String sentinel, String address, List<String> arguments) {
@@ -138,8 +144,11 @@ final class Promises {
       case "SLAVEOF" -> {
         Group group = cluster.groupAt(address);
         if (arguments.get(1).equals("NO") && group != null) {
-          Broken.unless(
-              seen(sentinel).leads.contains(group.name()), "%s promotes %s unelected", sentinel, address);
+          InvariantViolation.unless(
+              seen(sentinel).leads.contains(group.name()),
+              "%s promotes %s unelected",
+              sentinel,
+              address);
         }
       }
       default -> {}
@@ -157,10 +166,11 @@ final class Promises {
     state.id = parts[2];
     String name = parts[4];
     requireMonotonic(state.announcedEpochs, sentinel, "current-epoch", Long.parseLong(parts[3]));
-    requireMonotonic(state.announcedEpochs, sentinel, "config-epoch " + name, Long.parseLong(parts[7]));
+    requireMonotonic(
+        state.announcedEpochs, sentinel, "config-epoch " + name, Long.parseLong(parts[7]));
     Term term = new Term(name, Long.parseLong(parts[7]));
     String other = masters.putIfAbsent(term, parts[5]);
-    Broken.unless(
+    InvariantViolation.unless(
         other == null || other.equals(parts[5]) || forced.contains(term),
         "%s and %s are the master in %s",
         other,
@@ -174,7 +184,9 @@ final class Promises {
       seen(sentinel).forced.add(arguments.get(1));
     }
     Group group =
-        arguments.get(0).equals("is-master-down-by-addr") ? cluster.groupAt(arguments.get(1)) : null;
+        arguments.get(0).equals("is-master-down-by-addr")
+            ? cluster.groupAt(arguments.get(1))
+            : null;
     if (group != null
         && reply instanceof Reply.Items items
         && items.all().get(0) instanceof Reply.Number down
@@ -191,7 +203,7 @@ final class Promises {
 
   private boolean recordVote(Ballot ballot, String leader) {
     @Nullable String other = votes.putIfAbsent(ballot, leader);
-    Broken.unless(
+    InvariantViolation.unless(
         other == null || other.equals(leader), "%s for %s and for %s", ballot, other, leader);
     return other == null;
   }
@@ -215,7 +227,7 @@ final class Promises {
   private static void requireMonotonic(
       Map<String, Long> epochs, String sentinel, String what, long epoch) {
     Long before = epochs.put(what, epoch);
-    Broken.unless(
+    InvariantViolation.unless(
         before == null || before <= epoch, "%s has %s %d after %d", sentinel, what, epoch, before);
   }
 }

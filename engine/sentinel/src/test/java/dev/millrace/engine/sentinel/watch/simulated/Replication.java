@@ -258,7 +258,8 @@ final class Replication {
     if (!isMaster() && !linkUp) {
       return new Reply.Failure("NOMASTERLINK Can't SYNC while not connected with my master");
     }
-    boolean knows = requestedId.equals(id) || (requestedId.equals(previousId) && from <= previousIdEnd);
+    boolean knows =
+        requestedId.equals(id) || (requestedId.equals(previousId) && from <= previousIdEnd);
     boolean continues = knows && from <= offset + 1 && !requestedId.equals(NO_ID);
     if (continues) {
       replicas.add(replica);

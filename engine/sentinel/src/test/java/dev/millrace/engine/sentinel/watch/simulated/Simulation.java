@@ -1,7 +1,7 @@
 package dev.millrace.engine.sentinel.watch.simulated;
 
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.simulation.Broken;
+import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Timeline;
 import java.util.HashSet;
 import java.util.List;
@@ -51,7 +51,7 @@ final class Simulation implements SimulatedSentinel.Observer {
       await(cluster::isDiscoveryComplete, DISCOVERY_MILLIS);
       timeline.advance(random.nextInt(20_000));
       scenario.run();
-    } catch (Broken broken) {
+    } catch (InvariantViolation broken) {
       throw new AssertionError(
           "%s%nin the run of seed %d, where this happened last:%n%s"
               .formatted(broken.getMessage(), seed, cluster.network.story),
@@ -80,7 +80,8 @@ final class Simulation implements SimulatedSentinel.Observer {
 
   boolean isReportedByAll(SimulatedRedis server) {
     return cluster.sentinels.stream()
-        .allMatch(sentinel -> Cluster.reportedMaster(sentinel, group()).equals(server.announcedHost()));
+        .allMatch(
+            sentinel -> Cluster.reportedMaster(sentinel, group()).equals(server.announcedHost()));
   }
 
   private void injectRandomFaults() {
@@ -151,13 +152,13 @@ final class Simulation implements SimulatedSentinel.Observer {
 
   private void checkNoFailover(Group group) {
     SimulatedRedis master = group.servers().get(0);
-    Broken.unless(group.soleMaster() == master, "%s was replaced: %s", master, cluster);
+    InvariantViolation.unless(group.soleMaster() == master, "%s was replaced: %s", master, cluster);
   }
 
   void checkHas(Group group, int write) {
     SimulatedRedis master = group.soleMaster();
     boolean has = master != null && cluster.writes.has(master.replication.dataset(), write);
-    Broken.unless(has, "Write %d of %s is lost", write, group.name());
+    InvariantViolation.unless(has, "Write %d of %s is lost", write, group.name());
   }
 
   /** Checks that the Sentinels and servers converge and stay converged. */
@@ -169,7 +170,7 @@ final class Simulation implements SimulatedSentinel.Observer {
         },
         CONVERGENCE_MILLIS);
     timeline.advance(15_000);
-    Broken.unless(cluster.hasConverged(), "No lasting agreement: %s", cluster);
+    InvariantViolation.unless(cluster.hasConverged(), "No lasting agreement: %s", cluster);
   }
 
   /**
@@ -180,7 +181,10 @@ final class Simulation implements SimulatedSentinel.Observer {
    */
   private void adoptUnrecognized(Group group) {
     List<String> reported =
-        cluster.sentinels.stream().map(one -> Cluster.reportedMaster(one, group)).distinct().toList();
+        cluster.sentinels.stream()
+            .map(one -> Cluster.reportedMaster(one, group))
+            .distinct()
+            .toList();
     for (SimulatedRedis server : group.servers()) {
       if (server.appendOnly
           && reported.size() == 1
@@ -195,7 +199,7 @@ final class Simulation implements SimulatedSentinel.Observer {
   void await(BooleanSupplier condition, long withinMillis) {
     long end = timeline.now() + withinMillis;
     while (!condition.getAsBoolean()) {
-      Broken.unless(timeline.now() < end, "No agreement: %s", cluster);
+      InvariantViolation.unless(timeline.now() < end, "No agreement: %s", cluster);
       timeline.advance(1000);
     }
   }

@@ -1,0 +1,112 @@
+package dev.millrace.engine.cluster.state;
+
+import dev.millrace.engine.cluster.wire.NodeFlag;
+import java.util.stream.Stream;
+
+/**
+ * A node's view of its cluster: nodes, slots and epochs. Each epoch belongs to one master, which
+ * usually won it in an election. If two masters claim a slot, the greater epoch wins.
+ */
+final class ClusterView {
+  final Nodes nodes;
+  final SlotTable slots;
+  final MasterData masterData;
+  final OwnPromotion ownPromotion;
+  final FirstSync firstSync = new FirstSync();
+  final AbandonedSlots abandonedSlots;
+  final OpenSlots openSlots;
+  final MasterImports masterImports = new MasterImports();
+
+  /**
+   * True while this node has claimed imported slots with a reserved epoch and awaits the outcome.
+   * It must not raise its epoch meanwhile, or the source could no longer overrule a late claim (see
+   * {@link Handoffs}).
+   */
+  boolean hasReservedEpoch;
+
+  /** The greatest epoch seen from any node. */
+  long currentEpoch;
+
+  /** The last epoch in which this node voted. */
+  long lastVoteEpoch;
+
+  /** The number of masters with slots; a majority of them is a quorum. */
+  int size = 1;
+
+  ClusterView(World world, Host host) {
+    nodes = new Nodes(world);
+    ownPromotion = new OwnPromotion(nodes);
+    slots = new SlotTable(nodes, host::leftShard);
+    masterData = new MasterData(nodes, slots, host);
+    abandonedSlots = new AbandonedSlots(nodes, slots);
+    openSlots = new OpenSlots(nodes, slots);
+  }
+
+  Node self() {
+    return nodes.self();
+  }
+
+  /** The number of masters needed for a quorum. */
+  int majority() {
+    return size / 2 + 1;
+  }
+
+  /** The other masters that have slots. */
+  Stream<Node> otherVoters() {
+    return nodes.all().stream()
+        .filter(node -> node != self() && node.isMaster() && node.hasSlots());
+  }
+
+  /** Raises the current epoch to at least this value. */
+  void observeEpoch(long epoch) {
+    currentEpoch = Math.max(currentEpoch, epoch);
+  }
+
+  /** Removes a node and all references to it. */
+  void forget(Node gone) {
+    slots.forget(gone);
+    ownPromotion.forget(gone);
+    nodes.remove(gone);
+  }
+
+  /** Bumps this node's config epoch without consensus. */
+  void takeNextEpoch() {
+    currentEpoch++;
+    self().configEpoch = currentEpoch;
+  }
+
+  /** Raises this node's config epoch to at least the given reserved epoch. */
+  void raiseEpochTo(long epoch) {
+    observeEpoch(epoch);
+    self().configEpoch = Math.max(self().configEpoch, epoch);
+  }
+
+  /** Whether this node's config epoch is the greatest in the cluster. */
+  boolean hasGreatestEpoch() {
+    long own = self().configEpoch;
+    return own != 0 && own == Math.max(nodes.greatestConfigEpoch(), currentEpoch);
+  }
+
+  /** Whether the given node is in the same shard as this node. */
+  boolean isInOwnShard(Node owner) {
+    return owner.shard() == self().shard();
+  }
+
+  /** Whether a redirect can succeed: the owner has an address and still serves the slot. */
+  boolean isAvailable(int slot, Node owner) {
+    return owner == self() || (owner.hasAddress() && !abandonedSlots.contains(slot));
+  }
+
+  /** Recounts the masters with slots, and returns how many of them are healthy. */
+  int countMasters() {
+    size = 0;
+    int working = 0;
+    for (Node node : nodes.all()) {
+      if (node.isMaster() && node.hasSlots()) {
+        size++;
+        working += node.is(NodeFlag.SUSPECTED) || node.hasFailed() ? 0 : 1;
+      }
+    }
+    return working;
+  }
+}

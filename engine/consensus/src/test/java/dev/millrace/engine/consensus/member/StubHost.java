@@ -1,0 +1,179 @@
+package dev.millrace.engine.consensus.member;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+
+/** A passive stub server whose state is set by the test. */
+class StubHost implements PlainHost {
+  long nanos;
+  long end;
+  long durable;
+  boolean hasKeys;
+  boolean isComplete = true;
+  boolean isDiskLost;
+  long lastHeard;
+  long silence = -1;
+  String followed = "";
+  boolean leads;
+  Verdict verdict = Verdict.UNRELATED;
+  final List<Follower> followers = new ArrayList<>();
+  final List<String> logLines = new ArrayList<>();
+
+  void advance(long millis) {
+    nanos += TimeUnit.MILLISECONDS.toNanos(millis);
+  }
+
+  @Override
+  public long nanos() {
+    return nanos;
+  }
+
+  @Override
+  public long end() {
+    return end;
+  }
+
+  @Override
+  public long durable() {
+    return durable;
+  }
+
+  @Override
+  public boolean hasKeys() {
+    return hasKeys;
+  }
+
+  @Override
+  public boolean mayBePromoted() {
+    return isComplete;
+  }
+
+  @Override
+  public boolean isDiskFailing() {
+    return isDiskLost;
+  }
+
+  @Override
+  public String address() {
+    return "here:1";
+  }
+
+  @Override
+  public void awaitLeader() {
+    followed = "";
+    leads = false;
+    silence = -1;
+  }
+
+  @Override
+  public long lastHeard() {
+    return lastHeard;
+  }
+
+  @Override
+  public void follow(String address, Message.Hello hello) {
+    followed = address;
+  }
+
+  @Override
+  public long leaderIdleNanos() {
+    return silence;
+  }
+
+  @Override
+  public void lead() {
+    leads = true;
+  }
+
+  @Override
+  public long requestAcks() {
+    end++;
+    return end;
+  }
+
+  @Override
+  public List<Follower> followers() {
+    return followers;
+  }
+
+  @Override
+  public void failHeldReplies() {}
+
+  @Override
+  public void tickSoon() {}
+
+  @Override
+  public String replicationId() {
+    return "history";
+  }
+
+  @Override
+  public boolean contains(String replicationId, long offset) {
+    return replicationId.equals(replicationId()) && offset <= end;
+  }
+
+  @Override
+  public boolean isStuck() {
+    return false;
+  }
+
+  @Override
+  public int minReplicas() {
+    return 0;
+  }
+
+  @Override
+  public void send(String address, Message message, Consumer<Verdict> then) {
+    then.accept(verdict);
+  }
+
+  @Override
+  public String newName() {
+    return "renamed";
+  }
+
+  @Override
+  public void warn(String text) {
+    logLines.add(text);
+  }
+
+  @Override
+  public void saveIdentity(NodeIdentity identity) {}
+
+  @Override
+  public void info(String text) {
+    logLines.add(text);
+  }
+
+  @Override
+  public void after(long delayNanos, Runnable task) {
+    throw new AssertionError("no follower serves reads here");
+  }
+
+  @Override
+  public boolean servesFollowerReads() {
+    return false;
+  }
+
+  @Override
+  public Profile profile() {
+    return Profile.UNKNOWN;
+  }
+
+  @Override
+  public boolean isLinkUp() {
+    return silence >= 0;
+  }
+
+  @Override
+  public void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then) {
+    then.accept(verdict);
+  }
+
+  @Override
+  public void failReads(String error) {
+    logLines.add(error);
+  }
+}

@@ -1,0 +1,95 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.UnitBoundaries;
+import dev.millrace.backlog.Backlog;
+import dev.millrace.backlog.BacklogReader;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.RequestRing;
+import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.engine.replication.transfer.TransferThreads;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.function.Consumer;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks that a PSYNC offset is on a command boundary. Since Redis 4.0, replicas request only such
+ * offsets. An offset inside a command therefore means that the replica has a different stream, even
+ * if its replication ID matches (law L5).
+ *
+ * <p>Owned by: executor thread; the AOF is read on another thread.
+ */
+final class CommandBoundaries {
+  private static final Logger LOG = LoggerFactory.getLogger(CommandBoundaries.class);
+  private static final int LINE_END_BYTES = 2;
+
+  private final Backlog backlog;
+  private final TransferThreads threads;
+  private final RequestRing ring;
+
+  CommandBoundaries(Backlog backlog, TransferThreads threads, RequestRing ring) {
+    this.backlog = backlog;
+    this.threads = threads;
+    this.ring = ring;
+  }
+
+  /**
+   * Checks that a PSYNC offset is on a command boundary. An offset that is in neither the backlog
+   * nor the AOF cannot be checked. It is reported as valid, and the resync policy rejects it later.
+   *
+   * @param onResult receives the result on the executor: later if the AOF has to be read, otherwise
+   *     before this method returns
+   */
+  void check(long offset, DiskLog log, Consumer<Boolean> onResult) {
+    SegmentedLog open = log.isRunning() ? log.require() : null;
+    if (backlog.held().serves(offset)) {
+      onResult.accept(isBoundaryInBacklog(offset));
+    } else if (open != null && open.held().serves(offset)) {
+      threads.runShortTask(() -> {
+        boolean found = isBoundaryInLog(open, offset);
+        ring.submit(() -> onResult.accept(found));
+      });
+    } else {
+      onResult.accept(true);
+    }
+  }
+
+  /**
+   * Whether a command seems to start at this offset of the backlog: the byte there is {@code *},
+   * and CRLF precedes it. A command inside a transaction is accepted too. Ruling that out would
+   * require reading the whole preceding stream.
+   */
+  private boolean isBoundaryInBacklog(long offset) {
+    long from = Math.max(backlog.held().start(), offset - LINE_END_BYTES);
+    try (BacklogReader reader = backlog.openReader(from)) {
+      for (long at = from; reader != null && at <= offset; at++) {
+        ByteBuffer next = reader.peek(1, Long.MAX_VALUE);
+        if (next == null) {
+          break;
+        }
+        int wanted = at == offset ? '*' : at == offset - 1 ? '\n' : '\r';
+        if (next.get(next.position()) != wanted) {
+          return false;
+        }
+        reader.advance(1);
+      }
+    }
+    return true;
+  }
+
+  private static boolean isBoundaryInLog(SegmentedLog log, long offset) {
+    try {
+      // Detect missing segments before the resync decision relies on them.
+      log.checks().checkFrom(offset);
+      return offset < log.held().start()
+          || UnitBoundaries.isBoundary(log, new UnitScanner(), offset);
+    } catch (IOException | RuntimeException e) {
+      // The offset cannot be checked, so assume that it is valid. The transfer to the replica will
+      // hit the same read error, and will report it.
+      LOG.debug("cannot read the AOF up to offset {}", offset, e);
+      return true;
+    }
+  }
+}
