@@ -53,14 +53,14 @@ final class LeaderChanges {
    */
   Simulation needSlowFollower() {
     world.voters.isReliable = true;
-    world.minReplicasToWrite = 2;
+    world.minReplicas = 2;
     world.begin();
     SimulatedNode slow = node(1);
     SimulatedNode fast = node(2);
     slow.fsyncNanos = 100 * MILLI;
     world.advance(8_000);
     world.require(world.isInSync(slow), "min-replicas-to-write keeps the slow follower");
-    world.minReplicasToWrite = 0;
+    world.minReplicas = 0;
     world.advance(6_000);
     world.require(!world.isInSync(slow), "the slow follower is dismissed");
     fast.kill();
@@ -75,7 +75,7 @@ final class LeaderChanges {
    */
   Simulation runLongCommands() {
     world.voters.isReliable = true;
-    world.minReplicasToWrite = 1;
+    world.minReplicas = 1;
     world.begin();
     SimulatedNode leader = node(0);
     for (int i = 0; i < 3; i++) {

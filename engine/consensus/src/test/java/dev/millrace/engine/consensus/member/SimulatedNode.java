@@ -238,7 +238,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     if (running == null) {
       return "connection refused";
     }
-    String refusal = running.availability().refusal(value != null, world.minReplicasToWrite, false);
+    String refusal = running.availability().refusal(value != null, world.minReplicas, false);
     if (refusal != null) {
       return refusal;
     }
@@ -251,10 +251,9 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
     replies.reply(
         end,
         known -> {
-          if (known && value != null && world.minReplicasToWrite > 0) {
+          if (known && value != null && world.minReplicas > 0) {
             long copies = world.nodes().stream().filter(node -> node.fsynced >= end).count();
-            world.require(
-                copies > world.minReplicasToWrite, "an acknowledged write has its copies");
+            world.require(copies > world.minReplicas, "an acknowledged write has its copies");
           }
           world.followerReadsServed += known && isOnFollower ? 1 : 0;
           listener.onReply(known, read);
@@ -462,10 +461,8 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   @Override
   public long leaderIdleNanos() {
-    SimulatedLink current = link;
-    return current == null || current.closed || !receivedOnLink
-        ? -1
-        : nanos() - byOwnClock(lastReceivedNanos);
+    boolean isUp = link != null && !link.closed && receivedOnLink;
+    return isUp ? nanos() - byOwnClock(lastReceivedNanos) : -1;
   }
 
   @Override
@@ -523,7 +520,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   @Override
   public int minReplicas() {
-    return world.rules == Rules.WAITING_WRITES_NEED_THEIR_COPIES ? 0 : world.minReplicasToWrite;
+    return world.rules == Rules.WAITING_WRITES_NEED_THEIR_COPIES ? 0 : world.minReplicas;
   }
 
   @Override

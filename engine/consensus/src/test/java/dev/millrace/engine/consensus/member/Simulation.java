@@ -27,7 +27,7 @@ final class Simulation {
   final Timeline time = new Timeline();
   final SimulatedVoters voters;
 
-  int minReplicasToWrite;
+  int minReplicas;
 
   /**
    * The index of a node to which clients send only reads, or -1 for none. Scenarios use this to

@@ -256,7 +256,7 @@ final class Situations {
    * them to acknowledge writes.
    */
   Simulation loseFollowers() {
-    world.minReplicasToWrite = 1;
+    world.minReplicas = 1;
     world.begin();
     node(1).kill();
     node(2).kill();
