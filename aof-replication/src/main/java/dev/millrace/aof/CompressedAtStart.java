@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * stays compressed. A later one is decompressed, because it is needed to load the dataset. Leftover
  * files are deleted.
  *
- * <p>A compressed file may be left over from a different AOF, because older Millrace releases
- * overlook compressed files when they replace the AOF. A file is therefore accepted only if the
- * ledger has its checksum (law L5).
+ * <p>A compressed file may belong to an earlier AOF, because older Millrace releases overlook
+ * compressed files when they replace the AOF. A file is therefore accepted only if the current
+ * AOF's metadata ledger has its checksum (law L5).
  *
  * <p>Owned by: the thread that starts the server.
  */

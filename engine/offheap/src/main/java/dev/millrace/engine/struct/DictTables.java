@@ -114,12 +114,11 @@ abstract class DictTables extends DictSource {
   }
 
   /**
-   * Called when the entry count is near or above the growth threshold. The table normally grows at
-   * the threshold, but two things can delay that.
+   * Grows the table once the entry count reaches the threshold. Two things can delay the growth.
    *
    * <p>If allocating the new table would cause evictions, growth waits until the count is 50 % over
    * the threshold. If the new table is large, growth waits until it has been prefaulted in the
-   * background, or until the count is 1/8 over the threshold.
+   * background, or until the count is 12.5 % over the threshold.
    */
   final void maybeGrow() {
     int log2 = Math.min(current.log2 + 1, MAX_LOG2);

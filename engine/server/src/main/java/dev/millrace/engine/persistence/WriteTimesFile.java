@@ -98,8 +98,8 @@ public final class WriteTimesFile {
       TimeMark discarded = markAt(file, count);
       file.truncate(count * RECORD_BYTES);
       if (discarded != null && discarded.millis() <= mark.millis()) {
-        // The dropped record also gave an upper bound on the time of the writes before it. Some of
-        // those writes remain, so keep the bound: record the same time at the new end offset.
+        // The dropped record also covered writes that survive the truncation. Keep its time for
+        // them, by recording it again at the new end of the AOF.
         write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
       }
       write(file, count++, mark);

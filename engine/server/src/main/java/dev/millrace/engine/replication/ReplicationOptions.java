@@ -1,6 +1,6 @@
 package dev.millrace.engine.replication;
 
-/** Settings of a master that may change while the server runs. */
+/** The master's replication settings. They can be changed at runtime. */
 public interface ReplicationOptions {
   /** Seconds between two PINGs in the stream. */
   int pingPeriodSeconds();
