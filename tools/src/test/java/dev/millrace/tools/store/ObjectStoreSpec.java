@@ -59,7 +59,7 @@ abstract class ObjectStoreSpec {
   }
 
   @Test
-  void aMissingObjectShouldFailGetButNotDelete() throws StoreException {
+  void aMissingObjectCanBeDeletedButNotRead() throws StoreException {
     store().put("a", bytes("1"), Condition.NONE);
     store().delete("a");
     store().delete("a");

@@ -59,7 +59,7 @@ class ClaimsTest {
   }
 
   @Test
-  void shouldSendUpdateToANodeWithAStaleClaim() {
+  void aStaleSlotClaimShouldGetAnUpdateMessage() {
     member.claims.sendUpdates(old, 5, Member.slots(1, 2, 3));
     assertThat(member.sentTo(old)).containsExactly(PacketType.UPDATE);
     assertThat(member.lastTo(old).body())

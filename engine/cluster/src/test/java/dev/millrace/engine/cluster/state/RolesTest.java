@@ -46,7 +46,7 @@ class RolesTest {
   }
 
   @Test
-  void shouldStayAReplicaIfDemotedBeforeThePromotionIsOnDisk() {
+  void aDemotionShouldCancelAPromotionThatIsNotYetOnDisk() {
     member.roles.follow(master);
     member.world.slowDisk();
     member.roles.replaceMaster();
