@@ -69,8 +69,8 @@ public class JsonBenchmark {
   private final PathSearch search = new PathSearch(document, path, matches, comparisons, budget);
 
   /**
-   * Copies the document off-heap. The text is already in canonical form, so paths can be evaluated
-   * on it without parsing it first.
+   * Copies the document off-heap. The text is already in the form that the server stores, so it
+   * needs no parsing.
    */
   @Setup
   public void copy() {

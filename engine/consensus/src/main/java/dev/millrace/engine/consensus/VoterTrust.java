@@ -6,10 +6,10 @@ import java.util.Set;
 import java.util.function.Supplier;
 
 /**
- * Decides whether a node trusts the voter at one of its {@code consensus-voters} addresses.
- * Trusting a voter of another deployment would do harm in three ways. A new node would follow the
- * wrong leader, a running node would miss its group's elections, and {@code TAKEOVER FORCE} would
- * hit the wrong group.
+ * Decides whether this node trusts a voter that is listed in {@code consensus-voters}. Trusting a
+ * voter of another deployment would do harm in three ways. A new node would follow the wrong
+ * leader, a running node would miss its group's elections, and {@code TAKEOVER FORCE} would hit the
+ * wrong group.
  *
  * <p>Threads: any.
  */

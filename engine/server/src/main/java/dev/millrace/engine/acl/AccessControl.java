@@ -361,7 +361,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   /**
    * ACL DELUSER: deletes users and disconnects their clients.
    *
-   * @param caller if affected, is disconnected only after its reply
+   * @param caller the client that sent the command; it gets its reply even if its user is deleted
    */
   int delete(List<String> names, Client caller) {
     if (names.contains(DEFAULT)) {

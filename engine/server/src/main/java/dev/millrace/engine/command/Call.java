@@ -170,8 +170,8 @@ public final class Call {
   }
 
   /**
-   * Returns the current time to use for expiry and for timestamps stored in values. With
-   * synchronous replication (voters), this time can be behind {@link #serverMillis}.
+   * Returns the current time to use for expiry and for timestamps stored in values. A consensus
+   * group shares one such clock, which can be behind {@link #serverMillis}.
    */
   public long nowMillis() {
     return nowMillis - keyspace().clock().lagMillis();

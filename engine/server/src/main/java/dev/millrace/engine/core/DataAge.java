@@ -261,8 +261,8 @@ public final class DataAge {
   }
 
   /**
-   * Builds the reply to {@code REPLCONF position} for a replica of this replica. The reply includes
-   * the age of our own data, so that the ages add up along a replication chain.
+   * Builds the reply to a sub-replica's {@code REPLCONF position}. The reply includes the age of
+   * this replica's data, so that the ages add up along a replication chain.
    */
   public StreamPosition position(ReplicationId ownId, long ownEnd, long askedOffset) {
     if (!ownId.equals(id)) {

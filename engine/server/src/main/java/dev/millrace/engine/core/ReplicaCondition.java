@@ -122,7 +122,7 @@ public final class ReplicaCondition {
     return origin == Origin.NO_KEYS;
   }
 
-  /** Whether the dataset exactly matches its replication history. */
+  /** Whether the dataset is exactly what the replication stream has produced. */
   public boolean matchesHistory() {
     return !isDiverged() && !lacksKeys() && !lacksWrite;
   }

@@ -141,7 +141,8 @@ public final class Connection implements ReplySink {
   /**
    * Sets whether the client still has to authenticate. Until it does, low limits apply to the size
    * of its requests. Its commands are also decoded one at a time, because any of them may be the
-   * AUTH that lifts the limits. Call on the executor thread, before returning the batch.
+   * AUTH that lifts the limits. Call on the executor thread, before the current request batch goes
+   * back to the I/O thread.
    */
   public void restricted(boolean mustAuthenticate) {
     restricted = mustAuthenticate;

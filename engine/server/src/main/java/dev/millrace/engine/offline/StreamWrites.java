@@ -34,9 +34,9 @@ public final class StreamWrites implements AutoCloseable {
   private long offset;
   private int database = UNKNOWN_DATABASE;
 
-  // The latest key found in the current command. It is reported only when the next key or the end
-  // of the command is reached, because it is charged all bytes up to there. In MSET, for example,
-  // each key is charged its own value.
+  // The latest key found in the current command. The bytes up to the next key count toward its
+  // write size, such as its value in MSET. So it is reported only at the next key, or at the end of
+  // the command.
   private int pendingKey;
   private long pendingAddress;
 

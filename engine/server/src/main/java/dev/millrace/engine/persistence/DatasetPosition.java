@@ -91,9 +91,9 @@ public final class DatasetPosition {
   }
 
   /**
-   * Whether a base snapshot may be taken now. True if the dataset matches its replication offset,
-   * and an AOF segment can start at that offset. A delayed replica meets the second condition only
-   * when it has applied a segment to its end.
+   * Whether a base snapshot may be taken now. The dataset must not have diverged from the
+   * replication stream, and a new AOF segment must be able to start here. On a delayed replica,
+   * that is possible only when it has applied a segment to its end.
    */
   public boolean mayTakeBase() {
     return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());

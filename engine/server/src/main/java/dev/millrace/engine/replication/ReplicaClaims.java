@@ -30,8 +30,8 @@ final class ReplicaClaims {
   }
 
   /**
-   * Restores which base snapshots were retained for replicas before the restart. Call before the
-   * first {@link #update}.
+   * Reloads the list of base snapshots that were retained for replicas before the restart. Call
+   * before the first {@link #update}.
    */
   void restore(long nowMillis) {
     SegmentedLog open = log.log();

@@ -146,8 +146,8 @@ final class Handover {
 
   /**
    * Whether this replica has reached the paused master's offset. The replication link must be up,
-   * or the local offset could refer to another master. Recent traffic is not required, because an
-   * idle master sends only occasional PINGs.
+   * because the offset could otherwise date from a previous master. Recent traffic is not required,
+   * because an idle master sends only occasional PINGs.
    */
   private boolean isCaughtUp() {
     return host.offset() >= masterOffset && host.isLinkUp();

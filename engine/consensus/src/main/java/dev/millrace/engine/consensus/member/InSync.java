@@ -83,7 +83,7 @@ class InSync {
     /** When the peer last reported that it was running a long command. */
     long busyAt = Long.MIN_VALUE / 2;
 
-    /** When the cluster topology last showed the peer as this leader's replica. */
+    /** The last time that the cluster topology showed the peer as this leader's replica. */
     long inShardAt;
 
     /** When the peer was last given a read lease. */

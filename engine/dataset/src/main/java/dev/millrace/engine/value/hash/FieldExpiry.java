@@ -188,7 +188,10 @@ final class FieldExpiry {
     return expired;
   }
 
-  /** Reports all expired fields before freeing any, so that one event can list them all. */
+  /**
+   * Deletes the expired fields. Reports them all before freeing any, so that one event can list
+   * them all.
+   */
   private void deleteExpired(Database database, long entry) {
     listener.sweepBegins();
     for (int i = 0; i < expired; i++) {

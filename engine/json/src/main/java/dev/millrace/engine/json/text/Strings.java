@@ -124,7 +124,7 @@ public final class Strings {
     return ~at;
   }
 
-  /** Returns the address after the escape; {@code at} if it is invalid. */
+  /** Decodes one escape sequence and returns its end. Returns its start if it is invalid. */
   private static long escape(long at, long limit, byte quote, Text out) {
     int letter = at + 1 < limit ? Memory.getByte(at + 1) : 0;
     int index = ESCAPES.indexOf(letter);

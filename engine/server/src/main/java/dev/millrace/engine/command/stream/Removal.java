@@ -109,11 +109,10 @@ final class Removal {
   }
 
   /**
-   * Decides which entries to remove, and returns how many will remain. The caller then trims the
-   * stream to that length.
+   * Prepares a trim, and returns the length to which the caller must trim the stream.
    *
-   * <p>Trimming removes entries only from the front, so it cannot get past an entry that must be
-   * kept. This method therefore deletes the removable entries after such an entry one by one.
+   * <p>Trimming stops at the first entry that must be kept. This method itself deletes the
+   * removable entries beyond that point.
    */
   private long select(Call call, long stream, TrimOptions options) {
     long before = StreamHead.length(stream);
