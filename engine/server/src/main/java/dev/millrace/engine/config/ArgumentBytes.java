@@ -18,7 +18,10 @@ final class ArgumentBytes {
 
   private ArgumentBytes() {}
 
-  /** Returns the raw form of the {@code arguments} that were passed to {@code main}. */
+  /**
+   * Returns the original bytes of {@code main}'s arguments, before the JVM decoded them. Each char
+   * of the result holds one byte.
+   */
   static List<String> ofThisProcess(List<String> arguments) {
     if (arguments.stream().allMatch(ArgumentBytes::isAscii)) {
       return arguments;

@@ -81,7 +81,8 @@ public final class ConsensusSettings {
     cluster.replicaNoFailover.markImmutable();
     cluster.allowReplicaMigration.value(false);
     cluster.allowReplicaMigration.markImmutable();
-    // Keep these two values out of CONFIG REWRITE, because the operator did not choose them.
+    // Consensus mode has just overridden these two cluster settings. The operator did not choose
+    // the values, so CONFIG REWRITE must not save them.
     cluster.replicaNoFailover.markInapplicable();
     cluster.allowReplicaMigration.markInapplicable();
     replication.replicaof.value(ReplicaOf.PENDING_ELECTION);

@@ -100,7 +100,10 @@ public abstract class Directive {
     return applier;
   }
 
-  /** Applies a value that was not set through CONFIG SET. */
+  /**
+   * Runs the {@link #onChange} callback. Call this after setting the value from code, to put the
+   * new value into effect.
+   */
   public final void applyChange() throws ConfigException {
     if (applier != null) {
       applier.apply();
@@ -199,9 +202,10 @@ public abstract class Directive {
   }
 
   /**
-   * A line that CONFIG REWRITE writes in place of the directive's existing line.
+   * A configuration line for CONFIG REWRITE. If the file already has a line for the directive, this
+   * line replaces it.
    *
-   * @param force whether to append the line if there is no existing line
+   * @param force whether to append this line if the file has none for the directive
    */
   record FileLine(String text, boolean force) {}
 }

@@ -121,8 +121,8 @@ public final class KeyspaceEvents {
       StringBuilder letters = new StringBuilder();
       if ((value & ALL) == ALL) {
         letters.append('A');
-        // 'A' does not include the event classes 'o' and 'c', so list them separately. Redis omits
-        // both whenever it prints 'A', so its CONFIG REWRITE loses them.
+        // The flag 'A' (all) does not cover 'o' (overwritten) or 'c' (type changed), so print those
+        // two as well. Redis does not print them here, so its CONFIG REWRITE loses them.
         append(letters, value, OVERWRITTEN, 'o');
         append(letters, value, TYPE_CHANGED, 'c');
       } else {

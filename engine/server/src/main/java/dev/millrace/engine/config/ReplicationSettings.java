@@ -47,8 +47,8 @@ public final class ReplicationSettings {
   public final NumberDirective replicaMaxStaleness;
 
   /**
-   * Millrace only: how many backup files of replaced datasets to keep. A replica saves such a file
-   * before a full sync, if it has no replication ID in common with the master.
+   * Millrace only: how many dataset backups a replica keeps. A replica backs up its dataset before
+   * a full sync from an unrelated master, meaning that the two share no replication ID.
    */
   public final NumberDirective replKeepReplacedDatasets;
 

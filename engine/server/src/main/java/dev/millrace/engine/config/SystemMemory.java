@@ -79,8 +79,8 @@ public final class SystemMemory {
   }
 
   /**
-   * Locates a cgroup file of this process. A container sees its own cgroup as the root; a service's
-   * cgroup is a subdirectory.
+   * Locates a cgroup file of this process. In a container, the file is directly in {@code
+   * /sys/fs/cgroup}. For a system service, it is in a subdirectory.
    */
   private Path cgroupFile(String file, String v1File) {
     Path groups = root.resolve("sys/fs/cgroup");

@@ -25,8 +25,8 @@ public final class DataAge {
   public static final long UNKNOWN = -1;
 
   /**
-   * An age that means "arbitrarily old". If a replica reconnects and does not know the age of its
-   * data, it reports this value until it has caught up.
+   * A huge age that means "the data may be arbitrarily old". A replica reports it while catching up
+   * after a reconnect, if the real age is unknown.
    */
   public static final long UNBOUNDED = Long.MAX_VALUE / 4;
 
@@ -48,9 +48,9 @@ public final class DataAge {
   private enum Sampling {
     WORKING,
     /**
-     * The replica is getting no usable samples. Once it has reached the offsets of its old samples,
-     * it drops them, and the age becomes unknown. If it kept them, the age would grow forever, even
-     * though the replica may be caught up.
+     * The replica can no longer get usable samples of the master's offset. With only old samples,
+     * the data would seem to get older forever, even on a caught-up replica. So once the replica
+     * reaches the last sampled offset, it drops all samples and reports its data age as unknown.
      */
     FAILING
   }
@@ -61,13 +61,13 @@ public final class DataAge {
    */
   private enum Wait {
     /**
-     * The replica learned {@code awaitedOffset} when it connected. The writes that it still lacks
-     * may be arbitrarily old.
+     * The replica has connected to its master and must catch up to {@code awaitedOffset}. It does
+     * not know how long it has been behind.
      */
     RETURN,
     /**
-     * The replica was caught up, and then learned {@code awaitedOffset} from a periodic sample. Its
-     * lag is counted from the time of that sample, {@code awaitedNanos}.
+     * The replica was caught up until a periodic check found the master ahead, at {@code
+     * awaitedOffset}. The lag is the time since that check ({@code awaitedNanos}).
      */
     SAMPLE
   }
@@ -86,9 +86,9 @@ public final class DataAge {
   private long awaitedNanos;
 
   /**
-   * Creates a tracker whose age is initially unknown.
+   * Creates the tracker. The age of the replica's data is unknown at first.
    *
-   * @param limitSeconds {@code replica-max-staleness}
+   * @param limitSeconds supplies the current {@code replica-max-staleness}
    */
   public DataAge(LongSupplier nanoClock, LongSupplier limitSeconds) {
     this.nanoClock = nanoClock;
@@ -105,10 +105,10 @@ public final class DataAge {
     applied = appliedOffset;
     ReplicationId current = history.psyncId(receivedOffset);
     if (!current.equals(id)) {
-      // The replication ID has changed, so drop the samples from the divergence point on. A sample
-      // exactly at that point must go too. It may come from a partitioned old master, which stayed
-      // at that offset while the new master accepted writes. Our data would then look more recent
-      // than it is.
+      // The replication ID has changed. Drop the old master's offset samples at or after the
+      // divergence point. Even a sample exactly at that point is unsafe: a partitioned old master
+      // keeps reporting that offset while the new master accepts writes. Such a sample would make
+      // our stale data look fresh.
       times.discardFrom(id == null ? 0 : history.validUpTo(id));
       id = current;
       masterEnd = 0;
@@ -158,9 +158,9 @@ public final class DataAge {
   }
 
   /**
-   * Called when the master link is up but the master's offset cannot be queried. The age is still
-   * computed from the earlier samples, until the replica has reached all their offsets. After that,
-   * the age is unknown.
+   * Called when the master link is up, but querying the master's offset has failed. The replica
+   * keeps using its old samples until it reaches the last sampled offset. From then on, it reports
+   * its data age as unknown.
    */
   public void samplingFailed() {
     nextHistorySample = null;
@@ -233,11 +233,11 @@ public final class DataAge {
   }
 
   /**
-   * Returns the replication lag: the time since this replica last had all of its master's writes. A
-   * write counts as soon as it is received, even if it is not applied yet.
+   * Returns the replication lag: the time since this replica last had all of its master's writes.
+   * Received writes count even if they are not applied yet.
    *
-   * <p>The result is normally an upper bound. If the samples give no upper bound, the result is how
-   * long the replica is known to have been behind.
+   * <p>The result is normally an upper bound on the lag. If no bound is known, the result is the
+   * time since the replica noticed that it was behind, or {@link #UNBOUNDED} or {@link #UNKNOWN}.
    */
   public long lagMillis() {
     long bound = millisAt(received);
@@ -273,9 +273,9 @@ public final class DataAge {
   }
 
   /**
-   * Returns the samples to save for a restart, or null if there are none. After a restart, the
-   * dataset may be at any of three offsets: applied, fsynced or received. The result therefore
-   * holds a sample for each of them, plus the newest sample.
+   * Returns the (offset, time) samples needed to compute the data's age after a restart, or null if
+   * there are none. The replica may restart at its applied, fsynced or received offset. So the
+   * result has one sample for each of these offsets, plus the newest sample.
    */
   public @Nullable Saved toSave(long durableOffset) {
     List<Mark> marks =

@@ -67,8 +67,8 @@ public final class Dataset implements AutoCloseable {
   public final Client internal;
 
   /**
-   * The client that the server uses to run its own commands and read their replies. The {@link
-   * #internal} client cannot do this job, because it may be busy replaying the AOF.
+   * A client without a connection, used when the server itself needs to run a command and read the
+   * reply. It is separate from {@link #internal}, which may be busy replaying the AOF.
    */
   public final Client queryClient;
 

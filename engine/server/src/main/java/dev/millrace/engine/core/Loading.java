@@ -27,11 +27,11 @@ public final class Loading {
   }
 
   /**
-   * Whether a load is large enough that clients should notice it, for example by a LOADING error.
-   * Millrace keeps serving the old dataset during a smaller load.
+   * Whether loading this many bytes should be visible to clients, for example as LOADING errors.
+   * During a small load, Millrace keeps serving the old dataset instead.
    *
-   * <p>The threshold is {@code loading-process-events-interval-bytes}. Redis answers no clients
-   * until it has loaded that many bytes, so its clients never notice a smaller load either.
+   * <p>This mimics Redis. While loading, Redis first replies to clients after {@code
+   * loading-process-events-interval-bytes}, so a smaller load never causes a LOADING error.
    */
   public static boolean isVisibleToClients(Config config, long bytes) {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();

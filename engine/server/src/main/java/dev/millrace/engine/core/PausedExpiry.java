@@ -5,11 +5,11 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import java.util.function.BooleanSupplier;
 
 /**
- * Suspends expiry on a master while clients are paused: expired keys are hidden instead of deleted.
+ * Stops a master from deleting expired keys while clients are paused. The keys are only hidden.
  *
- * <p>If the pause starts during a script or transaction, expiry is suspended only after that script
- * or transaction ends. Its remaining commands may write to an expired key, and replicas must
- * receive a DEL for the key before that write.
+ * <p>If a pause starts inside a script or transaction, deletion continues until that script or
+ * transaction ends. Otherwise one of its commands could write to an expired key without replicas
+ * first receiving a DEL for the key.
  *
  * <p>Owned by: executor thread.
  */
@@ -44,9 +44,9 @@ public final class PausedExpiry {
   }
 
   /**
-   * Suspends or resumes expiry, depending on whether clients are paused now. Call this after
-   * loading a dataset, for example: if a pause started during the load, expiry has not been
-   * suspended yet.
+   * Suspends key expiry if clients are paused now, and resumes it otherwise. Call this after
+   * loading a dataset, because {@link #paused} does not change the expiry mode during a blocking
+   * load.
    */
   public void refresh() {
     paused(core.clients().pauses().isPaused(core.dataset().clock.getAsLong()));

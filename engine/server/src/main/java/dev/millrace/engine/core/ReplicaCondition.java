@@ -58,7 +58,10 @@ public final class ReplicaCondition {
   private @Nullable ReasonStore stuckStore;
   private @Nullable ReasonStore lostWriteStore;
 
-  /** Starts with a complete, consistent dataset. */
+  /**
+   * Creates the tracker. It initially assumes that the replica's dataset is complete and matches
+   * the replication stream.
+   */
   public ReplicaCondition(Loading loading, DataAge age) {
     this.loading = loading;
     this.age = age;
@@ -87,8 +90,8 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Whether a snapshot may be saved, which requires that the dataset matches its replication
-   * offset.
+   * Whether the replica may save a snapshot. False if its dataset no longer matches the replication
+   * stream.
    */
   public boolean mayBeSaved() {
     return match == Match.AT_OFFSET;
@@ -247,11 +250,10 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Resets the state when this replica becomes a master, because its dataset is now the
-   * authoritative one.
+   * Resets the state when this replica becomes a master, because its dataset is now authoritative.
    *
-   * @param awaitsBase whether the AOF differs from the dataset and must be rewritten from it; if
-   *     so, the dataset counts as diverged until {@link #baseWritten} is called
+   * @param awaitsBase true if the AOF does not match the dataset and needs a new base snapshot. In
+   *     that case, {@link #isDiverged} returns true until {@link #baseWritten} is called
    */
   public void promoted(boolean awaitsBase) {
     age.reset();

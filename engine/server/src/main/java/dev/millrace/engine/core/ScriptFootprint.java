@@ -27,7 +27,10 @@ public final class ScriptFootprint implements Periodic {
     countedBytes = scripts.cacheBytes() + libraries.cacheBytes();
   }
 
-  /** The byte count as of the last tick; cheap enough to read on every command. */
+  /**
+   * The script and function memory that counts toward {@code maxmemory}. The value is cached at
+   * each timer tick, so it is cheap enough to read on every command.
+   */
   public long countedBytes() {
     return countedBytes;
   }

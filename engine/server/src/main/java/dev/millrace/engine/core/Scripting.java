@@ -63,7 +63,10 @@ public final class Scripting implements AutoCloseable {
     return footprint;
   }
 
-  /** {@code MILLRACE ONCE}, which runs commands the way a script does. */
+  /**
+   * Returns the handler of {@code MILLRACE ONCE} (idempotent retries). It belongs here because it
+   * runs its nested command the same way that a script runs commands.
+   */
   public OnceCommand once() {
     return once;
   }

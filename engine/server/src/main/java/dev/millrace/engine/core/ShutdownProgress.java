@@ -16,7 +16,10 @@ public final class ShutdownProgress {
     AWAITS_REPLICAS,
     /** Waiting for the check that the AOF files still exist and are intact. */
     AWAITS_CHECK,
-    /** Waiting for a new base snapshot, because the AOF lacks some keys. */
+    /**
+     * Waiting for a final base snapshot to be written to the AOF, for example because the AOF does
+     * not hold the whole dataset.
+     */
     AWAITS_BASE,
     /**
      * Waiting for the current executor loop iteration and any running snapshot to end, so that the

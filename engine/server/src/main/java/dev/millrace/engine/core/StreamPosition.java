@@ -6,19 +6,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The reply to {@code REPLCONF position <offset>}. A replica sends that command to measure its lag.
- * In a chain of replicas, the reply always describes the master at the top. Times are given as ages
- * instead of timestamps, so clocks need not be synchronised.
+ * The reply to {@code REPLCONF position <offset>}, which a replica sends to measure its lag. The
+ * reply gives the master's latest offset, and says how long ago the master was at the requested
+ * offset. It uses ages instead of timestamps, so clocks need not be synchronised. In a chain of
+ * replicas, "master" means the server at the top.
  *
  * <pre>
  *   +‹replication ID› ‹end› ‹endAgeMillis› ‹askedAgeMillis›
  * </pre>
  *
- * @param end the highest master offset that the replying server knows of
- * @param endAgeMillis an upper bound on the time since the master was at {@code end}; 0 if the
- *     master itself replies, -1 if unknown
- * @param askedAgeMillis an upper bound on the time since the master was at the offset given in the
- *     request
+ * @param end the master's latest offset, as far as the replying server knows
+ * @param endAgeMillis the master was at {@code end} at most this long ago; 0 if the master itself
+ *     replies, -1 if unknown
+ * @param askedAgeMillis the master was at the requested offset at most this long ago
  */
 public record StreamPosition(ReplicationId id, long end, long endAgeMillis, long askedAgeMillis) {
   // Ages are limited to 12 digits, so that converting milliseconds to nanoseconds cannot overflow.

@@ -5,23 +5,20 @@ import org.jspecify.annotations.Nullable;
 /**
  * Maps replication offsets to times on the monotonic clock.
  *
- * <p>The number of (offset, time) entries is bounded (law L7), but they can cover any period. When
- * the table is full, one entry is dropped so that the gaps between entries grow with their age. An
- * age computed from the entries is therefore off by only a few percent.
+ * <p>The table of (offset, time) entries has a fixed size (law L7), but can cover any period. When
+ * it is full, it is thinned out: recent entries stay close together, and older ones get further
+ * apart. The computed age of an offset is therefore off by only a few percent.
  *
  * <p>Owned by: executor thread.
  */
 public final class StreamTimes {
   private static final int MARKS = 512;
 
-  /**
-   * One observation: at the time {@code nanos}, the replication offset had not passed {@code
-   * offset}.
-   */
+  /** Records that the replication offset was at most {@code offset} at the time {@code nanos}. */
   public record Mark(long offset, long nanos) {}
 
-  // An offset can appear twice. If there were no writes for a while, one entry marks the start of
-  // that period and another its end.
+  // (Replication offset, time) pairs. A period without writes is stored as two pairs with the same
+  // offset: one for its start and one for its end.
   private final TimeIndex marks = new TimeIndex(MARKS);
 
   /**
@@ -56,8 +53,8 @@ public final class StreamTimes {
   }
 
   /**
-   * Returns a lower bound on how long ago the byte at {@code offset} was written. The result is the
-   * age of the first entry with a higher offset, or 0 if there is no such entry.
+   * Returns the minimum age of the byte at {@code offset} in the replication stream. That is the
+   * time since a higher offset was first recorded, or 0 if none has been.
    */
   public long nanosAtLeast(long offset, long nowNanos) {
     int next = marks.countUpToOffset(offset);
@@ -65,8 +62,7 @@ public final class StreamTimes {
   }
 
   /**
-   * Returns an upper bound on how long ago the replication stream grew beyond {@code offset}; -1 if
-   * unknown.
+   * Returns the maximum age of the byte at {@code offset} in the replication stream; -1 if unknown.
    */
   public long nanosAtMost(long offset, long nowNanos) {
     int next = marks.countUpToOffset(offset);

@@ -79,7 +79,10 @@ public final class TimeIndex {
     size = count;
   }
 
-  /** Finds the last entry at or before the offset, and drops all entries before that one. */
+  /**
+   * Drops the entries that are not needed to look up {@code offset} or any later offset. For
+   * example, with entries at 10, 20 and 30, {@code dropBefore(25)} drops only 10.
+   */
   public void dropBefore(long offset) {
     while (size > 1 && offset(1) <= offset) {
       first = slot(1);

@@ -75,7 +75,10 @@ final class AgeWatch implements Periodic, AutoCloseable {
         new AgeFile(calls.environment(), config.persistence.logDirectory(), executor, clockMillis);
   }
 
-  /** Restores the data age saved before the restart. Reads a file on the startup thread. */
+  /**
+   * Restores the replica's {@link DataAge} from the file saved before the restart. Runs on the
+   * startup thread.
+   */
   void start(boolean isReplicaWithAof) {
     DataAge.Saved saved = file.read();
     if (saved != null && isReplicaWithAof) {

@@ -66,9 +66,11 @@ final class ApplyLimitFile implements AutoCloseable {
   }
 
   /**
-   * Updates the saved limit if CONFIG SET or a promotion has changed it, and retries a failed
-   * write. Only a limit that is already saved is updated. So a limit that was set only in the
-   * configuration never gets into the file.
+   * Updates the file if CONFIG SET or a promotion has changed the {@link ApplyLimit}. Also retries
+   * a failed write.
+   *
+   * <p>If no limit has been saved, changes are ignored. This keeps a limit that comes only from the
+   * configuration out of the file.
    */
   void update(ApplyLimit current) {
     if (hasLimit() && !limit.equals(current)) {

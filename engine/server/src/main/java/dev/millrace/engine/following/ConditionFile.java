@@ -83,8 +83,9 @@ final class ConditionFile implements ReplicaCondition.ReasonStore, AutoCloseable
     Saved before = saved;
     saved = null;
     if (kind == Kind.STUCK && before != null && streamOffset.getAsLong() > before.offset()) {
-      // Our offset is past the one in the file, so the file is outdated. A stuck replica cannot
-      // advance, so this server has evidently been a master since the file was written.
+      // The file says that replication is stuck at an offset that we have already passed. A stuck
+      // replica cannot advance, so this server must have been a master in the meantime. Delete the
+      // outdated file.
       clear();
       return null;
     }

@@ -70,7 +70,10 @@ final class DatasetSwitch {
      */
     BEGIN_CHANGE,
     AWAIT_JOURNAL_END,
-    /** Marks the old dataset as diverged, because the following steps replace its AOF. */
+    /**
+     * Records that the old dataset no longer matches the replication stream, because the next steps
+     * replace its AOF.
+     */
     LEAVE_FORMER,
     /**
      * Waits until we have stopped sending AOF files to our own replicas. They are already
@@ -78,7 +81,10 @@ final class DatasetSwitch {
      */
     AWAIT_READERS,
     REPLACE_FILES,
-    /** Swaps the datasets, once all readers have drained the replication stream. */
+    /**
+     * Waits until the journal and feeder threads have processed the whole replication stream. Then
+     * replaces the live dataset with the new one.
+     */
     EXCHANGE_DATASETS,
     START_JOURNAL,
     DONE,
@@ -202,8 +208,8 @@ final class DatasetSwitch {
     }
 
     private Step leaveOldLog() throws IOException, InterruptedException {
-      // Check that the AOF to be replaced is still the current one. A different AOF may have been
-      // started before this switch began.
+      // The server may have started another AOF before this dataset switch began. Continue only if
+      // the current AOF is the one that we planned to replace.
       if (disk.log() == log.oldLog()
           && log.canReplace(change().isFormerComplete())
           && executor.call(() -> takeover.markDiverged(link))) {

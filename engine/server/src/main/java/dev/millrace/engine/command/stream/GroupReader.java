@@ -70,8 +70,8 @@ final class GroupReader {
       boolean history) {
     long before = StreamGroup.consumers(group);
     long consumer = consumer(call, options, key, stream, group, history);
-    // Count the read as a change to the dataset. Since Redis 7.4, a read of the consumer's own
-    // pending entries is an exception: it counts only if the consumer had to be created.
+    // XREADGROUP normally counts as one change to the dataset. Since Redis 7.4, rereading pending
+    // entries counts as a change only if it creates the consumer.
     call.changed(history && !call.repliesAsRedis70() ? StreamGroup.consumers(group) - before : 1);
     if (history) {
       history(call, stream, group, consumer, from, count);

@@ -104,7 +104,8 @@ final class GroupWait implements KeyAttempt {
     if (nowMillis < dueMillis) {
       return false;
     }
-    // Reset the due time. It is recomputed when attempt() is called for each key.
+    // A pending entry may now be idle long enough to claim. Clear the wake-up time; attempt()
+    // computes the next one when it checks each stream.
     dueMillis = Long.MAX_VALUE;
     return true;
   }

@@ -25,7 +25,7 @@ final class IdleEntries {
   private final IdList selected = new IdList();
   private final StreamId last = new StreamId();
 
-  /** The position in the index of the next entry to examine. */
+  /** The current position of a scan through the {@link StreamIdleIndex}. */
   private long position;
 
   IdleEntries(StreamType type) {
@@ -34,11 +34,11 @@ final class IdleEntries {
   }
 
   /**
-   * Called after XSETID has lowered the stream's last ID. Puts the pending entries above that ID
-   * back into the idle-time index.
+   * Repairs the idle-time index after XSETID has lowered the stream's last ID.
    *
-   * <p>Those entries no longer exist in the stream, so a read may have dropped them from the index.
-   * But XADD can now reuse their IDs, which would make them claimable again.
+   * <p>For example, entry 9-0 is deleted but still pending, so a read drops it from the index.
+   * XSETID then lowers the last ID to 5-0. Now XADD can add 9-0 again, which makes it claimable.
+   * This method therefore indexes all pending entries above the new last ID.
    */
   static void lastIdLowered(StreamGroups groups, long stream) {
     for (long group = groups.first(stream); group != 0; group = groups.after(stream, group)) {
@@ -48,9 +48,8 @@ final class IdleEntries {
   }
 
   /**
-   * Returns the time at which the longest-idle pending entry becomes claimable. If there is no such
-   * entry, returns the time at which an entry delivered in the next millisecond would become
-   * claimable.
+   * Returns the earliest time at which an entry can be claimed: the oldest delivery time plus
+   * {@code idleMillis}. If no entry in the stream is pending, assumes a delivery 1 ms from now.
    */
   long dueMillis(long stream, long group, long idleMillis, long nowMillis) {
     position = 0;
@@ -93,7 +92,7 @@ final class IdleEntries {
       if (last.compareTo(millis, sequence) >= 0) {
         index.remove(stream, group, pending);
       } else {
-        position++; // keep it in the index, because XADD can still use this ID
+        position++; // XADD may still add an entry with this ID, so keep it indexed
       }
     }
     return 0;

@@ -8,9 +8,9 @@ import dev.millrace.engine.value.stream.StreamProducers;
 import dev.millrace.engine.value.stream.StreamType;
 
 /**
- * Replicates the state behind {@code XADD IDMP}: the records that detect a producer's duplicate
- * entries, and the limits on how many are kept and for how long. Redis 7.0 would reject the IDMP
- * option, so this state is propagated as a special XACK; see {@link ReservedGroup}.
+ * Replicates the deduplication records of {@code XADD IDMP} (idempotent producers), and their
+ * retention limits. Redis 7.0 would reject the IDMP option, so each change is encoded as a special
+ * XACK; see {@link ReservedGroup}.
  */
 final class ProducerEffects {
   private static final int KEY = 1;

@@ -77,8 +77,8 @@ final class ReadWait implements KeyAttempt {
   }
 
   /**
-   * Sets {@code id} to the stream's newest ID. A blocked client wakes up once that ID is greater
-   * than the ID it is reading after.
+   * Sets {@code id} to the stream's newest ID. The caller uses it to check whether a blocked client
+   * has new entries to read.
    */
   static void newest(Call call, StreamType type, long stream, StreamId id) {
     if (call.repliesAsRedis70()) {
@@ -100,9 +100,10 @@ final class ReadWait implements KeyAttempt {
   }
 
   /**
-   * Returns the argument index after the last key to read when a blocked client wakes up. Redis 7.0
-   * reads only the first stream that has new entries. Later versions also read the remaining
-   * streams.
+   * Decides which streams a blocked client reads when it wakes up. Redis 7.0 reads only the first
+   * stream that has new entries. Later versions also read the streams listed after it.
+   *
+   * @return the argument index of the last key to read, plus one
    */
   static int endOfKeys(Call call, ReadOptions options, int firstReady) {
     return call.repliesAsRedis70() ? firstReady + 1 : options.firstKey() + options.streams();

@@ -52,11 +52,12 @@ final class ReleasedEntries {
   }
 
   /**
-   * Implements XGROUP DELCONSUMER for the consumer with the empty name. This consumer is special:
-   * besides its own pending entries, it stores those released by XNACK, which must stay pending.
+   * Implements {@code XGROUP DELCONSUMER key group ""}. The consumer named "" is special, because
+   * it also stores the entries that XNACK has released. Those entries must stay pending, so this
+   * method removes only the consumer's other pending entries.
    *
-   * <p>DELCONSUMER itself is not propagated, because a Redis 7.0 replica would drop the released
-   * entries too. Instead, this method propagates one XACK for each of the consumer's own entries.
+   * <p>Each removal is propagated as an XACK. Propagating DELCONSUMER would make a Redis 7.0
+   * replica drop the released entries too.
    */
   static void deleteConsumer(
       Call call, int key, StreamGroups groups, long stream, long group, long consumer) {
@@ -93,8 +94,8 @@ final class ReleasedEntries {
   }
 
   /**
-   * Releases a pending entry if this XACK is an XNACK encoded by {@link #propagateDeleted}. Ignores
-   * any other XACK.
+   * Applies a replicated XNACK, which {@link #propagateDeleted} has encoded as a special XACK. Does
+   * nothing for any other XACK.
    */
   static void apply(Call call, StreamType type, long entry, StreamId id) {
     if (!ReservedGroup.isEffect(call, RELEASE, 4)) {

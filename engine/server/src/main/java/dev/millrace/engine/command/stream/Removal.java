@@ -101,18 +101,20 @@ final class Removal {
     type.entriesDeleted(stream);
     StreamEffects.trimmed(call, KEY, left);
     if (call.client().isMasterOrInternal()) {
-      // Restore the stream's max-deleted-entry-id. select() may have raised it by deleting entries
-      // one by one, but a trim in Redis leaves it unchanged.
+      // In Redis, a trim does not change the stream's max-deleted-entry-id. Our select() may have
+      // raised that ID by deleting single entries, so restore it.
       StreamHead.deleted(stream, deletedMillis, deletedSequence);
     }
     return before - left;
   }
 
   /**
-   * Prepares a trim, and returns the length to which the caller must trim the stream.
+   * Decides which entries to remove, and returns the length to which the caller must trim the
+   * stream.
    *
-   * <p>Trimming stops at the first entry that must be kept. This method itself deletes the
-   * removable entries beyond that point.
+   * <p>The caller can remove entries only from the start of the stream, so this method deletes the
+   * others. For example, if entries 1 and 3 must go but 2 must stay, this method deletes 3, and the
+   * caller trims 1.
    */
   private long select(Call call, long stream, TrimOptions options) {
     long before = StreamHead.length(stream);

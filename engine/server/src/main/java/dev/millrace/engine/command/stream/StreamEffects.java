@@ -44,9 +44,10 @@ final class StreamEffects {
   }
 
   /**
-   * Propagates an XCLAIM that keeps the ID exactly as the client wrote it.
+   * Propagates an XCLAIM for one pending entry.
    *
-   * @param idArgument argument index of the ID, or 0 to use the entry's ID
+   * @param idArgument the index of the client's ID argument, which is copied verbatim; or 0 to take
+   *     the ID from the pending entry
    */
   static void claimed(Call call, int key, long group, long pending, int idArgument) {
     long consumer = StreamPending.consumer(pending);

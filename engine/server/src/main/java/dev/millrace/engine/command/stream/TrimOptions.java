@@ -46,7 +46,7 @@ final class TrimOptions {
   private final EncodingSettings settings;
   private final IdempotentAdd idempotent;
 
-  /** The explicitly given parts of the new entry's ID. */
+  /** The ID argument of XADD. The client may have given only part of it, as in {@code 5-*}. */
   final StreamId id = new StreamId();
 
   private final StreamId minId = new StreamId();

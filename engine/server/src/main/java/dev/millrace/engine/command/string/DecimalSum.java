@@ -67,8 +67,8 @@ public final class DecimalSum {
   }
 
   /**
-   * Parses a decimal and adds it to the current value. Returns false if the operand or the sum is
-   * not supported; the current value is then undefined.
+   * Parses a decimal and adds it to the current value. Returns false if this fast path cannot
+   * handle the numbers. After such a failure, the current value is undefined.
    */
   public boolean add(long address, long length) {
     boolean wasNegative = isNegative;

@@ -30,8 +30,9 @@ public final class LongDouble {
   private static final int EXPONENT_MAX = 16383 - 63;
 
   /**
-   * Maximum decimal exponent. Beyond it, every input shorter than {@link #TEXT_BYTES_MAX}
-   * underflows or overflows.
+   * The limit on the magnitude of a decimal exponent, such as the 30 in {@code 1e30}. A larger one
+   * always causes overflow or underflow, because the input has fewer than {@link #TEXT_BYTES_MAX}
+   * digits.
    */
   private static final int DECIMAL_EXPONENT_MAX = 2 * TEXT_BYTES_MAX;
 

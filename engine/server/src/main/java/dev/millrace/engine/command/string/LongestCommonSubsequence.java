@@ -50,8 +50,9 @@ final class LongestCommonSubsequence implements AutoCloseable {
   }
 
   /**
-   * Whether LCS(i - 1, j) is longer than LCS(i, j - 1), where i and j are prefix lengths of a and
-   * b. Valid only where {@link #matches} is false.
+   * Chooses the next step when backtracking through the LCS table. Take the first {@code i} bytes
+   * of string a and the first {@code j} bytes of string b. Returns true if dropping a's last byte
+   * leaves a longer LCS than dropping b's last byte. Valid only where {@link #matches} is false.
    */
   boolean isLongerWithoutLastOfA(long i, long j) {
     Region table = Objects.requireNonNull(bits, "computed without the path");
@@ -75,9 +76,9 @@ final class LongestCommonSubsequence implements AutoCloseable {
           row[c] = diagonal + 1;
         } else {
           row[c] = Math.max(above, left);
-          // Set the cell's bit if LCS(i - 1, j) is longer than LCS(i, j - 1), where i and j are
-          // prefix lengths of a and b. If rowOverA is true, LCS(i - 1, j) is the cell to the left;
-          // otherwise it is the cell above.
+          // Record the direction for backtracking: set the bit if shortening string a leaves a
+          // longer LCS than shortening string b. Shortening a means moving one cell left if
+          // rowOverA is true, and one cell up otherwise.
           if (bits != null && (rowOverA ? left > above : above > left)) {
             mark(bits, cell);
           }
