@@ -10,10 +10,10 @@ import java.nio.ByteBuffer;
  * Copies the backlog to a {@link LogWriter}. Every write ends either after a complete command or
  * transaction, or at the end of a disk sector.
  *
- * <p>This rule matters after a power cut, when lost bytes read as zeros. Zeros inside a value are
- * valid RESP, so recovery can detect them only with a checksum ({@link Proof}). Without the rule, a
- * value could lose just the last few bytes of a sector, so even short commands would need a
- * checksum.
+ * <p>This rule lets recovery detect a write that a power cut has lost. Lost bytes read as zeros,
+ * and zeros inside a value are still valid RESP. If writes could end anywhere, the zeros could fit
+ * inside even a short value. Every command would then need a checksum ({@link Proof}), not only the
+ * long ones.
  *
  * <p>Owned by: journal thread.
  */

@@ -100,8 +100,9 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
   }
 
   /**
-   * Creates an empty first segment if no segment follows the base snapshot. Throws if later
-   * segments exist, because the first one is then missing.
+   * Handles an AOF in which no segment starts at the base snapshot's offset. If later segments
+   * exist, the AOF has a gap and this method throws. Otherwise it creates an empty segment at that
+   * offset.
    */
   private static Link firstAfterBase(SegmentStore store, long from, List<Link> needed)
       throws IOException {

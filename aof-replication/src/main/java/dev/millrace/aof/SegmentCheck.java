@@ -96,7 +96,10 @@ final class SegmentCheck {
     return wholeCrc;
   }
 
-  /** Throws if this segment is corrupt. Not for the last segment, which may have a torn tail. */
+  /**
+   * Throws if this segment is corrupt. Do not call this for the last segment, where a crash may
+   * have left a partly written command.
+   */
   void requireIntact(LedgerState state, StreamScanner scanner) throws IOException {
     LedgerRecord.Sealed seal = state.sealed(name().startOffset());
     if (seal != null && seal.end() == link.end() && seal.crc32c() == wholeCrc) {
@@ -141,13 +144,13 @@ final class SegmentCheck {
   }
 
   /**
-   * Returns the offset at which the open segment's valid data ends. Data is valid if it consists of
-   * complete commands and matches its checksums. The checksums come from the ledger's checkpoints
-   * and from the stream itself ({@link Proof}).
+   * Returns the offset at which the last segment's valid data ends. Valid data consists of complete
+   * commands that match their checksums, both those in the ledger and those in the stream ({@link
+   * Proof}).
    *
-   * <p>A crash cannot tear data that the ledger records as fsynced, so a mismatch in such data is
-   * reported as corruption. If fsynced data is missing, the result is less than {@link
-   * LedgerState#durable} and the caller decides whether to accept the loss.
+   * <p>If fsynced data fails its checksum, this method throws, because a crash cannot explain that.
+   * If fsynced data is missing, the result is less than {@link LedgerState#durable}, and the caller
+   * decides whether to accept the loss.
    */
   long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
     long start = name().startOffset();

@@ -151,8 +151,8 @@ public final class SegmentSource implements AutoCloseable {
   }
 
   /**
-   * Throws if retention has revoked this source's {@link Pin}. A waiting receiver must call this
-   * periodically.
+   * Throws if the unsent segments are no longer protected from deletion, because their {@link Pin}
+   * was revoked. Call this periodically while the transfer is waiting.
    */
   public void requireHeld() throws IOException {
     pin.requireNotRevoked();
@@ -185,8 +185,8 @@ public final class SegmentSource implements AutoCloseable {
     closeFile();
     Segment next = segments.addReader(offset);
     if (next == null) {
-      // The segment has been deleted. If a retention limit was the cause, our Pin was revoked, and
-      // requireHeld() throws an error that names the limit.
+      // The segment has been deleted. Call requireHeld() first for a better error message: if a
+      // retention limit caused the deletion, its exception names that limit.
       requireHeld();
       throw new IOException("the AOF no longer contains offset " + offset);
     }

@@ -188,7 +188,10 @@ public final class SegmentedLog implements AutoCloseable {
     return fsyncs;
   }
 
-  /** What retention keeps, and for whom. Any thread. */
+  /**
+   * Returns the object through which replicas and other readers protect AOF files from deletion.
+   * Any thread.
+   */
   public LogRetention retention() {
     return retention;
   }
@@ -248,8 +251,9 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /**
-   * Opens the AOF for reading from {@code offset} on, or returns null if the offset is deleted. To
-   * keep frequent short reads cheap, does not verify the open segment's checksum.
+   * Opens the AOF for reading at {@code offset}. Returns null if the AOF no longer contains that
+   * offset. The segment that is still being written is not verified, so that frequent short reads
+   * stay cheap.
    */
   public @Nullable SegmentSource openTransfer(long offset) {
     return SegmentSource.open(
@@ -280,7 +284,7 @@ public final class SegmentedLog implements AutoCloseable {
     return store.openToRead(new BaseName(base.offset()).fileName());
   }
 
-  /** The ledger's resync records and write times. */
+  /** Gives access to past resyncs, and to the times at which offsets were written. */
   public LogNotes notes() {
     return notes;
   }
@@ -324,8 +328,9 @@ public final class SegmentedLog implements AutoCloseable {
   void changeHistory(long offset, ReplicationHistory newHistory, JournalHealth health)
       throws IOException {
     ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
-    // Fsync the new ID before the next write, or a crash could leave that write under the old ID. A
-    // server started from a copy of this AOF may use the old ID for other writes (law L5).
+    // Fsync the new replication ID before the next write. Otherwise, after a crash, that write
+    // could appear to belong to the old ID. This is unsafe, because a server started from a copy of
+    // this AOF may have written different data under the old ID (law L5).
     health.runWithRetry(ledger::sync);
     history = newHistory;
   }

@@ -57,9 +57,11 @@ public final class StockBarrier {
   }
 
   /**
-   * Returns a copy of the manifest in which the newest segment without a leading SELECT is flagged
-   * as unsafe for stock Redis. Redis would apply that segment to database 0, which may be wrong.
-   * Use this method when it is unknown which database each segment starts in.
+   * Finds the newest segment that does not begin with a SELECT. Stock Redis would apply that
+   * segment to database 0, which may be wrong. Use this method if you do not know which database
+   * each segment starts in.
+   *
+   * @return a copy of the manifest that flags that segment, if any, as unsafe for stock Redis
    */
   static Manifest flagMissingSelect(SegmentStore store, Manifest manifest) throws IOException {
     Manifest plain = new Manifest(manifest.base(), manifest.baseSequence(), manifest.segments());

@@ -15,21 +15,21 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * The result of checking the tail of a segment for damage from a power cut. The ledger has no
- * checksum for the tail, so each long command is compared with the checksum that precedes it in the
- * stream ({@link Proof}).
+ * The result of checking the end of a segment for corruption after a power cut. The ledger has no
+ * checksum for these last bytes. The check therefore uses the checksum that precedes each long
+ * command in the stream ({@link Proof}).
  *
  * @param torn the offset of the first command that fails its checksum; the check stops there
- * @param doubtful the offsets of commands that have no checksum, and contain zeros that look like a
- *     lost disk sector. Recovery must keep these commands, because they may be intact, fsynced
- *     writes whose values really contain zeros
+ * @param doubtful the offsets of commands that may be corrupt: they have no checksum, and contain
+ *     zeros that look like a lost disk sector. Recovery must keep these commands, because the zeros
+ *     may be real, fsynced data
  */
 public record TailCheck(OptionalLong torn, List<Long> doubtful) {
 
   /**
-   * A disk sector that ends in these zeros may have been lost in a power cut. Only the end is
-   * checked, because the start may have survived: if another program wrote the AOF, it may have
-   * filled the sector in two writes and lost only the second.
+   * A disk sector that ends in 64 zeros may have lost data in a power cut. The whole sector need
+   * not be zero: another program that wrote this AOF may have filled the sector in two writes, and
+   * the first write may have survived.
    */
   private static final MemorySegment ZEROED_SECTOR_END = MemorySegment.ofArray(new byte[64]);
 
@@ -65,8 +65,8 @@ public record TailCheck(OptionalLong torn, List<Long> doubtful) {
   }
 
   /**
-   * Returns the bytes just before a command, where its {@link Proof} would be. On a replica, those
-   * bytes may be in the previous segment.
+   * Returns the bytes just before a command. If the command has a checksum ({@link Proof}), these
+   * bytes contain it. On a replica, they may be in the previous segment.
    */
   private static MemorySegment before(
       SegmentStore store, SegmentName name, MemorySegment content, long at) throws IOException {

@@ -45,8 +45,8 @@ public final class DirectoryLock implements AutoCloseable {
 
   private static final int ATTEMPTS_MAX = 100;
 
-  // How long to wait for a lock whose owner is not marked as shutting down. The owner may have just
-  // received a shutdown signal, and not yet have updated the lock file.
+  // How long to wait for the lock if its owner seems to be running normally. The owner may have
+  // just begun to shut down, without having recorded that in the lock file yet.
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Path path;
@@ -83,8 +83,8 @@ public final class DirectoryLock implements AutoCloseable {
       boolean shuttingDown = false;
       while (!lock.tryLock()) {
         String[] found = read(lock.path).split("\n", -1);
-        // If the lock file is missing, assume that the owner's state is unchanged. An owner that is
-        // shutting down deletes the file just before it releases the lock.
+        // During shutdown, the lock's owner deletes the lock file just before it unlocks. So if the
+        // file is missing, keep the previous value of shuttingDown.
         shuttingDown = found.length > 2 ? found[2].equals(ENDING) : shuttingDown;
         long wait = shuttingDown ? timeout.toNanos() : Math.min(timeout.toNanos(), GRACE_NANOS);
         if (environment.nanoTime() - started >= wait) {
@@ -133,8 +133,8 @@ public final class DirectoryLock implements AutoCloseable {
     try {
       locked.write(text(false));
     } catch (IOException e) {
-      // The write failed, for example on a full disk, so we cannot test whether the file was
-      // deleted. We did get the lock, so keep it.
+      // We detect a deleted lock file by writing to it and reading it back. The write failed, for
+      // example on a full disk, so assume that the file still exists and keep the lock.
       return true;
     }
     return read(path).equals(text(false));

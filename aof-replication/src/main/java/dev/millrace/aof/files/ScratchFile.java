@@ -13,8 +13,8 @@ import org.slf4j.LoggerFactory;
 public final class ScratchFile {
   private static final Logger LOG = LoggerFactory.getLogger(ScratchFile.class);
 
-  // With less free space than this, a volume counts as full: creating a file might succeed, but
-  // writing would not.
+  // A volume with less free space than this is treated as full. Creating a file there might
+  // succeed, but writing to the file would fail.
   private static final long FREE_BYTES_MIN = 16L << 20;
 
   private ScratchFile() {}

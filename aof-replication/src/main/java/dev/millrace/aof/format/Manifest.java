@@ -36,17 +36,17 @@ public record Manifest(
    */
   public static final long NOT_MISREAD = -1;
 
-  // The start of a line that makes stock Redis refuse the manifest. Redis rejects any file name
-  // that contains a slash. It prints the offending line, so the name is worded as advice to the
-  // operator. All Millrace releases accept the line, because they skip entries of type h, which
-  // Redis uses for obsolete files.
+  // The prefix of a manifest line that deliberately stops stock Redis from starting. The line has a
+  // fake file name with a slash, which Redis rejects. Redis prints the line, so the name tells the
+  // operator what to do. All Millrace releases skip the line, because its type is h (obsolete
+  // file).
   private static final String BARRIER = "file start-and-stop-Millrace-first/";
   private static final String BARRIER_END = " seq 1 type h";
   private static final String MISREAD = BARRIER + "no-SELECT-at-";
 
   /**
-   * A line that makes stock Redis refuse to start. The manifest contains this line until it lists
-   * the newest segments. Otherwise Redis would load the AOF without those segments.
+   * The line that is added to the manifest while new segments are not yet listed there. It makes
+   * stock Redis refuse to start, instead of loading an incomplete AOF.
    */
   public static final String UNLISTED_LINE = BARRIER + "unlisted-segments" + BARRIER_END + "\n";
 
@@ -206,8 +206,9 @@ public record Manifest(
   }
 
   /**
-   * Removes a partly written last line, if it is one that {@code StockBarrier} appends to keep
-   * stock Redis from loading the AOF. Such lines are not fsynced, so a power cut can tear them.
+   * Removes an incomplete {@code StockBarrier} line from the end of the manifest. Those lines keep
+   * stock Redis from loading the AOF. They are appended without an fsync, so a power cut can leave
+   * one partly written.
    */
   private static String withoutTornBarrier(String text) {
     int end = text.indexOf(0) < 0 ? text.length() : text.indexOf(0);

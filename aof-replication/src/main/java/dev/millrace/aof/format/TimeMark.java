@@ -9,7 +9,7 @@ package dev.millrace.aof.format;
 public record TimeMark(long offset, long millis, Origin origin) {
   /** Which clock the time is from. */
   public enum Origin {
-    /** The master's clock, when it executed the writes. */
+    /** The time at which the master executed the writes, by the master's clock. */
     MASTER,
 
     /** A replica's clock, when it received the writes. */

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  */
 public record TimeSpan(TimeMark first, TimeMark last, boolean dense) {
   /**
-   * The longest gap between two consecutive {@link TimeMark}s that still counts as one-second
-   * resolution.
+   * If consecutive {@link TimeMark}s are at most this far apart, the time of each write between
+   * them is known to about a second.
    */
   public static final long GAP_MILLIS_MAX = 1250;
 

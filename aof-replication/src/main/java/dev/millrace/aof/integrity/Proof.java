@@ -20,8 +20,8 @@ import java.util.OptionalInt;
 public final class Proof {
 
   /**
-   * The size of a disk sector, the smallest unit that a disk writes atomically. Only commands
-   * longer than this need a checksum.
+   * The size of a disk sector, the smallest unit that a disk writes atomically. Only longer
+   * commands need a checksum, because in a shorter command a lost sector breaks the RESP syntax.
    */
   public static final int SECTOR_BYTES = 512;
 

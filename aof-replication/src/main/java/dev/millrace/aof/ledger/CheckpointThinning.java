@@ -6,14 +6,15 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Keeps the ledger small by merging consecutive checkpoints. Pure functions.
+ * Keeps the ledger small by merging consecutive checkpoints. A checkpoint holds the write time and
+ * checksum of a range of the AOF. Pure functions.
  *
- * <p>Checkpoints tell when data was written, so merging them makes those times less precise. The
- * error may grow to 1/{@value #PARTS} of the data's age. For example, the time of a write from an
- * hour ago is still known to about 14 seconds.
+ * <p>Merging makes the write times less precise, by at most 1/{@value #PARTS} of the data's age.
+ * For example, the time of a write from an hour ago is still known to about 14 seconds.
  *
- * <p>Checkpoints also locate corruption, through their checksums. A merged checkpoint therefore
- * covers at most 1/{@value #PARTS} of the AOF, or one normal checkpoint interval if that is larger.
+ * <p>Merging also makes corruption harder to locate, because one checksum covers more bytes. A
+ * merged checkpoint therefore covers at most 1/{@value #PARTS} of the AOF, or one normal checkpoint
+ * interval if that is larger.
  */
 final class CheckpointThinning {
   private static final long PARTS = 256;
@@ -39,8 +40,7 @@ final class CheckpointThinning {
     List<LedgerRecord> kept = new ArrayList<>(records.size());
     LedgerRecord.Checkpoint last = null;
     int lastIndex = 0;
-    // When the period covered by the last kept checkpoint began, which is the time of the
-    // checkpoint before it.
+    // The checkpoint in "last" covers the writes made between this time and last.millis().
     long since = oldest.millis();
     for (LedgerRecord record : records) {
       if (record instanceof LedgerRecord.Checkpoint next) {

@@ -64,14 +64,14 @@ public final class ChronicleLedger implements Ledger {
   private @Nullable List<LedgerRecord> found;
   private @Nullable IOException readFailure;
   private @Nullable IOException writeFailure;
-  // How many records have been appended, taken from the queue, and fsynced so far. syncRequested is
-  // the number that had been appended at the last fsync request.
+  // Running totals of the records that were queued, dequeued and fsynced. An fsync is pending while
+  // synced is less than syncRequested.
   private long appended;
   private long taken;
   private long synced;
   private long syncRequested;
-  // How many records had been appended at the last sync() call. Recovery must not use a ledger that
-  // lacks any of these, so the ledger is renamed to ledger.old if they cannot be fsynced.
+  // The total number of records appended before the last sync() call. These records must reach the
+  // disk. If they cannot, the ledger is renamed to ledger.old so that recovery ignores it.
   private long requiredUpTo;
   private boolean suspended;
   private boolean closing;
@@ -88,7 +88,7 @@ public final class ChronicleLedger implements Ledger {
     thread.start();
   }
 
-  /** Returns the ledger source for the AOF in this store. */
+  /** Returns a factory that opens the ledger in the given AOF directory. */
   public static Ledger.Source in(Environment environment, SegmentStore store) {
     return fresh -> new ChronicleLedger(environment, store, fresh);
   }
@@ -222,11 +222,12 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Delays creating the ledger of a new AOF, and keeps the records in memory meanwhile. This speeds
-   * up startup, because loading Chronicle keeps two cores busy for about 0.3 s.
+   * For a new AOF, waits before the ledger's files are created. Records stay in memory meanwhile.
+   * The wait speeds up startup, because loading Chronicle Queue keeps two cores busy for about 0.3
+   * s.
    *
-   * <p>The delay ends at the latest when the first checkpoint is queued, so that the ledger is
-   * ready before the first segment is full.
+   * <p>The first checkpoint record ends the wait early, so that the ledger is ready before the
+   * first segment is full.
    */
   private synchronized void delayCreation() {
     long until = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(CREATE_DELAY_MILLIS);
@@ -238,8 +239,8 @@ public final class ChronicleLedger implements Ledger {
   }
 
   /**
-   * Creates a {@link LedgerGeneration} and writes records until it is full. Returns false if the
-   * ledger was closed.
+   * Starts a new on-disk queue ({@link LedgerGeneration}), and writes records until that queue is
+   * full. Returns false if the ledger was closed.
    */
   private boolean writeGeneration() throws IOException {
     try (LedgerGeneration current = nextGeneration()) {
@@ -262,9 +263,8 @@ public final class ChronicleLedger implements Ledger {
       throw new IOException("closed while waiting for disk space for the ledger");
     }
     synchronized (this) {
-      // Collect the queued records, so that the new generation includes them. The ledger is
-      // writable now, so make sync() wait for its fsync again; it does not wait while the ledger is
-      // suspended.
+      // Collect the queued records, so that they are written below. Then mark the ledger as
+      // writable, so that sync() waits for the fsync instead of returning immediately.
       take();
       suspended = false;
     }
@@ -373,7 +373,8 @@ public final class ChronicleLedger implements Ledger {
     }
     IOException stale = null;
     if (FileErrors.isLackOfDescriptors(failure)) {
-      // The files are intact. Keep them, so that a restart still finds the replication IDs.
+      // The process only ran out of file descriptors, so the ledger's files are intact. Keep them,
+      // because a restart reads the replication IDs from them.
       stale = new IOException(FileErrors.of(failure), failure);
     } else {
       try {
@@ -417,10 +418,10 @@ public final class ChronicleLedger implements Ledger {
   /**
    * Waits for free disk space; returns false if the ledger is closed first.
    *
-   * <p>A thread in {@link #sync} must not be kept waiting for disk space. If there is such a
-   * thread, this method renames the ledger to {@code ledger.old}, so that recovery cannot use the
-   * outdated records, and lets the thread continue. The ledger then needs a new {@link
-   * LedgerGeneration}.
+   * <p>A caller of {@link #sync} must not wait for disk space. If a sync is pending, this method
+   * gives up on the ledger's files and unblocks that caller. The files are now outdated, so they
+   * are moved to {@code ledger.old}, where recovery ignores them. Writing must then resume in a new
+   * {@link LedgerGeneration}.
    */
   private boolean awaitSpace() throws IOException {
     while (true) {

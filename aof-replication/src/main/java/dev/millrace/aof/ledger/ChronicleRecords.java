@@ -72,12 +72,11 @@ final class ChronicleRecords implements RecordQueue {
   }
 
   /**
-   * Makes Chronicle register its JVM shutdown hook now, where a failure is harmless. If the JVM is
-   * already shutting down, Chronicle's first attempt to register the hook throws.
+   * Makes Chronicle register its JVM shutdown hook early. If the JVM is already shutting down, the
+   * first attempt to register throws. Here that exception can safely be ignored.
    *
-   * <p>Without this method, that exception would come later. It could hit a read and make the
-   * ledger look corrupt. Or it could keep the ledger from opening, and the final records would be
-   * lost.
+   * <p>During a read, the same exception would make the ledger look corrupt. While the ledger is
+   * being opened, it would cause the last records to be lost.
    */
   private static void registerShutdownHook() {
     try {

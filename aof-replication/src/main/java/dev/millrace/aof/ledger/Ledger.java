@@ -28,17 +28,17 @@ public interface Ledger extends Closeable {
   void append(LedgerRecord record);
 
   /**
-   * Fsyncs all appended records. Call this after appending a record that invalidates earlier ones,
-   * such as the record of a truncation. Otherwise recovery could find only the outdated records.
+   * Fsyncs all appended records. Call this after appending a record that recovery must not miss.
+   * For example, the record of an AOF truncation invalidates earlier records.
    *
-   * <p>Never waits for disk space. If the disk is full, the ledger is renamed instead, so that
-   * recovery does not find it at all.
+   * <p>Never waits for disk space. If the disk is full, the ledger is renamed to {@code
+   * ledger.old}, so that recovery cannot use its outdated records.
    */
   void sync() throws IOException;
 
   /**
-   * Fsyncs all appended records, unless the disk is full. In that case recovery may still use the
-   * ledger, without the newest records.
+   * Fsyncs all appended records, unless the disk is full. Use this instead of {@link #sync} if
+   * recovery can safely use a ledger that lacks the newest records.
    */
   void syncUnlessDiskFull() throws IOException;
 

@@ -175,10 +175,17 @@ public final class LedgerCodec {
   }
 
   /**
-   * Encodes the replication IDs. The fields are, in order: the current ID, the previous ID, its end
-   * offset, the {@code idIsOwn} flag, and each older ID with its end offset. A missing previous ID
-   * is encoded as {@code ""} and -1. Early Millrace releases write and read only the first three
-   * fields.
+   * Encodes the replication IDs in this order:
+   *
+   * <ol>
+   *   <li>the current ID
+   *   <li>the previous ID, or {@code ""} if there is none
+   *   <li>the previous ID's end offset, or -1
+   *   <li>the {@code idIsOwn} flag
+   *   <li>each older ID with its end offset
+   * </ol>
+   *
+   * <p>Early Millrace releases write and read only the first three fields.
    */
   private static void history(ByteBuffer to, ReplicationHistory history) {
     text(to, history.id().toString());

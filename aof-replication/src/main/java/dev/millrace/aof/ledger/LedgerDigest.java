@@ -48,9 +48,8 @@ final class LedgerDigest {
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
         case LedgerRecord.HistoryChanged h ->
             kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
-        // A Started record makes the records of earlier startups and shutdowns obsolete. The same
-        // goes for earlier truncations (Cut), because recovery finishes those before it writes
-        // Started.
+        // After a startup, drop the records of earlier startups, shutdowns and AOF truncations
+        // (Cut). Recovery has completed those truncations by the time it records the startup.
         case LedgerRecord.Started s ->
             kept.removeIf(k -> isStartOrStop(k) || k instanceof LedgerRecord.Cut);
         case LedgerRecord.StoppedCleanly s -> kept.removeIf(LedgerDigest::isStartOrStop);
@@ -76,10 +75,10 @@ final class LedgerDigest {
   }
 
   /**
-   * Handles the record of a file's deletion. Adds the file's offset to the set, so that the caller
-   * drops all earlier records about that file.
+   * Remembers that the segment or base at this offset was deleted, so that the caller drops all
+   * earlier records about that file.
    *
-   * @return whether to keep the deletion record itself; always false
+   * @return always false, which tells the caller to drop the deletion record too
    */
   private static boolean markDeleted(Set<Long> deleted, long offset) {
     deleted.add(offset);

@@ -32,7 +32,10 @@ final class LedgerGeneration implements AutoCloseable {
     this.queue = queue;
   }
 
-  /** Creates a generation that readers ignore until {@link #complete}. */
+  /**
+   * Creates an empty record queue in the directory. Readers ignore the queue until {@link
+   * #complete} is called.
+   */
   static LedgerGeneration create(Path directory) throws IOException {
     Files.createDirectories(directory);
     FileSegmentStore files = FileSegmentStore.existing(directory);
@@ -78,7 +81,7 @@ final class LedgerGeneration implements AutoCloseable {
     }
   }
 
-  /** Records added since {@link #complete}. */
+  /** Returns the number of records appended since {@link #complete} was called. */
   int count() {
     return count;
   }

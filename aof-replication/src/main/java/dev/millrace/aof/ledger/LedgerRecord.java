@@ -110,8 +110,8 @@ public sealed interface LedgerRecord {
   record Cut(long segment, long offset, long lostBytes, long millis) implements LedgerRecord {}
 
   /**
-   * The AOF was replaced at this offset, as in a full sync. Invalidates all earlier records except
-   * those of resyncs.
+   * The whole AOF was replaced by one that starts at this offset, for example in a full sync. All
+   * earlier records become invalid, except {@link Resync} and {@link ResyncEnded}.
    */
   record Restarted(long offset, long millis) implements LedgerRecord {}
 

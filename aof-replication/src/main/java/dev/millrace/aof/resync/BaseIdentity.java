@@ -8,11 +8,11 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the exact content of a base snapshot file. The offset alone is not enough, because two
- * files at the same offset can differ. An AOF rewrite may have replaced the file, or another server
- * may have written the same keys in a different order.
+ * Identifies the exact content of a base snapshot file. The replication offset alone is not enough,
+ * because two snapshots of the same data can differ in their bytes. For example, an AOF rewrite may
+ * have replaced the file, or another server may have written the keys in a different order.
  *
- * @param id the replication ID with which a master first announced this base to the replica
+ * @param id the master's replication ID when this snapshot was first announced to the replica
  * @param offset the replication offset of the snapshot
  * @param bytes the length of the file
  * @param crc32c the checksum of the whole file

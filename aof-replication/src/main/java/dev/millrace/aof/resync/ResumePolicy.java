@@ -8,9 +8,10 @@ import org.jspecify.annotations.Nullable;
  * the base snapshot. A pure function; may be called on any thread.
  */
 public final class ResumePolicy {
-  // Resume only if the bytes left to send are at most twice the size of a new snapshot. The factor
-  // is 2 because a new snapshot must be both written and sent. Always resume if at most 64 MiB are
-  // left, so that a burst of writes to a small dataset does not restart the sync.
+  // Resuming a full sync sends the rest of the old snapshot, plus all writes since that snapshot.
+  // Starting over costs twice the size of a new snapshot, which must be both written and sent.
+  // Choose the cheaper way, but treat up to 64 MiB as always cheap enough to resume. Otherwise a
+  // burst of writes to a small dataset would restart the sync.
   private static final int NEW_BASES_MAX = 2;
   private static final long ALWAYS_CHEAP_BYTES = 64L << 20;
 
@@ -19,10 +20,10 @@ public final class ResumePolicy {
   /**
    * Decides whether a replica that needs a full sync can resume its interrupted snapshot transfer.
    *
-   * @param held this server's intact base at the offset that the replica asked for, or null if
-   *     there is none. The caller must give it the replication ID from the replica's request
-   * @return a copy of the full sync decision. Its rule is {@code BASE_RESUMED} if the transfer
-   *     resumes; otherwise its explanation says why not
+   * @param held this server's snapshot at the requested offset, or null if it has no intact one.
+   *     {@code held.id()} must be the replication ID that the replica sent
+   * @return a copy of {@code full}, with the rule {@code BASE_RESUMED} if the transfer can resume.
+   *     Otherwise the copy explains why the transfer cannot resume
    */
   public static ResyncDecision decide(
       ResyncDecision full, BasePart part, @Nullable BaseIdentity held, ResyncSources sources) {

@@ -52,8 +52,8 @@ public record ResyncDecision(
     /** This server does not know the replica's replication ID. */
     UNKNOWN_HISTORY,
     /**
-     * The replica's replication ID is one that this server used earlier, but the replica's offset
-     * is past the point at which this server switched IDs.
+     * The replica has writes that this server lacks: this server switched to a new replication ID,
+     * but the replica continued past that offset under the old ID.
      */
     DIVERGED,
     /** The replica is ahead of this server's stream. */

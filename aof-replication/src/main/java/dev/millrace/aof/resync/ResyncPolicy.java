@@ -68,8 +68,8 @@ public final class ResyncPolicy {
           .build(Outcome.FROM_BACKLOG, Rule.IN_BACKLOG, "its offset is in the backlog", "");
     }
     if (log == null) {
-      // Tell the operator that appendonly would have avoided this full sync. A larger backlog would
-      // have helped too, but unlike the AOF, it does not survive a restart.
+      // Advise the operator to enable appendonly, which would have avoided this full sync. That is
+      // better advice than a larger backlog, because the backlog is lost on restart.
       return full(
           request, Rule.BEFORE_BACKLOG, "its offset is no longer in the backlog", LOG_SETTING);
     }

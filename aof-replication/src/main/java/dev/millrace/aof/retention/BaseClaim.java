@@ -6,12 +6,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A reservation that keeps a base snapshot and the segments after it on disk, until a replica has
- * loaded that snapshot.
+ * Reserves a base snapshot for a replica's full sync. The snapshot and all later segments stay on
+ * disk until the replica has loaded the snapshot.
  *
  * @param holder a number that identifies the replica, even across restarts
- * @param stream the {@link Claim} that protects those segments. When it expires, the whole
- *     reservation ends
+ * @param stream protects the later segments from deletion. When this {@link Claim} expires, the
+ *     snapshot is released too
  */
 public record BaseClaim(int holder, Claim stream) {
   private static final Pattern MARKER = Pattern.compile("claim-(\\d{1,18})-([0-9a-f]{8})");

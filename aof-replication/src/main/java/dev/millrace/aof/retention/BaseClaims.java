@@ -21,8 +21,8 @@ import org.slf4j.LoggerFactory;
  */
 public final class BaseClaims {
   /**
-   * Maximum number of reserved bases that are kept in addition to {@code LogOptions.basesKept} (law
-   * L7).
+   * The AOF normally keeps {@code LogOptions.basesKept} base snapshots. It keeps at most this many
+   * extra ones for replicas that still need them (law L7).
    */
   public static final int RESERVED_MAX = 2;
 
@@ -46,20 +46,20 @@ public final class BaseClaims {
   }
 
   /**
-   * Restores the reservations that the previous server process saved in marker files. The next call
-   * to {@link #set} replaces these reservations.
+   * After a restart, reads from the marker files which base snapshots were reserved for replicas.
+   * These reservations last until the next call to {@link #set}.
    */
   public void restore() throws IOException {
     claims = markedIn(store);
     claims.forEach(claim -> markers.add(claim.marker()));
   }
 
-  /** Returns the current reservations. */
+  /** Returns which base snapshots are currently reserved for replicas. */
   public List<BaseClaim> all() {
     return claims;
   }
 
-  /** Replaces the whole list of reservations. */
+  /** Sets which base snapshots are reserved for replicas, replacing all earlier reservations. */
   public void set(List<BaseClaim> all) {
     claims = List.copyOf(all);
   }

@@ -1,12 +1,11 @@
 package dev.millrace.aof.retention;
 
 /**
- * Marks the part of the AOF that a replica still needs. The server keeps those segments even if
- * they exceed the retention size or time. A claim is best-effort: the segments are still deleted if
- * disk space runs low.
+ * Protects the AOF segments that a replica still needs, even beyond the retention size or time. The
+ * segments are still deleted if disk space runs low.
  *
- * <p>Unlike a {@link Pin}, a claim can expire. After the replica disconnects, the claim lasts until
- * the AOF has grown by the retention size.
+ * <p>Unlike a {@link Pin}, a claim can expire. For example, with a retention size of 1 GB, it
+ * expires when 1 GB has been written since the replica disconnected.
  *
  * @param offset the replica's acknowledged offset; the replica needs everything after it
  * @param disconnectedOffset the stream's end offset when the replica disconnected

@@ -1,12 +1,12 @@
 package dev.millrace.aof.retention;
 
 /**
- * Says how close a replica is to needing a full sync: how much can still be written, and how much
- * time can pass, before the data at its offset is deleted.
+ * The bytes and time left until retention deletes data that a replica has yet to receive. After
+ * that, the replica needs a full sync.
  *
- * <p>The values assume the worst case. First, no further segment is compressed. Second, a new base
- * snapshot is written at once, after which a restart no longer needs the existing segments.
- * BGREWRITEAOF or a full sync can create such a snapshot at any time.
+ * <p>The values assume the worst case: no more segments are compressed, and no existing segment has
+ * to be kept for a restart. The latter can become true at any time, when BGREWRITEAOF or a full
+ * sync writes a new base snapshot.
  *
  * @param bytes how much the replication stream may grow
  * @param windowBytes how much the stream could grow if the replica had no lag
@@ -24,8 +24,8 @@ public record Headroom(
   }
 
   /**
-   * Combines two headrooms. The result has the byte limit of the one with fewer bytes left, and the
-   * time limit of this one.
+   * If {@code other} has fewer bytes left, returns a copy that uses its byte limit. Otherwise
+   * returns this headroom. The time limit never changes.
    */
   public Headroom limitedBy(Headroom other) {
     return other.bytes < bytes

@@ -51,8 +51,8 @@ public final class PinSet {
   }
 
   /**
-   * Revokes every pin whose offset is below {@code end}. The caller must have checked that all of
-   * those pins belong to readers, and none to the server itself.
+   * Revokes every pin below offset {@code end}, so that the segments there can be deleted. The
+   * server's own pins cannot be revoked, so check {@link #hasServerPinBefore} first.
    */
   public void revokeBefore(long end, RetentionLimit limit) {
     for (Pin pin : all()) {

@@ -12,8 +12,8 @@ public enum RetentionLimit {
   TIME("aof-retention-time", "its segment has expired"),
 
   /**
-   * The files that a restart does not need take more disk space than remains free. This limit is
-   * not configurable.
+   * Disk space is low: the old AOF files are larger in total than the free space. Files that a
+   * restart needs are not counted. This limit is not configurable.
    */
   VOLUME("", "its segment was deleted for lack of free space on the volume"),
 
@@ -51,7 +51,10 @@ public enum RetentionLimit {
     return explanation;
   }
 
-  /** The error message for a reader that lost its position at {@code offset}. */
+  /**
+   * Returns the error message for a reader whose data at {@code offset} was deleted because of this
+   * limit.
+   */
   public String lossAt(long offset) {
     return "it was at offset " + offset + ", and " + explanation;
   }

@@ -47,7 +47,7 @@ public enum Envelope {
     return new byte[] {'V', 'C', 'S', VERSION, codec, 0, content};
   }
 
-  /** The name of the content in error messages. */
+  /** Returns "the RDB" or "the replication stream", for use in error messages. */
   String subject() {
     return subject;
   }

@@ -86,8 +86,8 @@ public final class EnvelopeReader implements ReadableByteChannel {
     }
     into.put(head.array(), head.position(), count);
     head.position(head.position() + count);
-    // The caller's buffer now holds only the few bytes that we read to detect the format. For an
-    // RDB, read more: more data always follows, and the loader expects full buffers. For a
+    // So far we have copied only the few bytes that were read to detect the format. For an RDB,
+    // keep reading, because data always follows and the RDB loader expects full buffers. For a
     // replication stream, return now, because another read could block.
     boolean readMore = expected == Envelope.RDB && into.hasRemaining();
     return readMore ? count + Math.max(0, source.read(into)) : count;

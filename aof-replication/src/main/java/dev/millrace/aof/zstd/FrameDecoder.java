@@ -11,15 +11,16 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes concatenated zstd frames (RFC 8878) as they arrive. A frame's bytes are held back until
- * the checksum at the frame's end has been verified. Bytes are returned early in two cases, neither
- * of which occurs in Millrace's own replication stream:
+ * Decodes concatenated zstd frames (RFC 8878) as they arrive. Normally the caller receives a
+ * frame's bytes only after the frame's checksum has been verified. There are two exceptions, and
+ * neither occurs in Millrace's own replication stream:
  *
  * <ul>
- *   <li>The frame has more than {@value #HELD_BYTES} bytes, as an RDB may. This is safe because the
- *       frame's last block is still held back, and a failed RDB load is discarded as a whole.
- *   <li>The stream pauses between two blocks, and the frame's size is undeclared. Valkey flushes
- *       this way, and may not end the frame for hours.
+ *   <li>The frame exceeds {@value #HELD_BYTES} bytes, for example in an RDB. Only its last block
+ *       then waits for the checksum. This is safe, because a failed RDB load is discarded as a
+ *       whole.
+ *   <li>The sender pauses between two blocks of a frame that declares no size. Valkey does this
+ *       when it flushes, and the checksum may not arrive for hours.
  * </ul>
  *
  * <p>Memory is bounded (law L7): the buffers have a fixed size, and a zstd window of more than

@@ -23,8 +23,8 @@ record AllocationSite(String text) {
   private static final int SKIPPED_DEPTH = 6;
 
   /**
-   * The second argument tells the walker how many stack frames to expect. It is slightly too large,
-   * so that all frames are fetched in a single batch, which is twice as fast.
+   * The stack depth is deliberately overestimated a little, so that the walker fetches all frames
+   * in one batch. This makes a walk twice as fast.
    */
   private static final StackWalker WALKER =
       StackWalker.getInstance(Set.of(), DEPTH + SKIPPED_DEPTH);

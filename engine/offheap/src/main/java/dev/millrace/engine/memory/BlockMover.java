@@ -29,8 +29,8 @@ public final class BlockMover {
   }
 
   /**
-   * Creates a mover that moves every movable block, so that memory checking ({@link
-   * Memory#CHECKED}) finds any stale reference.
+   * Creates a mover that moves as many blocks as possible. In {@link Memory#CHECKED} mode, this
+   * exposes code that still uses a block's old address.
    */
   public static BlockMover ofAllSlabs(SlabAllocator memory) {
     return new BlockMover(memory, block -> true);
@@ -42,8 +42,9 @@ public final class BlockMover {
   }
 
   /**
-   * Whether {@link #compact} would move the block. Use this method with {@link #move} if the block
-   * must be read before it moves, to find out what points to it.
+   * Whether defragmentation should move the block. Some callers must read a block before it moves,
+   * to find the pointers to it. They call this method and then {@link #move}, instead of {@link
+   * #compact}.
    */
   public boolean shouldMove(long block) {
     if (!LargeBlocks.isLarge(block) && chosen.test(block)) {

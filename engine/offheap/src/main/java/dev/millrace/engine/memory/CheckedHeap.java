@@ -61,8 +61,8 @@ final class CheckedHeap {
     long usable = usableBytesFor(bytes);
     long block = allocator.rawAllocate(rawBytesFor(bytes), use);
     if (LargeBlocks.isLarge(block)) {
-      // Track the block's whole usable length, because widen() may later allow access beyond the
-      // requested length.
+      // The block may be larger than requested. Track all of it, because widen() may later make the
+      // extra bytes accessible.
       Shadow shadow = Shadow.single(this, block, usable);
       shadow.allocate(block, bytes, site());
       long base = block - LargeBlocks.HEADER_BYTES;
@@ -141,8 +141,8 @@ final class CheckedHeap {
   }
 
   /**
-   * Attaches this state to the allocator that has taken over the blocks. The next thread that
-   * allocates or frees becomes the owner.
+   * Call when another allocator takes over the tracked blocks. Also resets the thread check: the
+   * next thread that allocates or frees becomes the owning thread.
    */
   void attachTo(SlabAllocator newAllocator) {
     allocator = newAllocator;

@@ -45,9 +45,10 @@ final class CheckedMemory {
   }
 
   /**
-   * Whether the range is external memory that was registered by {@link Memory#adopt}. Such memory
-   * is valid even if the page table has a stale {@link Shadow} for its address. A stale entry
-   * remains when a simulated crash unmaps memory, and malloc may then reuse those addresses.
+   * Whether the range is external memory that was registered by {@link Memory#adopt}.
+   *
+   * <p>The page table can be wrong about such memory. A simulated crash unmaps memory but leaves
+   * its {@link Shadow} in the table, and malloc may then reuse those addresses.
    */
   private static boolean isAdopted(long address, long bytes) {
     Map.Entry<Long, Shadow> adopted = ADOPTED.floorEntry(address);

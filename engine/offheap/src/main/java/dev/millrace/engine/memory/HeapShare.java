@@ -24,7 +24,7 @@ public final class HeapShare {
     require(count * ENTRY_BYTES, "per-command server state");
   }
 
-  /** Whether {@code bytes} is within the limit. */
+  /** Whether one operation may copy this many bytes to the Java heap. */
   public static boolean fits(long bytes) {
     return bytes <= BYTES_MAX;
   }
