@@ -1,16 +1,18 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * The {@code active-defrag-*} settings and Redis's formulas for when and how hard to defragment.
- * Waste is the memory of the slabs that a compaction could empty.
+ * The {@code active-defrag-*} settings, and Redis's formulas for when and how hard to defragment.
+ *
+ * <p><em>Waste</em> is the memory that defragmentation could free by emptying sparsely used slabs.
+ * <em>Effort</em> is the percentage of executor time spent on defragmentation.
  *
  * @param enabled {@code activedefrag}
  * @param ignoreBytes minimum waste to start a pass
  * @param thresholdLower minimum waste to start a pass, as a percentage of used memory
- * @param thresholdUpper the percentage at which the effort reaches {@code cycleMax}
- * @param cycleMin minimum effort, in percent of the executor's time
+ * @param thresholdUpper the waste percentage at which the effort reaches {@code cycleMax}
+ * @param cycleMin minimum effort
  * @param cycleMax maximum effort while memory is within {@code maxmemoryBytes}
- * @param maxScanFields approximate number of a value's blocks examined per step
+ * @param maxScanFields roughly how many memory blocks of one value are examined per step
  * @param maxmemoryBytes 0 for no limit
  */
 public record DefragPolicy(

@@ -109,7 +109,7 @@ public final class Entry {
     return type(entry) >= FIRST_MODULE_TYPE;
   }
 
-  /** The value's encoding, in its type's own numbering (four bits). */
+  /** Returns the value's 4-bit encoding number. Its meaning depends on the value's type. */
   public static int encoding(long entry) {
     return (int) (Memory.getLong(entry) >>> ENCODING_SHIFT) & 0xF;
   }
@@ -235,9 +235,10 @@ public final class Entry {
   }
 
   /**
-   * Writes the fields that precede the key: header, expiry and key length. Adding an expiry to an
-   * existing entry shifts the key. The caller must move the key before this call, or the expiry
-   * would overwrite it.
+   * Writes the fields that precede the key: header, expiry and key length.
+   *
+   * <p>To add an expiry to an existing entry, first move the key to make room. Otherwise this
+   * method would overwrite the key.
    */
   static void putPrefix(
       long entry,

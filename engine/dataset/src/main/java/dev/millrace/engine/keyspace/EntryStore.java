@@ -190,7 +190,7 @@ final class EntryStore {
     return copy;
   }
 
-  /** Allocates a blob of {@code capacity} bytes and copies the content into it. */
+  /** Copies a string into a new allocation of {@code capacity} bytes, and returns its address. */
   long createBlob(long from, long bytes, long capacity) {
     assert capacity >= bytes;
     long blob = memory.allocate(capacity);
@@ -205,7 +205,10 @@ final class EntryStore {
     Memory.putLong(inline + 8, length);
   }
 
-  /** Returns a replacement entry whose value is {@code blob}. Does not free the old value. */
+  /**
+   * Returns a copy of the entry whose value is the string at address {@code blob}. Does not free
+   * the original entry or its value.
+   */
   long withBlob(long entry, long blob, long length) {
     long copy =
         create(

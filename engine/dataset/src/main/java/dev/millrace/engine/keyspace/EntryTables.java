@@ -60,7 +60,10 @@ class EntryTables implements AutoCloseable {
     entries.touch(hash);
   }
 
-  /** The entry that {@link #find} of this hash will most likely compare first, or 0. */
+  /**
+   * Guesses which entry has this hash, without comparing keys. Returns the entry that {@link #find}
+   * will most likely check first, or 0 if there is none.
+   */
   long likely(long hash) {
     return entries.likely(hash);
   }
@@ -88,7 +91,7 @@ class EntryTables implements AutoCloseable {
     return entries.removeEntry(entry, hash);
   }
 
-  /** Replaces an entry in the main table only. */
+  /** Replaces an entry in the main key table, without updating the expiry tables. */
   void replaceEntry(long old, long entry, long hash) {
     entries.replace(old, entry, hash);
   }
@@ -146,8 +149,8 @@ class EntryTables implements AutoCloseable {
   }
 
   /**
-   * Call after an entry's encoding has changed. The encoding says whether a hash can have field
-   * TTLs, so the entry may have to enter or leave the table of such hashes.
+   * Updates the table that lists the Redis hashes with field TTLs. Call after an entry's encoding
+   * has changed, because the encoding determines whether the entry belongs in that table.
    */
   void encodingChanged(long entry, long hash, boolean hadExpiringFields) {
     boolean has = Entry.hasExpiringFields(entry);
@@ -182,7 +185,7 @@ class EntryTables implements AutoCloseable {
     return locallyExpiring.size() > 0 && locallyExpiring.removeEntry(entry, hash);
   }
 
-  /** The entries whose expiry was set by a replica's local client. */
+  /** On a writable replica, the entries whose TTL was set by a client rather than by the master. */
   Dict locallyExpiring() {
     return locallyExpiring;
   }
@@ -207,7 +210,7 @@ class EntryTables implements AutoCloseable {
   }
 
   /**
-   * Scans the next bucket of the hashes that have field TTLs.
+   * Scans one more bucket of the table that lists the Redis hashes with field TTLs.
    *
    * @return false when the scan is complete
    */
@@ -263,7 +266,10 @@ class EntryTables implements AutoCloseable {
     return (expiringOnly ? expiring : entries).randomEntry(random);
   }
 
-  /** Whether the address is a current entry of this database. Safe for freed addresses. */
+  /**
+   * Whether this database still has an entry at this address. Safe to call even if the entry has
+   * been freed.
+   */
   boolean holds(long entry, long hash, boolean expiringOnly) {
     return (expiringOnly ? expiring : entries).contains(entry, hash);
   }
@@ -281,9 +287,10 @@ class EntryTables implements AutoCloseable {
   }
 
   /**
-   * Defragments one bucket of one of the tables.
+   * Runs one defragmentation step, which covers one hash bucket.
    *
-   * @param relocation is called once per entry, and must call {@link #moved} if it moves the entry
+   * @param relocation a callback that runs once per entry. If it moves the entry, it must call
+   *     {@link #moved}
    * @return whether more steps are needed
    */
   final boolean compact(CompactionCursor cursor, BlockMover mover, Relocation relocation) {

@@ -1,9 +1,9 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Notified of each expired key, on the executor thread, after it is unlinked and before it is
- * freed. The listener propagates the deletion, touches watchers and sends notifications. It must
- * not modify the keyspace.
+ * Called on the executor thread for each expired key. The key is already removed from its database,
+ * but not yet freed. The listener propagates the deletion, invalidates any WATCH on the key, and
+ * sends keyspace notifications. It must not modify the keyspace.
  */
 @FunctionalInterface
 public interface ExpiredListener {

@@ -5,7 +5,10 @@ package dev.millrace.engine.keyspace;
  * needed.
  */
 public enum ExpiryMode {
-  /** For a master's clients: an expired key is deleted on access, and the deletion is reported. */
+  /**
+   * An expired key is deleted on access, and the {@link ExpiredListener} is notified. Used for
+   * client commands on a master.
+   */
   DELETE,
 
   /**

@@ -21,7 +21,10 @@ public final class ExpiryTurns {
   private final Keyspace keyspace;
   private final ActiveExpiry expiry;
 
-  /** The accrued, unspent time budget; negative after an expiry run took longer than allowed. */
+  /**
+   * How much time active expiry may still spend. This budget refills as time passes. It is negative
+   * if a run took longer than allowed.
+   */
   private long creditNanos;
 
   private long lastAccrualNanos;

@@ -9,8 +9,8 @@ import dev.millrace.engine.struct.EntryVisitor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally frees the dicts of a flushed cluster database, one per hash slot. A running
- * snapshot continues to read those dicts.
+ * Incrementally frees a flushed database in cluster mode, where each hash slot has its own dict. A
+ * snapshot that began before the flush still receives the flushed entries.
  *
  * <p>Owned by: executor thread.
  */

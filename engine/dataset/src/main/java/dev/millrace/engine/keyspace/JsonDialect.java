@@ -14,9 +14,9 @@ public enum JsonDialect {
    */
   UNKNOWN,
   /**
-   * Millrace's own dialect. It equals {@link #REDIS}, except that JSON.MSET and the FPHA option of
-   * JSON.SET behave as in Millrace 0.2.0. Later releases never propagate that command or option, so
-   * a Millrace stream that contains them comes from 0.2.0.
+   * Millrace's own dialect. It differs from {@link #REDIS} only in JSON.MSET and in the FPHA option
+   * of JSON.SET. These two keep the behavior of Millrace 0.2.0, because no later release writes
+   * them to a replication stream.
    */
   MILLRACE,
   /** RedisJSON 8.6 and later. Also used for commands from this server's own clients. */

@@ -25,9 +25,9 @@ public final class KeyExpiry {
   }
 
   /**
-   * Sets when the entry expires, in Unix milliseconds. A time before 1970 counts as 1970.
+   * Sets when the entry expires, in Unix milliseconds. A negative time is treated as 0.
    *
-   * @return the entry
+   * @return the entry's address, which changes if the entry had to be reallocated
    */
   public long set(long entry, long hash, long atMillis) {
     long at = Math.max(0, atMillis);

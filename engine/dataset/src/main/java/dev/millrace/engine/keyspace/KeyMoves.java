@@ -1,10 +1,12 @@
 package dev.millrace.engine.keyspace;
 
 /**
- * Moves or copies an entry of one database to another key or another database.
+ * Implements RENAME, MOVE and COPY for the entries of one database.
  *
- * <p>The target key must be absent. A value stored outside its entry always has exactly one owner:
- * a move hands it over, a copy duplicates it. The target is reported as a new key.
+ * <p>The target key must not exist yet. The {@link KeyListener} for added keys is notified of it.
+ *
+ * <p>Two entries never share a value's memory: a move transfers the memory, and a copy duplicates
+ * it.
  *
  * <p>Owned by: executor thread.
  */
@@ -28,8 +30,8 @@ public final class KeyMoves {
    */
   public long rename(
       long entry, long hash, Database to, long newKeyAddress, int newKeyLength, long newHash) {
-    // Notify a running snapshot before copying the entry. The snapshot may then mark the value as
-    // being saved, and the copy must carry that mark.
+    // Notify any running snapshot first. The snapshot may set a "being saved" mark in the old
+    // entry, and the renamed entry must inherit that mark.
     from.tables().aboutToChange(hash);
     long renamed = store.copyWithKey(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);

@@ -69,7 +69,7 @@ public final class KeyTable<K extends KeyTable.Key<K>> implements AutoCloseable 
     return size;
   }
 
-  /** The key of that name, or null. */
+  /** Looks up a key by database and name. Returns null if it is not in this table. */
   public @Nullable K find(int database, long keyAddress, int keyLength, long hash) {
     K key = buckets[bucketOf(hash)];
     while (key != null && !key.matches(database, keyAddress, keyLength, hash)) {

@@ -65,9 +65,9 @@ public final class Keyspace implements AutoCloseable {
    * @param memory the allocator for entries and tables; the keyspace does not close it
    * @param random for sampling and the LFU counter
    * @param databases the number of databases, at least one
-   * @param hashing the hash function for keys. In cluster mode, its hashes {@link
-   *     KeyHashing#encodesSlot include the hash slot}. Database 0, the only one that a cluster
-   *     uses, is then partitioned by slot ({@link #slots})
+   * @param hashing the hash function for keys. In cluster mode, pass one that {@link
+   *     KeyHashing#encodesSlot encodes the hash slot}. This partitions database 0 into {@link
+   *     #slots}; a cluster uses no other database
    */
   public Keyspace(
       SlabAllocator memory,
@@ -181,8 +181,8 @@ public final class Keyspace implements AutoCloseable {
    * FLUSHALL: empties all databases immediately and frees the memory incrementally. Call {@link
    * Watches#flushingAll} first.
    *
-   * @param lazily false to spend a short time on freeing before returning, which is enough for
-   *     small databases
+   * @param lazily if false, this call also spends a short time freeing memory. That is enough to
+   *     free a small dataset completely
    * @return the number of keys removed
    */
   public long flush(boolean lazily) {
@@ -335,7 +335,7 @@ public final class Keyspace implements AutoCloseable {
     hasLocalWrites = has;
   }
 
-  /** The JSON dialect of the commands applied from a master or an AOF. Any thread. */
+  /** Identifies which JSON module wrote the commands from the master or the AOF. Thread-safe. */
   public JsonDialect jsonDialect() {
     return jsonDialect;
   }
@@ -358,7 +358,7 @@ public final class Keyspace implements AutoCloseable {
     return Entry.encoding(entry) == Entry.BLOB ? memory.lend(Entry.valueAddress(entry)) : null;
   }
 
-  /** Returns the registry of running snapshots of large strings and bit arrays. */
+  /** Returns the tracker for large strings and Bloom filters that a snapshot is still saving. */
   public BlockWalks blockWalks() {
     return store.blockWalks();
   }
@@ -469,15 +469,15 @@ public final class Keyspace implements AutoCloseable {
   }
 
   /**
-   * Replaces this keyspace's data with that of another keyspace, in constant time, by swapping
-   * their entries and memory. Neither keyspace may share its allocator with anything else. Call
-   * {@link Watches#flushingAll} both before and after the swap.
+   * Takes over another keyspace's data in constant time, by swapping entries and memory. Each
+   * keyspace must be the only user of its allocator. Call {@link Watches#flushingAll} both before
+   * and after this method.
    *
    * <p>Afterwards the other keyspace is unusable. Free its memory with {@link
    * SlabAllocator#abandon}.
    *
-   * @param other must have the same configuration, and must never have had a snapshot. The thread
-   *     that filled it must have called {@link SlabAllocator#handOver}
+   * @param other a keyspace with the same configuration, on which no snapshot was ever started. The
+   *     thread that loaded its data must first call {@link SlabAllocator#handOver}
    */
   public void exchange(Keyspace other) {
     if (walk != null
@@ -520,7 +520,7 @@ public final class Keyspace implements AutoCloseable {
     walk = null;
   }
 
-  /** Whether an expiry time counts as passed in the current expiry mode. */
+  /** Whether this expiry time is in the past. Always false under {@link ExpiryMode#IGNORE}. */
   public boolean hasPassed(long atMillis) {
     return expiryMode != ExpiryMode.IGNORE && clock.millis() > atMillis;
   }

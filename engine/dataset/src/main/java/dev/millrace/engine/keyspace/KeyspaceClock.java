@@ -11,8 +11,8 @@ public interface KeyspaceClock {
   long millis();
 
   /**
-   * Returns how far {@link #millis} is behind the server's wall clock. The result is normally 0.
-   * With synchronous replication, keys expire by a separate clock, which can fall behind.
+   * Returns how far {@link #millis} is behind this server's wall clock, normally 0. The nodes of a
+   * consensus group share one clock for key expiry, and that clock can lag.
    */
   default long lagMillis() {
     return 0;

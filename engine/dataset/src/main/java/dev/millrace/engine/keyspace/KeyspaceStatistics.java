@@ -135,9 +135,7 @@ public final class KeyspaceStatistics {
     expiredFields++;
   }
 
-  /**
-   * Counts hash fields that expired immediately, because a command set an expiry time in the past.
-   */
+  /** Counts hash fields as expired when a command gives them an expiry time in the past. */
   public void fieldsExpiredOnArrival(int fields) {
     expiredFields += fields;
   }

@@ -33,14 +33,14 @@ public final class SkippedData {
 
   /** The category of a skipped item. */
   public enum Kind {
-    /** Values in an RDB or in the payload of RESTORE. */
+    /** Keys that were skipped while loading an RDB or running RESTORE. */
     KEYS,
     COMMANDS,
     /** A module's auxiliary data, such as the definition of a search index. */
     MODULE_DATA,
     /**
-     * Writes from a master or an AOF that failed because this server's data differs. Counted per
-     * command name.
+     * Write commands that succeeded originally, but failed when this server replayed them from a
+     * master or an AOF. The cause is a difference between the datasets. Counted per command name.
      */
     FAILED_WRITES;
 
@@ -177,7 +177,8 @@ public final class SkippedData {
   }
 
   /**
-   * Logs the counts that are new or have grown tenfold. Call while applying a replication stream.
+   * Warns about skipped data while a replication stream is being applied. Each category is logged
+   * when it first appears, and again whenever its count has grown tenfold.
    */
   public void logGrowth() {
     if (!tallies.isEmpty()) {
@@ -187,8 +188,8 @@ public final class SkippedData {
 
   private void logGrownBy(int factor) {
     tallies.forEach((category, tally) -> {
-      // Do not log failed writes here. The unexpected ones are logged elsewhere, together with
-      // their error message.
+      // Leave out FAILED_WRITES. A write that fails unexpectedly is already logged separately, with
+      // its error message.
       if (category.kind() != Kind.FAILED_WRITES
           && tally.count > tally.logged
           && tally.count >= tally.logged * factor) {

@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The tables of a database in cluster mode. Each hash slot has its own dict, created on first
- * insert and kept until a flush. The main table of the superclass stays empty. All slots share one
- * expiry table.
+ * insert and kept until a flush. These dicts replace the superclass's main table, which stays
+ * empty. All slots share one expiry table.
  *
- * <p>Each dict's full state takes one off-heap cache line, and 16,384 of those would not stay in
- * the CPU cache. A lookup therefore reads only one long per dict, which holds the table's address
- * and size. Inserts and removals need the full state, and load it into a {@link Dict} object that
- * all slots share.
+ * <p>There is only one {@link Dict} object. Each slot stores its dict's fields off-heap, in one
+ * cache line. An insert or removal first loads those fields into the shared object.
+ *
+ * <p>Lookups avoid that step, because 16,384 cache lines would not stay in the CPU cache. They use
+ * a compact array instead: one long per slot, with the address and size of the slot's table.
  *
  * <p>Owned by: executor thread.
  */
@@ -53,7 +54,7 @@ final class SlotTables extends EntryTables {
    */
   private long[] packed = new long[SlotHashing.SLOTS];
 
-  /** Slots whose dicts were growing or shrinking when they last changed. */
+  /** The hash slots whose dicts may still have a rehash in progress. */
   private BitSet rehashing = new BitSet(SlotHashing.SLOTS);
 
   /** The initial capacity of a slot's dict. */
@@ -62,12 +63,15 @@ final class SlotTables extends EntryTables {
   /** The memory used by all slots' dicts. A running total, because every INFO asks for it. */
   private long dictBytes;
 
-  /** Slots with copies of another master's keys. */
+  /** The hash slots whose keys are only hidden copies of another cluster master's keys. */
   private BitSet copies = new BitSet();
 
   private @Nullable SlotWalk walk;
 
-  /** Keeps the loads of {@link #touch} from being optimized away. */
+  /**
+   * {@link #touch} prefetches a bucket by reading it. The result is stored here, so that the JIT
+   * compiler cannot remove the read.
+   */
   private long touched;
 
   private SlotTables(EntryStore store, EntryKeys keys) {
@@ -79,9 +83,11 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Creates empty tables. The return type is deliberately the superclass. Otherwise the JVM would
-   * load this class to verify the caller's bytecode, even outside cluster mode. That would hinder
-   * inlining (see {@link EntryTables}).
+   * Creates empty tables.
+   *
+   * <p>Do not narrow the return type to SlotTables. The bytecode verifier would then load this
+   * class even outside cluster mode. Once this subclass is loaded, the methods of {@link
+   * EntryTables} are harder for the JIT compiler to inline.
    */
   static EntryTables create(EntryStore store, EntryKeys keys) {
     return new SlotTables(store, keys);
@@ -91,7 +97,9 @@ final class SlotTables extends EntryTables {
     return counts;
   }
 
-  /** The address of a slot's dict state. */
+  /**
+   * Returns the off-heap address at which the fields of this hash slot's {@link Dict} are stored.
+   */
   static long state(long states, int slot) {
     return states + ((long) slot << STATE_SHIFT);
   }
@@ -150,7 +158,10 @@ final class SlotTables extends EntryTables {
     dictBytes += dict.memoryBytes() - bytesBefore;
   }
 
-  /** Loads the dict of a slot that is about to change. */
+  /**
+   * Returns the dict of the key's hash slot, ready to be modified. If a snapshot is running, it is
+   * notified first.
+   */
   private Dict loadForChange(long hash) {
     if (walk != null) {
       walk.begin(SlotHashing.slotOf(hash));
@@ -270,8 +281,8 @@ final class SlotTables extends EntryTables {
   }
 
   /**
-   * Returns a random entry. Skips keys that are only copies of another cluster master's keys. The
-   * number of tries is limited, so the result may be 0 if most keys are such copies.
+   * Returns a random entry, but never a hidden copy of another cluster master's key. Gives up and
+   * returns 0 if {@link #SAMPLE_TRIES} tries find only such copies.
    */
   @Override
   long sample(boolean expiringOnly, RandomGenerator random) {
@@ -336,8 +347,8 @@ final class SlotTables extends EntryTables {
         return next << SlotHashing.SLOT_BITS | slot;
       }
     }
-    // After the last hash slot, defragment the inherited main table. It is always empty in cluster
-    // mode, but its single bucket could still keep a slab from being freed.
+    // After the last hash slot, also defragment the superclass's key table. Cluster mode does not
+    // use that table, but it still allocates one bucket, which could keep a whole slab in use.
     return slot + 1 < SlotHashing.SLOTS ? slot + 1 : super.compactEntries(0, mover, relocation);
   }
 

@@ -26,7 +26,12 @@ final class SlotWalk implements Walk {
   private int slot;
   private boolean ended;
 
-  /** Starts a snapshot of the dicts at {@code states}. */
+  /**
+   * Starts a snapshot of all hash slots.
+   *
+   * @param states the address of the off-heap array in which {@link SlotTables} stores each slot's
+   *     dict
+   */
   SlotWalk(DictWalks dictWalks, long states, EntryVisitor emit, Consumer<SlotWalk> whenEnded) {
     this.dictWalks = dictWalks;
     this.states = states;

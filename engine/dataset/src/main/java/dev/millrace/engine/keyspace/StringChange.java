@@ -23,8 +23,10 @@ final class StringChange {
    * Prepares a string for writes to the byte range {@code [from, newLength)}. The string is
    * converted to raw bytes, and padded with zeros if it is too short.
    *
-   * @return the entry that now holds the string. If this is a new entry, it has taken over the
-   *     value. The caller must then update the tables, and free the old entry without its value
+   * <p>The string may move to a new entry. The caller must then replace the old entry in the
+   * database's tables, and free it with {@link EntryStore#freeShallow}.
+   *
+   * @return the entry that now holds the string
    */
   long reserve(long entry, long from, long newLength) {
     long oldLength = Entry.valueLength(entry);

@@ -45,8 +45,8 @@ public interface ValueType {
   boolean freeSome(long entry, int effort);
 
   /**
-   * Returns the dict that holds the value's members, as the address of its stored state (see {@link
-   * Dict#store}). Returns 0 if the value has no dict.
+   * If the value keeps its members in a dict, returns the off-heap address of that dict (see {@link
+   * Dict#store}). Otherwise returns 0.
    */
   default long membersDict(long entry) {
     return 0;

@@ -109,7 +109,7 @@ public final class Watches implements AutoCloseable {
     boolean gone = database.findIncludingExpired(keyAddress, keyLength, hash) == 0;
     Watch watch = key.first;
     while (watch != null) {
-      // Remember the next watch first, because forget() removes the current one from this list.
+      // Read the next pointer first, because forget() unlinks the current node from this list.
       Watch next = watch.nextOfKey;
       if (!watch.expired) {
         watch.watcher.changed = true;

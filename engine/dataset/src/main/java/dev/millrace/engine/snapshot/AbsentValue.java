@@ -22,8 +22,8 @@ final class AbsentValue {
   private AbsentValue() {}
 
   /**
-   * Skips the rest of a value that the loader has reported as unsupported with {@link
-   * ValueFormatException#skippableType}.
+   * Skips the unread part of an RDB value whose type is unsupported. A failed load signals such a
+   * value through {@link ValueFormatException#skippableType}.
    */
   static void skip(int rdbType, ValueSource from) throws IOException {
     if (rdbType == ModuleRdb.TYPE) {

@@ -36,15 +36,16 @@ class ChannelSink implements ValueSink {
   }
 
   /**
-   * Prepares and returns the {@link SnapshotLane} to which the next part of the value is written.
+   * Returns the {@link SnapshotLane} to write to. Called before every write, so that a subclass can
+   * prepare the lane.
    */
   SnapshotLane lane() {
     return SnapshotLane.MAIN;
   }
 
   /**
-   * Sets the key and metadata of the next value. The caller must then begin the value with {@link
-   * #type}, which also writes this key.
+   * Remembers the next key and its metadata, but writes nothing yet. The caller must then call
+   * {@link #type}, which writes the key and starts its value.
    */
   void key(
       int ofDatabase, long address, int length, long expireAt, long idle, int accessFrequency) {

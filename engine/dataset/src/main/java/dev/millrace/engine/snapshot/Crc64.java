@@ -101,8 +101,10 @@ public final class Crc64 {
   }
 
   /**
-   * Computes the CRC contribution of one 8-byte word. {@code rows} selects the lookup tables that
-   * advance the CRC by either one word or one block.
+   * Computes the CRC contribution of one 8-byte word.
+   *
+   * @param rows which lookup tables to use: {@link #NEXT_WORD} advances the CRC by 8 bytes, and
+   *     {@link #NEXT_BLOCK} by 32 bytes
    */
   private static long step(long word, int rows) {
     int low = (int) word;

@@ -3,10 +3,11 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Accessors for the header of a fragment. A snapshot saves a large value in several steps, and a
- * fragment is one contiguous piece of such a value. Each chunk of the {@link SnapshotLane#SLICES}
- * lane is a sequence of fragments. Fragments can arrive out of order, so the header says where each
- * one belongs.
+ * A snapshot saves a large value in contiguous pieces, called fragments. This class reads and
+ * writes a fragment's header.
+ *
+ * <p>Fragments travel to the snapshot thread in {@link SnapshotLane#SLICES} chunks, and can arrive
+ * out of order. The header therefore has the ID of the value and a sort key.
  *
  * <pre>
  *   0       4       8      12    16     24    32     40
@@ -26,10 +27,13 @@ final class Fragment {
   /** A fragment that continues the previous fragment of the same value. */
   static final int CONTINUED = 0;
 
-  /** A fragment whose position within the value is given by its own sort key. */
+  /**
+   * A fragment whose header has a sort key. The key says where in the large value the fragment
+   * belongs.
+   */
   static final int PLACED = 1;
 
-  /** The fragment that ends a value. Like a {@link #PLACED} fragment, it has its own sort key. */
+  /** The final fragment of a large value. Its header has a sort key, as with {@link #PLACED}. */
   static final int LAST = 2;
 
   private static final int BYTES = 4;

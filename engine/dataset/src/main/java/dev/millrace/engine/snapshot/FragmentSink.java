@@ -3,13 +3,12 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.value.SliceSink;
 
 /**
- * Writes a large value as {@link Fragment}s while a snapshot saves it incrementally. The value's
- * outline, called the frame, is written first. The frame has gaps that are filled later; see {@link
- * SliceSink}.
+ * Writes a large value to a snapshot in pieces ({@link Fragment}s). The caller first writes an
+ * outline of the value, called the frame, and leaves gaps to fill later (see {@link SliceSink}).
+ * For a long string, the frame is the length, and one gap takes the bytes.
  *
- * <p>Each fragment carries a section number, so that the fragments can be sorted into file order.
- * Section 0 is the part of the frame before the first gap, section 1 is the first gap, section 2 is
- * the next part of the frame, and so on.
+ * <p>The sections of the value are numbered in file order: frame 0, gap 1, frame 2, gap 3, and so
+ * on. Fragments are later sorted by their section number.
  *
  * <p>Owned by: executor thread.
  */
@@ -19,12 +18,16 @@ final class FragmentSink extends ChannelSink implements SliceSink {
   private final int value;
   private int frameGap;
 
-  // The gap and the end position from the last call to atRange(). A range that starts exactly there
-  // is appended to the same fragment.
+  // The "gap" and "to" arguments of the last atRange() call. If the next call continues from that
+  // position, no new fragment is needed.
   private int rangeGap;
   private long rangeEnd = NO_RANGE;
 
-  /** Starts a value; {@code value} is an ID that is unique within the snapshot. */
+  /**
+   * Starts writing one large value to the snapshot.
+   *
+   * @param value an ID for the value, unique within the snapshot
+   */
   FragmentSink(SnapshotChannel channel, int value) {
     super(channel);
     this.value = value;

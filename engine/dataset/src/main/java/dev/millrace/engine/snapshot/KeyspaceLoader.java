@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * <p>Owned by: the thread that owns the keyspace, which also runs the reader.
  */
 public final class KeyspaceLoader implements RdbVisitor {
-  /** Pass as the current time to load expired keys too. */
+  /** A special value for the constructor's {@code nowMillis}: loads expired keys too. */
   public static final long KEEP_EXPIRED = Long.MIN_VALUE;
 
   /**
@@ -66,8 +66,8 @@ public final class KeyspaceLoader implements RdbVisitor {
   }
 
   /**
-   * Makes {@link #keysExpired} count the keys that expire before this time, in Unix milliseconds.
-   * The time does not affect which keys are loaded.
+   * Sets the cutoff for the {@link #keysExpired} statistic, in Unix milliseconds. A key with an
+   * earlier expiry time counts as expired. This does not affect which keys are loaded.
    */
   public KeyspaceLoader countingExpiredAt(long millis) {
     countedBefore = millis;

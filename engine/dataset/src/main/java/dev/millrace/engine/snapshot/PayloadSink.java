@@ -11,7 +11,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class PayloadSink implements ValueSink {
-  /** The ASCII letters "millrace", which precede each annotation. */
+  /**
+   * Marks the start of Millrace-specific metadata after the value in a DUMP payload. The bytes
+   * spell "millrace" in ASCII.
+   */
   static final long ANNOTATION_MARK = 0x656361726c6c696dL;
 
   private final RdbOutput out;
@@ -23,7 +26,7 @@ final class PayloadSink implements ValueSink {
     this.strings = strings;
   }
 
-  /** Throws and clears the deferred failure, if any. */
+  /** If an earlier write to this sink failed, throws that exception and resets the error state. */
   void rethrow() throws IOException {
     IOException thrown = failure;
     failure = null;

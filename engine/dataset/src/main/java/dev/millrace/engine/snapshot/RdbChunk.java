@@ -15,8 +15,8 @@ import java.nio.ByteBuffer;
  */
 final class RdbChunk implements AutoCloseable {
   /**
-   * Size of the carry-over area before the data. Strings up to this length are returned without
-   * copying.
+   * The space reserved at the front of this buffer for the unread end of the previous chunk. A
+   * string up to this length can be read in place, even if it spans two chunks.
    */
   static final int CARRY_OVER_BYTES = 128 << 10;
 
@@ -25,7 +25,10 @@ final class RdbChunk implements AutoCloseable {
   private final Region region = new Region(CARRY_OVER_BYTES + DATA_BYTES + RdbHints.BYTES);
   private final ByteBuffer view = region.view();
 
-  /** The precomputed key hashes and decompressed strings for items that end in this chunk. */
+  /**
+   * The key hashes and decompressed strings that the read-ahead thread computed for this chunk. If
+   * a string spans two chunks, its results are in the second chunk.
+   */
   final RdbHints hints = new RdbHints(region.address() + CARRY_OVER_BYTES + DATA_BYTES);
 
   /** Number of bytes read. */

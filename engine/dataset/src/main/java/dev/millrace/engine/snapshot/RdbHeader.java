@@ -45,7 +45,7 @@ public record RdbHeader(
     /** The name of the aux field that stores {@link #hasLocalWrites}. */
     public static final String LOCAL_WRITES = "millrace-local-writes";
 
-    /** Creates a position for a dataset without local writes. */
+    /** Creates a replication position with {@link #hasLocalWrites} set to false. */
     public ReplicationPoint(String id, long offset, int selectedDatabase) {
       this(id, offset, selectedDatabase, false);
     }

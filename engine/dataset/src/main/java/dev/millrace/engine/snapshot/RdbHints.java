@@ -23,7 +23,7 @@ final class RdbHints {
   private static final int STRINGS_BYTES = 4 * RdbChunk.DATA_BYTES;
   private static final int KEYS_BYTES = RdbChunk.DATA_BYTES;
 
-  /** The memory that the hints of one chunk need. */
+  /** The bytes reserved per RDB chunk for decompressed strings and key hashes. */
   static final int BYTES = STRINGS_BYTES + KEYS_BYTES;
 
   private final long strings;
@@ -33,7 +33,7 @@ final class RdbHints {
   private long nextKey;
   private long keysEnd;
 
-  /** Stores the hints in the {@link #BYTES} bytes at {@code address}. */
+  /** Creates an empty instance, backed by {@link #BYTES} bytes of memory at {@code address}. */
   RdbHints(long address) {
     strings = address;
     keys = address + STRINGS_BYTES;
@@ -89,8 +89,8 @@ final class RdbHints {
   }
 
   /**
-   * Passes the next batch of key hashes to the visitor for prefetching. Does nothing until the
-   * reader has reached the first key of that batch.
+   * Passes the hashes of the next few keys to the visitor, so that it can prefetch their buckets.
+   * Does nothing while the reader is still working through the previous batch of keys.
    */
   void prefetchKeys(long offset, int database, RdbVisitor visitor) {
     if (nextKey == keysEnd || Memory.getLong(nextKey) >>> 1 > offset) {

@@ -111,9 +111,9 @@ final class RdbInput implements AutoCloseable {
   private long crcIn(RdbChunk part) {
     long consumed = base + position - part.address();
     if (consumed <= 0) {
-      // No byte of this chunk has been consumed yet, and the previous chunk has already been
-      // released. This cannot happen when the checksum is verified at the end of an RDB, because
-      // the EOF opcode has just been read from this chunk.
+      // The last consumed byte is in the previous chunk, which has already been released. The
+      // checksum test at the end of an RDB never gets here, because it has just consumed the EOF
+      // opcode from the current chunk.
       throw new IllegalStateException("the checksum of bytes that were given back");
     }
     return checksum ? Crc64.update(part.crcBefore, part.address(), consumed) : part.crcBefore;
@@ -274,7 +274,7 @@ final class RdbInput implements AutoCloseable {
     }
   }
 
-  /** The value that {@link #offset} would have without string compression. */
+  /** Like {@link #offset}, but counts each compressed string at its uncompressed size. */
   long plainOffset() {
     return offset() + savedBytes;
   }

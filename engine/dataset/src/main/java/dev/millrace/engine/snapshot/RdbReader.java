@@ -28,9 +28,9 @@ import java.util.StringJoiner;
  */
 public final class RdbReader implements AutoCloseable {
   /**
-   * A name prefix for aux fields. The reader reports each unfinished Valkey slot import as an aux
-   * field, whose name is this prefix plus the import's name. The field's value lists the first and
-   * last slot of each imported range.
+   * A Valkey RDB can record unfinished imports of hash slots. The reader reports each import as an
+   * aux field named {@code slot-import:NAME}. The field's value lists the slot ranges, such as
+   * {@code 0-99 200-299}.
    */
   public static final String SLOT_IMPORT_FIELD = "slot-import:";
 
@@ -233,8 +233,9 @@ public final class RdbReader implements AutoCloseable {
 
   private void readAux(RdbVisitor visitor) throws IOException {
     String name = readAuxField();
-    // Do not report an annotation (Millrace's metadata for the preceding value). It is normally
-    // read together with its value, and gets here only if that value was skipped.
+    // An AUX_ANNOTATION field holds Millrace's metadata for the preceding value, and is normally
+    // read with that value. If the field shows up here, the value was skipped, so skip the field
+    // too.
     if (!name.equals(RdbFormat.AUX_ANNOTATION)) {
       visitor.aux(name, text(in.stringAddress(), in.stringLength()));
     }

@@ -33,8 +33,8 @@ final class RdbScanner implements AutoCloseable {
   private byte[] layout = BETWEEN_ENTRIES;
   private int field;
 
-  // Tracks the repeated "(...)" sections of the current layout, with one element per nesting level.
-  // The arrays hold the number of repetitions left, and the index at which a repetition starts.
+  // A stack of the nested "(...)" loops being scanned; see RdbLayouts. For each loop, it holds the
+  // number of iterations left, and the index in the layout where the loop body starts.
   private final long[] repetitions = new long[RdbLayouts.DEPTH_MAX];
   private final int[] repeatedFrom = new int[RdbLayouts.DEPTH_MAX];
   private int depth;

@@ -41,8 +41,9 @@ public final class RdbSizes implements RdbVisitor {
   private final Target target;
 
   /**
-   * Creates a visitor that measures values by skipping over them. If a value cannot be skipped,
-   * {@code loader} reads it instead.
+   * Creates a visitor that measures each value by skipping it and counting the bytes.
+   *
+   * @param loader parses the values whose RDB encoding this class cannot skip
    */
   public RdbSizes(RdbReader reader, RdbVisitor loader, Target target) {
     this.in = reader.input();

@@ -103,8 +103,9 @@ final class RdbValueSource implements ValueSource {
 
   @Override
   public boolean annotation() throws IOException {
-    // In a DUMP payload (untrusted input), an annotation starts with ANNOTATION_MARK. Any other
-    // bytes after the value are ignored, as in Redis.
+    // Check whether Millrace-specific metadata follows the value. Untrusted input is a DUMP
+    // payload, where the metadata starts with ANNOTATION_MARK. Other trailing bytes in a payload
+    // are ignored, as in Redis.
     boolean follows =
         untrusted
             ? in.buffered() >= Long.BYTES && eightBytes() == PayloadSink.ANNOTATION_MARK

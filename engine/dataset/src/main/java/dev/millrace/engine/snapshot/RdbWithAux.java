@@ -34,9 +34,9 @@ public final class RdbWithAux implements ReadableByteChannel {
       ByteBuffer.allocate(ZEROS.length).order(ByteOrder.LITTLE_ENDIAN).limit(0);
   private Stage stage = Stage.MAGIC;
 
-  // Inserting the field changes the RDB's checksum. This is the XOR of the old and the new CRC so
-  // far, and is used to correct the stored checksum. A CRC is linear, so the bytes after the field
-  // cancel out in the XOR. Only their number matters, so they are processed as zeros.
+  // The correction for the RDB's stored checksum: CRC(original bytes) XOR CRC(bytes with the aux
+  // field inserted). After the aux field, both inputs are identical. A CRC is linear, so each
+  // further byte updates this value as if the byte were zero.
   private long difference;
   private int headLeft;
 

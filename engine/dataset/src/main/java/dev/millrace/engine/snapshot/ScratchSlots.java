@@ -30,7 +30,7 @@ final class ScratchSlots implements AutoCloseable {
   private final ByteBuffer view = buffer.view().order(ByteOrder.nativeOrder());
   private final ArrayDeque<Integer> free = new ArrayDeque<>();
 
-  /** For each slot, how many of its bytes are still to be read. */
+  /** The number of unread bytes in each chunk-sized slot of the scratch file. */
   private int[] unread = new int[64];
 
   private int slots;
@@ -68,7 +68,7 @@ final class ScratchSlots implements AutoCloseable {
     write(position, chunk.view());
   }
 
-  /** Overwrites eight bytes that have not been read yet. */
+  /** Overwrites a long in the scratch file. {@link #take} must not have read that position yet. */
   void overwrite(long position, long value) throws IOException {
     write(position, view.clear().putLong(value).flip());
   }

@@ -13,11 +13,12 @@ import org.jspecify.annotations.Nullable;
  * thread encodes, writes and recycles the chunks.
  *
  * <p>Entries come from the keyspace scan, and from commands that are about to change an unsaved
- * entry. The channel never refuses an entry because its queue is full. Instead, backpressure bounds
- * memory (law L7). As the queue grows, the keyspace scan pauses first ({@link #hasRoom}), then
- * background deletion ({@link #isCrowded}), and finally write commands ({@link #isCongested}). A
- * command or transaction that is already running can exceed the last limit, because it still queues
- * one copy of each small value that it changes.
+ * entry. The queue has no hard limit; backpressure bounds its memory (law L7). As the queue grows,
+ * the keyspace scan pauses first ({@link #hasRoom}). Expiry and lazy freeing pause next ({@link
+ * #isCrowded}). Finally, write commands wait ({@link #isCongested}).
+ *
+ * <p>A command or transaction that has already started does not wait. It can still grow the queue
+ * by one copy of each small value that it changes.
  *
  * <p>No call blocks (law L6), and nothing is allocated once the chunk pool has warmed up.
  *
@@ -33,10 +34,9 @@ public final class SnapshotChannel {
 
   private static final long PARK_NANOS = 1_000_000_000L;
 
-  // The queue sizes at which the rate limit is suspended, background deletion pauses, and chunks
-  // spill to a scratch file, as multiples of softBytes. An activity that pauses at one threshold
-  // may overshoot it. The thresholds are far apart, so that the overshoot cannot reach the next
-  // one.
+  // Queue size thresholds, as multiples of softBytes. At BEHIND, the snapshot ignores its write
+  // rate limit. At CROWDED, expiry and lazy freeing pause. At SPILL, chunks move to a scratch file.
+  // The thresholds are far apart, so that overshooting one does not trigger the next.
   private static final int BEHIND_FACTOR = 2;
   private static final int CROWDED_FACTOR = 3;
   private static final int SPILL_FACTOR = 4;
@@ -94,8 +94,9 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Whether the queue is so long that expiry and lazy freeing should pause. Both add entries to the
-   * queue, and could fill it until write commands have to wait.
+   * Whether the snapshot's queue is so long that expiry and lazy freeing should pause. They queue
+   * each unsaved entry before deleting it. Without a pause, they could fill the queue and stall
+   * write commands.
    */
   public boolean isCrowded() {
     return inFlightBytes() >= Math.min(CROWDED_FACTOR * softBytes, congestedBytes);
@@ -175,10 +176,10 @@ public final class SnapshotChannel {
     return !hasFailed();
   }
 
-  /** Starts a {@link Fragment} in the SLICES lane. */
+  /** Starts a new piece ({@link Fragment}) of a large value that is saved incrementally. */
   void beginFragment(int value, int kind, int gap, long high, long low) {
-    // Require room for the header plus a little data. This keeps the LAST fragment of a value
-    // within one chunk, because its only data is a short end marker.
+    // Require room for the fragment's header plus a little data. A value's LAST fragment holds only
+    // a short end marker, so that fragment is then never split across two chunks.
     int bytes = Fragment.HEADER_BYTES + SnapshotChunk.HEAD_BYTES;
     SnapshotChunk chunk = slices;
     if (chunk == null || chunk.room() < bytes) {
@@ -191,8 +192,8 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Switches the SLICES lane to the value with this ID. Starts a new fragment if the current
-   * fragment belongs to another value.
+   * Resumes writing the large value with this ID. If another large value was written in between,
+   * starts a new {@link Fragment}.
    */
   void continueValue(int value) {
     if (value != slicedValue) {
@@ -201,12 +202,12 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Sends the current chunks of both lanes to the snapshot thread. Call after the last fragment of
+   * Sends both partly filled chunks to the snapshot thread. Call after writing the last fragment of
    * a large value.
    *
-   * <p>The order matters. The snapshot thread may be in the middle of an ordinary entry, and must
-   * finish that entry before it encodes the large value. The MAIN chunk holds the rest of that
-   * entry, so it is sent first.
+   * <p>The MAIN chunk, which holds the small entries, must go first. The snapshot thread may have
+   * encoded only half of a small entry. It needs the other half before it can start on the large
+   * value.
    */
   void completeValue() {
     handOver(SnapshotLane.MAIN);
@@ -241,7 +242,9 @@ public final class SnapshotChannel {
     }
   }
 
-  /** Appends one part, such as a length or a number, to the value being written in this lane. */
+  /**
+   * Appends one element, such as a length or a number, to the value started by {@link #beginValue}.
+   */
   void part(SnapshotLane lane, int tag, long value) {
     SnapshotChunk chunk = withRoom(lane, SnapshotChunk.PART_BYTES);
     if (chunk != null) {
@@ -288,8 +291,8 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Returns a chunk that has room for {@code bytes} more bytes. Starts a new chunk if the lane's
-   * current one is too full. Returns null if the snapshot has failed.
+   * Returns a chunk with at least {@code bytes} free bytes, starting a new chunk if necessary.
+   * Returns null if the snapshot has failed.
    */
   private @Nullable SnapshotChunk withRoom(SnapshotLane lane, int bytes) {
     SnapshotChunk chunk = filling(lane);
@@ -304,7 +307,8 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Queues the lane's current chunk and returns an empty one, or null if the snapshot has failed.
+   * Sends the current chunk to the snapshot thread, and returns an empty replacement. Returns null
+   * if the snapshot has failed.
    */
   private @Nullable SnapshotChunk nextChunk(SnapshotLane lane) {
     assert endState == EndState.OPEN : "put after the end";
@@ -392,9 +396,9 @@ public final class SnapshotChannel {
   }
 
   /**
-   * Whether write commands fill the queue faster than the snapshot thread drains it. A write
-   * command queues the old version of each unsaved entry that it changes. The keyspace scan alone
-   * cannot make this true, because the scan pauses at a smaller queue size.
+   * Whether the snapshot thread is falling behind write commands. Before a command changes an
+   * unsaved entry, it queues the old version. The snapshot's own keyspace scan pauses before the
+   * queue gets this long.
    */
   boolean isBehind() {
     return (long) full.size() * CHUNK_BYTES > BEHIND_FACTOR * softBytes;
@@ -444,7 +448,8 @@ public final class SnapshotChannel {
       // Clear the interrupt flag, or sleep() would return immediately every time.
       Thread.interrupted();
     }
-    // The executor no longer uses either queue once it has ended the snapshot.
+    // Free the pooled chunks. This is safe, because the executor has ended the snapshot and no
+    // longer takes or queues chunks.
     for (SnapshotChunk chunk = empty.poll(); chunk != null; chunk = empty.poll()) {
       chunk.close();
     }

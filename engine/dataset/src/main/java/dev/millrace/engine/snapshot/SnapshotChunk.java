@@ -54,7 +54,7 @@ final class SnapshotChunk {
   private int fill;
   private SnapshotLane lane = SnapshotLane.MAIN;
 
-  /** The address of the {@link Fragment} being filled, or 0. */
+  /** The address of the {@link Fragment} being written in this chunk, or 0 if there is none. */
   private long fragment;
 
   /** The address of the content, which is {@link #fill} bytes long. */
