@@ -16,7 +16,7 @@ final class SnapshotEncoding {
     KEY,
     /** In the bytes of a string value. */
     STRING_VALUE,
-    /** At the start of a value part. */
+    /** At the header of the next part of a non-string value; see {@link SnapshotChunk}. */
     PART,
     PART_STRING,
     PART_RAW
@@ -44,7 +44,8 @@ final class SnapshotEncoding {
   }
 
   /**
-   * Encodes one chunk. Strings may continue in the next chunk, but entry headers and tags never do.
+   * Encodes one chunk as RDB. A key or value may continue in the next chunk, but a header is never
+   * split.
    */
   void encode(long address, int bytes) throws IOException {
     long position = address;

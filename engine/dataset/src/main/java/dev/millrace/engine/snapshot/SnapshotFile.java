@@ -275,9 +275,10 @@ public final class SnapshotFile {
   }
 
   /**
-   * Limits the rate at which the snapshot is written, which also slows down the keyspace scan. The
-   * limit is suspended while write commands are filling up the snapshot queue ({@link
-   * SnapshotChannel#isBehind}).
+   * Limits the snapshot's write rate, which also slows down the keyspace scan.
+   *
+   * <p>Before a command changes an unsaved key, it queues the old value for the snapshot. If that
+   * queue grows too long ({@link SnapshotChannel#isBehind}), the rate limit is suspended.
    */
   private final class RateLimitedChannel implements WritableByteChannel {
     private final WritableByteChannel to;

@@ -25,8 +25,8 @@ import java.util.PriorityQueue;
  */
 final class SpilledChunks implements AutoCloseable {
   /**
-   * A run of consecutive fragments, linked together in the scratch file. The sort key (gap, high,
-   * low) says where the run belongs within the value.
+   * Consecutive fragments of a large value, stored as a linked list in the scratch file. Sorting a
+   * value's chains by {@link #ORDER} puts its fragments in RDB order.
    */
   private record Chain(int gap, long high, long low, long first) {
     static final Comparator<Chain> ORDER =
@@ -105,7 +105,10 @@ final class SpilledChunks implements AutoCloseable {
     return !ready.isEmpty();
   }
 
-  /** Encodes about one chunk of the spilled data that is ready. */
+  /**
+   * Reads about one chunk from the scratch file and encodes it as RDB. Call only if {@link
+   * #hasReady} is true.
+   */
   void encodeSome() throws IOException {
     if (!ready.element().encodeSome()) {
       ready.remove();
@@ -113,9 +116,9 @@ final class SpilledChunks implements AutoCloseable {
   }
 
   /**
-   * Checks that every large value has received its last fragment.
+   * Checks that all fragments of every large value have arrived.
    *
-   * @throws IllegalStateException if an incomplete value remains
+   * @throws IllegalStateException if a value is still incomplete
    */
   void requireComplete() {
     if (!incomplete.isEmpty()) {
@@ -128,7 +131,7 @@ final class SpilledChunks implements AutoCloseable {
     scratch.close();
   }
 
-  /** The fragments of one value. */
+  /** A large value whose fragments are waiting in the scratch file. */
   private final class Value implements Ready {
     final PriorityQueue<Chain> chains = new PriorityQueue<>(Chain.ORDER);
 

@@ -64,12 +64,11 @@ public final class ValkeyRdb {
   }
 
   /**
-   * Writes the converted file. The original is read through two channels: one to parse it, and one
-   * to copy its unchanged bytes.
+   * Converts an RDB file to Valkey's format. Call only if {@link #convertedBytes} did not return
+   * {@link #UNCHANGED} for this file.
    *
-   * @param file the channel to parse; {@link #convertedBytes} must have returned a length for this
-   *     file
-   * @param copySource a second channel on the same file
+   * @param file the channel used to parse the file
+   * @param copySource a second channel on the same file, used to copy the unchanged bytes
    */
   public static void convert(
       ReadableByteChannel file, ReadableByteChannel copySource, OutputStream out)

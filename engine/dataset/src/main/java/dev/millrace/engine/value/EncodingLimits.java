@@ -23,7 +23,10 @@ public interface EncodingLimits {
   /** Maximum length of a member in a listpack-encoded set. */
   long setMaxListpackValue();
 
-  /** Whether encodings are named as in Redis 7.0, which has no listpack for sets and lists. */
+  /**
+   * Whether OBJECT ENCODING uses the names of Redis 7.0. That version never reports "listpack" for
+   * a set or a list.
+   */
   boolean usesRedis70Names();
 
   /** Maximum number of members in a listpack-encoded sorted set. */

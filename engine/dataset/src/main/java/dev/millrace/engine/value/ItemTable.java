@@ -27,7 +27,7 @@ import java.util.random.RandomGenerator;
  * <p>Owned by: executor thread.
  */
 public final class ItemTable {
-  /** Length of the inline value. */
+  /** The size of the state that a hash table stores inside its keyspace entry. */
   public static final int STATE_BYTES = Dict.STATE_BYTES + Long.BYTES;
 
   /** Average number of items per bucket, used to convert a work budget from items to buckets. */
@@ -37,8 +37,8 @@ public final class ItemTable {
   private static final int RESERVED_MAX = 4096;
 
   /**
-   * The number of {@link CompactionCursor} phases needed to defragment a table. The first phase
-   * shrinks the table, and the second defragments its buckets.
+   * Defragmenting a table takes two phases: shrink the table, then defragment its buckets. A {@link
+   * CompactionCursor} tracks the current phase.
    */
   public static final int COMPACTION_PHASES = 2;
 
@@ -55,7 +55,7 @@ public final class ItemTable {
     this.free = memory::free;
   }
 
-  /** Returns the registry of snapshot iterations that are in progress on the tables. */
+  /** Returns the object that tracks which hash tables a snapshot is currently saving. */
   public DictWalks walks() {
     return walks;
   }

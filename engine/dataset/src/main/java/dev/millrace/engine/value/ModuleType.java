@@ -29,11 +29,10 @@ public interface ModuleType extends StoredType {
   }
 
   /**
-   * Whether {@link #load} can read this encoding version.
+   * Whether {@link #load} can read this encoding version. If not, the RDB loader may skip the key.
    *
-   * <p>If not, the loader may skip the key. The master or the AOF may later supply a command that
-   * modifies the skipped key. The plugin must not let that command create the key, because the new
-   * value would lack the skipped data.
+   * <p>A write to the skipped key may arrive later, from the master or the AOF. The plugin must not
+   * create the key for that write, because the value would be incomplete.
    */
   boolean readsVersion(int version);
 
@@ -51,7 +50,10 @@ public interface ModuleType extends StoredType {
       long expireAtMillis)
       throws IOException;
 
-  /** Receives a command of the form {@code name key argument text}. */
+  /**
+   * Receives a human-readable command that recreates a value. In {@code JSON.SET key $ [1,2]}, the
+   * name is {@code JSON.SET}, the argument is {@code $}, and the text is {@code [1,2]}.
+   */
   @FunctionalInterface
   interface ReadableForm {
     /** Receives one command. The memory at {@code textAddress} is valid only during this call. */

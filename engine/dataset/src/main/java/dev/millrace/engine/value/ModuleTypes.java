@@ -58,7 +58,7 @@ public final class ModuleTypes implements ValueLoader {
 
   private ModuleType typeOf(long id) throws ValueFormatException {
     if (id >>> Integer.SIZE == 0) {
-      // The ID is too small to contain a type name.
+      // A module type ID holds the type name in its high bits, so they cannot all be zero.
       throw new ValueFormatException("a module value without a valid type ID");
     }
     int version = ModuleRdb.version(id);

@@ -14,7 +14,7 @@ import dev.millrace.engine.struct.Listpack;
  * <p>Owned by: executor thread.
  */
 public final class Packed {
-  /** The maximum size of packed data stored inline. */
+  /** A listpack or intset of up to this many bytes is stored inside the key's entry. */
   static final int INLINE_MAX = 16 * 1024;
 
   /** Data in a separate block moves back into the entry when it shrinks to this size. */
@@ -84,9 +84,9 @@ public final class Packed {
   }
 
   /**
-   * Creates a key, which must be absent, from a copy of packed data.
+   * Stores a copy of a listpack or intset under a new key. The key must not exist yet.
    *
-   * @return the entry
+   * @return the key's entry
    */
   public long create(
       Database database,
@@ -128,10 +128,11 @@ public final class Packed {
   }
 
   /**
-   * Frees the packed data after conversion to a hash table. Also resizes the entry's inline value
-   * to {@code stateBytes}, to hold the table's state.
+   * Frees a key's listpack or intset after the value has been converted to a hash table. Also
+   * resizes the key's entry to hold the table's state.
    *
-   * @return the entry
+   * @param stateBytes the size of that state
+   * @return the key's entry
    */
   public long releaseForTable(
       Database database, long entry, long hash, int encoding, int stateBytes) {
@@ -153,17 +154,20 @@ public final class Packed {
     return (long) bytes + (bytes >>> 3);
   }
 
-  /** The allocated size of an external entry's block. */
+  /** The bytes allocated for a listpack or intset that is stored outside its key's entry. */
   long externalBytes(long entry) {
     return memory.accountedBytesOf(address(entry));
   }
 
-  /** Frees the block of an external entry. */
+  /** Frees a listpack or intset that is stored outside its key's entry. */
   void free(long entry) {
     memory.free(address(entry));
   }
 
-  /** Duplicates the external block for a copied entry. */
+  /**
+   * Completes the copy of a key whose listpack or intset is in a separate memory block. Copies that
+   * block, and points the new entry at the copy.
+   */
   public void duplicate(long from, long to, int bytes) {
     long block = memory.allocate(bytes);
     Memory.copy(address(from), block, bytes);

@@ -7,8 +7,9 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * The base class of hashes, sets and sorted sets. A small value is {@link Packed}; a large one is a
- * hash table whose inline value starts with the state of an {@link ItemTable}.
+ * The base class of hashes, sets and sorted sets. A small value is a listpack or intset ({@link
+ * Packed}). A large value is a hash table ({@link ItemTable}), whose state is stored in the key's
+ * entry, at the start of the value area.
  *
  * <p>Owned by: executor thread.
  */

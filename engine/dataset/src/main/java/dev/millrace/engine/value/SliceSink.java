@@ -20,8 +20,8 @@ public interface SliceSink extends ValueSink {
   int leaveGap();
 
   /**
-   * Selects where the next writes go: to the range {@code [from, to)} within a gap (see {@link
-   * #leaveGap}). The range may use any unit, such as bytes.
+   * Starts filling part of a gap that {@link #leaveGap} left in the output. The next writes supply
+   * the range {@code [from, to)} of that gap. The caller chooses the unit, such as bytes.
    */
   void atRange(int gap, long from, long to);
 

@@ -36,7 +36,9 @@ public final class ValueFormatException extends IOException {
     return new ValueFormatException(message, true, type);
   }
 
-  /** The name of the type if the value can be skipped; otherwise null. */
+  /**
+   * Returns the name of the unsupported value type, or null if the loader cannot skip the value.
+   */
   public @Nullable String skippableTypeName() {
     return skippableType;
   }

@@ -26,7 +26,7 @@ import java.util.Arrays;
  * <p>Owned by: executor thread.
  */
 final class FieldExpiry {
-  /** Length of the inline value of a hash with field TTLs. */
+  /** The size of the state that a hash with field TTLs stores inside its keyspace entry. */
   static final int STATE_BYTES = ItemTable.STATE_BYTES + 32;
 
   private static final int NEXT = ItemTable.STATE_BYTES;
@@ -189,8 +189,8 @@ final class FieldExpiry {
   }
 
   /**
-   * Deletes the expired fields. Reports them all before freeing any, so that one event can list
-   * them all.
+   * Deletes the expired fields. The listener is notified before any field is freed, so that it can
+   * list all the fields in one event.
    */
   private void deleteExpired(Database database, long entry) {
     listener.sweepBegins();

@@ -54,7 +54,7 @@ final class FieldItem {
     return item;
   }
 
-  /** Creates an item from two listpack elements. */
+  /** Copies a field and its value from a listpack into a new memory block. */
   static long create(SlabAllocator memory, Element field, Element value, long expireAt) {
     long item = allocate(memory, field.length(), value.length(), expireAt);
     field.copyTo(fieldAddress(item));

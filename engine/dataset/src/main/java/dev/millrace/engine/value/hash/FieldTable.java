@@ -177,7 +177,7 @@ final class FieldTable {
     return expired;
   }
 
-  /** Deep-copies the items into a copied entry. */
+  /** Completes the copy of a hash: gives the new key its own copy of every field and value. */
   void duplicate(long from, long to) {
     ItemTable copy = new ItemTable(memory, FieldItem.KEYS, table.walks());
     copy.create(ItemTable.size(from));

@@ -257,7 +257,8 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Converts the hash to a table up front if the pending writes would exceed the listpack limits.
+   * Prepares a hash for new fields and values. If they are too long for a listpack, converts the
+   * hash to a hash table.
    *
    * @param longest length of the longest new field or value
    * @param totalBytes total length of the new fields and values
@@ -393,11 +394,12 @@ public final class HashType extends PackedOrTable {
   }
 
   /**
-   * Deletes the field if it has expired and the expiry mode allows deletion. Also deletes the key
-   * if the hash becomes empty.
+   * Deletes the field if it has expired. Also deletes the key if the hash becomes empty. Does
+   * nothing unless this server deletes expired keys on access, as a master does.
    *
-   * <p>A write command first calls this for each field that it depends on. Replicas and the AOF
-   * then receive the deletion before the write, and apply the write to the same state.
+   * <p>A write command must first call this for each field that it depends on. The deletion then
+   * precedes the write in the replication stream and the AOF, so replaying the write gives the same
+   * result.
    *
    * @return the entry, or 0 if the key was deleted
    */

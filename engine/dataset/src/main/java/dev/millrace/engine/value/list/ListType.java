@@ -21,12 +21,13 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * The list type. A small list is a listpack inside its entry ({@link #PACKED}); a larger one is a
- * {@link Quicklist} whose state is the entry's inline value ({@link #QUICKLIST}). A single-node
- * list is reported to clients as "listpack".
+ * The list type. A small list is a listpack inside the key's entry ({@link #PACKED}). A larger list
+ * is a {@link Quicklist}, and the entry holds only the quicklist's state ({@link #QUICKLIST}).
+ * Clients see a single-node list as "listpack".
  *
- * <p>If a removal empties a list, the method deletes the key and returns 0. Methods that modify a
- * list return its entry, which may have moved. String arguments must not point into the list.
+ * <p>A method that modifies a list returns the key's entry, which may have moved. If the list
+ * becomes empty, the method deletes the key and returns 0. String arguments must not point into the
+ * list's own memory.
  *
  * <p>Owned by: executor thread.
  */
@@ -53,8 +54,8 @@ public final class ListType implements StoredType, ValueLoader {
   private final QuicklistWalks walks = new QuicklistWalks();
   private final Quicklist list;
 
-  // A second Quicklist accessor, for the methods that the keyspace calls. The keyspace may call
-  // them in the middle of a command that is using the first accessor.
+  // Used by keyspace callbacks such as freeSome(). They can run in the middle of a command, so they
+  // cannot share the command's Quicklist object.
   private final Quicklist background;
 
   private final ListBuilder builder;
@@ -165,7 +166,10 @@ public final class ListType implements StoredType, ValueLoader {
     return to;
   }
 
-  /** Prepares a push by growing the inline listpack or loading the quicklist; returns the entry. */
+  /**
+   * Prepares a list for a push, and returns the key's entry. Creates the key if it is missing.
+   * Otherwise, grows its listpack or opens its quicklist for writing.
+   */
   private long preparePush(
       Database database, long keyAddress, int keyLength, long hash, long entry, int needed) {
     if (entry == 0) {
@@ -219,9 +223,10 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Points {@link #list} at the entry's quicklist, in order to modify it. {@link
-   * Database#aboutToChange} must come first, because it may make a running snapshot start saving
-   * this list. {@link Quicklist#load} notices only a save that has already started.
+   * Opens the key's quicklist for writing through {@link #list}.
+   *
+   * <p>The order of the two calls matters. During {@link Database#aboutToChange}, a snapshot may
+   * start saving this list. {@link Quicklist#load} then checks whether the list is being saved.
    */
   private long openForWrite(Database database, long entry, long hash) {
     database.aboutToChange(hash);
@@ -383,7 +388,9 @@ public final class ListType implements StoredType, ValueLoader {
     return writeBack(database, entry, hash);
   }
 
-  /** Pops an element and pushes it onto the same list; returns the entry. */
+  /**
+   * Implements LMOVE when the source and destination are the same list. Returns the key's entry.
+   */
   public long rotate(Database database, long entry, long hash, boolean fromFirst, boolean toFirst) {
     if (fromFirst == toFirst || length(entry) == 1) {
       return entry;
@@ -467,8 +474,8 @@ public final class ListType implements StoredType, ValueLoader {
   }
 
   /**
-   * Whether the list is a single listpack that is within {@code list-max-listpack-size}. Even a
-   * single node can exceed that limit, if it holds one large element.
+   * Whether the whole list is one listpack that does not exceed {@code list-max-listpack-size}.
+   * Counting nodes is not enough, because one large element can make a node exceed the limit.
    */
   private boolean fitsOneNode(long entry) {
     if (isPacked(entry)) {

@@ -356,7 +356,8 @@ public final class SetType extends PackedOrTable {
   }
 
   /**
-   * Like {@link #remove(Database, long, long, long, int)}, but the member may point into the set.
+   * Like {@link #remove(Database, long, long, long, int)}, but also accepts a member read from this
+   * set.
    */
   public long remove(Database database, long entry, long hash, Element member) {
     if (!member.isInteger()) {

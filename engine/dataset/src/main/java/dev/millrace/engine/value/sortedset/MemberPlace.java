@@ -22,7 +22,7 @@ public final class MemberPlace implements Tree.Target {
     end = -1;
   }
 
-  /** Sets the bound after all members. */
+  /** Places this range bound after all members, like "+" in ZRANGEBYLEX. */
   public void end() {
     end = 1;
   }

@@ -139,8 +139,9 @@ final class ScoredPack {
   }
 
   /**
-   * Like {@link #insertAt}; {@code asNumber} encodes the score as an integer (losing -0) instead of
-   * text.
+   * Inserts a member and its score, like the other {@link #insertAt}.
+   *
+   * @param asNumber whether to store the score as an integer instead of text; -0 then becomes 0
    */
   void insertAt(long lp, int pos, double score, boolean asNumber, long address, int length) {
     Listpack.insert(lp, pos, address, length);

@@ -33,8 +33,8 @@ final class ScoredTable {
   private static final int TREE = ItemTable.STATE_BYTES;
 
   /**
-   * The approximate number of slots in a tree node, used to convert a work budget from nodes to
-   * slots.
+   * The approximate number of elements per tree node. Used to estimate how many elements must be
+   * removed to free a given number of nodes.
    */
   private static final int SLOTS_PER_NODE = 32;
 
@@ -172,7 +172,10 @@ final class ScoredTable {
     items.discard();
   }
 
-  /** Memory used by the entry's tree, excluding its {@link #items}. */
+  /**
+   * The bytes used by a sorted set's tree nodes. Excludes the members and scores, which {@link
+   * #items} counts.
+   */
   long treeBytes(long entry) {
     tree.load(Entry.inlineAddress(entry) + TREE);
     return tree.memoryBytes();

@@ -98,8 +98,8 @@ public final class SortedSetBuilder {
   }
 
   /**
-   * Adds a new member. A score of -0 becomes 0 if the set is still small enough for a listpack. The
-   * same happens when a member is added to a sorted set in the keyspace.
+   * Adds a new member, and treats a score of -0 as ZADD does. While the set is small enough for a
+   * listpack, -0 becomes 0.
    *
    * @param expected the final number of members, or 0 if unknown
    */
@@ -139,8 +139,8 @@ public final class SortedSetBuilder {
   /**
    * Stores the members under a key, like the public {@link #store} method.
    *
-   * @param fromZiplist whether the members were loaded from a compact encoding (a ziplist). If so,
-   *     the listpack limit on member length is ignored, and a score of -0 keeps its sign
+   * @param fromZiplist whether the members were loaded from a ziplist. If true, this method ignores
+   *     {@code zset-max-listpack-value} and preserves scores of -0
    */
   long store(
       Database database,

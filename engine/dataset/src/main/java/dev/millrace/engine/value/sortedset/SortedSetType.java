@@ -253,7 +253,11 @@ public final class SortedSetType extends PackedOrTable {
     return current;
   }
 
-  /** Whether a sorted set of these dimensions is within the configured listpack limits. */
+  /**
+   * Whether a sorted set is small enough for the listpack encoding.
+   *
+   * @param longest the length of its longest member
+   */
   boolean fits(long members, long longest, long bytes) {
     return members <= settings.zsetMaxListpackEntries()
         && longest <= settings.zsetMaxListpackValue()
@@ -323,8 +327,8 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Converts a listpack to a {@link ScoredTable}, and leaves the shared table view pointing at the
-   * result.
+   * Converts a sorted set from a listpack to a {@link ScoredTable}. The caller can then use {@link
+   * #table} without opening it.
    */
   private long convert(Database database, long entry, long hash) {
     database.aboutToChange(hash);

@@ -143,7 +143,8 @@ final class IdTree {
   }
 
   /**
-   * Frees part of the tree and its blocks. Afterwards, only this method may be called on the tree.
+   * Frees part of the tree and its blocks. The first call makes the tree unusable; keep calling
+   * until the result is false.
    *
    * @return whether more remains
    */

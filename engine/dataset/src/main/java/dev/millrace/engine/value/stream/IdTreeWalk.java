@@ -39,20 +39,17 @@ final class IdTreeWalk implements Walk {
   private boolean begun;
 
   /**
-   * The address of the tree that is being saved. This class stops reading the tree once {@link
-   * #unchanged} is 0.
+   * The address of the tree that is being saved. The tree is read only while it has blocks left to
+   * save (see {@link #unchanged}).
    */
   private long state;
 
-  /**
-   * The number of blocks that still have to be saved directly from the tree, because no command has
-   * changed them.
-   */
+  /** The number of the tree's original blocks that have not yet been saved, modified or removed. */
   private long unchanged;
 
   /**
-   * The address of a second tree, which holds the notes described in the class comment. The address
-   * is 0 until the first note is recorded.
+   * The address of a second tree, which records the blocks that commands changed before the
+   * snapshot reached them. The address is 0 until the first such change.
    */
   private long notes;
 
@@ -177,9 +174,9 @@ final class IdTreeWalk implements Walk {
         }
         writer.save(toSave, sink);
       }
-      // Normally, each block is appended directly after the previous one. But if this ID was
-      // skipped, saveNow() may already have written a block that belongs in between. The next block
-      // then needs its own sort key.
+      // If this ID was skipped, saveNow() may have written its block early. Give the next block an
+      // explicit sort key, so that it is sorted after that early block. In all other cases, the
+      // next block is simply appended.
       placed = toSave != 0;
       left -= toSave == 0 ? NOTE_BYTES : memory.accountedBytesOf(toSave);
       markVisited(noted ? note : block);

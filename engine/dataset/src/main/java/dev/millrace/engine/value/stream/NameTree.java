@@ -67,7 +67,11 @@ final class NameTree {
     return prefix ^ Long.MIN_VALUE;
   }
 
-  /** Points this view at a stored tree, whose memory is accounted to {@code owner}. */
+  /**
+   * Selects the off-heap tree that the following calls operate on.
+   *
+   * @param owner the stream whose memory usage includes this tree
+   */
   NameTree open(long owner, long stateAddress) {
     stream = owner;
     state = stateAddress;

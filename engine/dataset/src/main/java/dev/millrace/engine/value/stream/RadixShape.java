@@ -13,15 +13,15 @@ final class RadixShape {
   private final StreamId high = new StreamId();
 
   /**
-   * Returns the number of radix nodes that inserting an ID adds.
+   * Returns how many nodes Redis's radix tree would gain if this stream ID were inserted.
    *
-   * @param others all IDs except the given one
+   * @param others the IDs already in the tree, which must not include this one
    */
   int difference(IdTree others, long millis, long sequence) {
     long before = others.floor(millis, sequence);
     long after = others.ceiling(millis, sequence);
     if (before == 0 && after == 0) {
-      return 1; // the first ID turns one node (the empty root) into two
+      return 1; // an empty radix tree has one node; with one ID, it has two
     }
     // The longest prefix, in bytes, that the new ID shares with an existing ID. The radix tree
     // branches at this depth.

@@ -25,10 +25,9 @@ final class StreamCompaction {
   private static final int CONSUMER_TREES = 6;
 
   /**
-   * Defragmentation does not move a consumer that has more pending entries than this. Every pending
-   * entry points to its consumer, so a move must update all of them in one step. Leaving the
-   * consumer's block in place costs little: it is under 2 % of the memory that the consumer and its
-   * pending entries use.
+   * Defragmentation skips a consumer that has more pending entries than this. Each pending entry
+   * points to its consumer, so moving the consumer means updating all these pointers in one step.
+   * Skipping wastes little, because the pending entries take over 98 % of such a consumer's memory.
    */
   private static final int MOVABLE_PENDING_MAX = 128;
 
@@ -117,8 +116,8 @@ final class StreamCompaction {
     if (!mover.shouldMove(pending)) {
       return pending;
     }
-    // The consumer's tree also points to this pending entry, and must be updated. Search that tree
-    // before moving the entry, because the search reads the entry at its old address.
+    // The consumer also has a tree that points to this pending entry. Find that pointer first, then
+    // move the entry and update the pointer. A search after the move would read the old address.
     IdTree tree = pendingOf(consumer);
     long found = tree.ceiling(StreamPending.millis(pending), StreamPending.sequence(pending));
     assert found == pending : "a pending entry that its consumer does not have";

@@ -136,9 +136,8 @@ public final class StreamCursor {
         continue;
       }
       boolean deleted = backward ? stepBackward() : readHead(at);
-      // Stop at the first live entry beyond the range. A deleted entry must not end the iteration,
-      // because its ID may be out of order: XSETID can lower the stream's last ID, so that later
-      // entries get lower IDs.
+      // Stop when a live entry is past the end of the range. Do not stop at a deleted entry,
+      // because lower IDs may follow it. For example: XDEL 9-0, XSETID 5-0, XADD 6-0.
       if (!deleted && (backward ? isBefore() : isAfter())) {
         node = 0;
         return false;
@@ -163,8 +162,9 @@ public final class StreamCursor {
   }
 
   /**
-   * Reads the header of the entry that ends at position {@link #at}, and moves that position to the
-   * previous entry. Returns whether the entry that was read is marked as deleted.
+   * Reads the next entry's header in a backward iteration, and moves {@link #at} back by one entry.
+   *
+   * @return whether the header has the deleted flag
    */
   private boolean stepBackward() {
     int pos = at;

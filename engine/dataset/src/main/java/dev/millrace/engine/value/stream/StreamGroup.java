@@ -110,7 +110,7 @@ public final class StreamGroup {
     if (read != UNKNOWN && !StreamHead.hasGapsFrom(stream, millis, sequence)) {
       entriesRead(group, read + 1);
     } else if (StreamHead.added(stream)
-        != 0) { // not "> 0": the count can overflow after a huge XSETID
+        != 0) { // a huge ENTRIESADDED in XSETID can make this count overflow below 0
       entriesRead(group, StreamHead.addedUpTo(stream, millis, sequence));
     }
     last(group, millis, sequence);

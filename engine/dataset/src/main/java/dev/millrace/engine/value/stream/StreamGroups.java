@@ -296,8 +296,8 @@ public final class StreamGroups {
     if (consumer == 0) {
       return false;
     }
-    // The pending entries were freed above, with the consumer group's tree. Free only the nodes of
-    // the consumer's tree.
+    // The consumer shares its pending entries with the group, so they were already freed above.
+    // Free only the consumer's tree nodes.
     if (!ids.open(stream, consumer + StreamConsumer.PENDING).freeSome(effort, item -> {})) {
       consumersOf(stream, group).remove(consumer);
       memory.free(consumer);

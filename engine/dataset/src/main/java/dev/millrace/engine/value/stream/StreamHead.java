@@ -130,8 +130,8 @@ public final class StreamHead {
   }
 
   /**
-   * Adjusts a stream's memory accounting. Pass stream 0 for blocks already detached from their
-   * stream.
+   * Adds to a stream's memory usage counter. Does nothing if {@code stream} is 0, which callers
+   * pass for memory that no longer belongs to a stream.
    */
   static void addUsedBytes(long stream, long bytes) {
     if (stream == 0) {

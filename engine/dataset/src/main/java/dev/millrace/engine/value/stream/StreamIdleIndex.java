@@ -48,9 +48,8 @@ public final class StreamIdleIndex {
   }
 
   /**
-   * Returns the sequence number (rank) for the next pending entry that XNACK releases. The result
-   * is one more than the highest rank in the consumer group, so that released entries stay in the
-   * order of their release.
+   * XNACK numbers the pending entries that it releases, to keep them in release order. This method
+   * returns the next number: the consumer group's highest number plus one.
    */
   public long nextReleaseRank(long group) {
     open(group).seek(0, Tree.BEFORE_ALL, cursor);

@@ -30,16 +30,15 @@ final class StreamNodeCheck {
   }
 
   /**
-   * Whether this ID can be the stream's last ID. It must be at least as high as the ID of every
-   * live entry checked so far.
+   * Validates the stream's last generated ID. No live entry checked so far may have a higher ID.
    */
   boolean isValidLastId(long millis, long sequence) {
     return !anyNode || previous.compareTo(millis, sequence) <= 0;
   }
 
   /**
-   * Whether the listpack is a valid stream node. {@code millis} and {@code sequence} form the
-   * node's ID, which is valid only if it is higher than the IDs of all live entries checked so far.
+   * Whether the listpack is a valid stream node. The node's ID ({@code millis}, {@code sequence})
+   * must also be higher than the ID of every live entry in the preceding nodes.
    */
   boolean isValidNode(long listpack, long millis, long sequence) {
     if (anyNode && previous.compareTo(millis, sequence) >= 0) {
@@ -73,7 +72,7 @@ final class StreamNodeCheck {
       }
       live--;
       if (id.compareTo(previous) <= 0) {
-        return false; // also rejects the invalid ID 0-0, the initial value of "previous"
+        return false; // IDs must ascend, and the first ID must be above 0-0
       }
       previous.set(id);
     }

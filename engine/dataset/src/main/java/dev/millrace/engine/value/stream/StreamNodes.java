@@ -27,7 +27,7 @@ import dev.millrace.engine.value.EncodingLimits;
  * <p>Owned by: executor thread.
  */
 final class StreamNodes {
-  /** Bytes of the ID before the listpack. */
+  /** The size of the stream ID at the start of each node. The listpack follows the ID. */
   static final int ID_BYTES = 16;
 
   static final int DELETED = 1;
@@ -94,9 +94,9 @@ final class StreamNodes {
     of(stream);
     long node = nodes.last();
     boolean sameFields = true;
-    // Start a new node if the last one is full. A node takes the ID of its first entry, so keep
-    // using the full node if some node already has this ID. An ID can repeat if its entry was
-    // deleted and XSETID then lowered the stream's last ID.
+    // Start a new node if the last one is full. The new node takes this entry's ID, and node IDs
+    // must be unique. If a node already has this ID, append to the full node instead. That happens
+    // when a client deletes an entry and reuses its ID after XSETID.
     if (node == 0 || (isFull(node, textBytes(fields)) && nodes.find(millis, sequence) == 0)) {
       node = create(stream, millis, sequence, fields);
     } else {
@@ -278,12 +278,11 @@ final class StreamNodes {
   }
 
   /**
-   * Calls {@link #purge} on a node if at least a third of its entries are marked as deleted. The
-   * caller must have positioned the cursor of {@link #nodes} on this node.
+   * Calls {@link #purge} if at least a third of the node's entries are marked as deleted. The
+   * cursor of {@link #nodes} must be on this node.
    *
-   * <p>The stream's last node is never purged. Deleted entries count toward a node's size limits,
-   * so a purged last node would accept more new entries, and the next node would begin at a
-   * different ID.
+   * <p>The stream's last node is never purged. Purging would make room in it for more entries, and
+   * so change where the next node begins.
    */
   private void purgeIfSparse(long stream, long node) {
     long lp = listpack(node);
@@ -296,9 +295,10 @@ final class StreamNodes {
   }
 
   /**
-   * Removes the entries that are marked as deleted from a node's listpack. The node's last entry is
-   * an exception: if deleted, it loses its content but keeps its ID. XTRIM MINID checks the last ID
-   * of each node, so changing that ID could make the trim stop at a different node than in Redis.
+   * Removes deleted entries from a node's listpack.
+   *
+   * <p>If the node's last entry is deleted, only its content is removed. Its ID must stay, because
+   * XTRIM MINID checks each node's last ID and must stop at the same node as in Redis.
    */
   private void purge(long lp) {
     int deletedPosition = Listpack.next(lp, Listpack.first(lp));
@@ -354,7 +354,11 @@ final class StreamNodes {
     Listpack.replace(lp, flagsPosition, integer(lp, flagsPosition) | DELETED);
   }
 
-  /** Moves {@code deleted} entries from the node's live count to its deleted count. */
+  /**
+   * Updates a node's counts of live and deleted entries.
+   *
+   * @param deleted how many entries were just marked as deleted
+   */
   void recount(long stream, long node, long deleted) {
     long lp = listpack(node);
     int first = Listpack.first(lp);

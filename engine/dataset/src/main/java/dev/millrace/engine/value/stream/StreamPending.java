@@ -17,9 +17,9 @@ public final class StreamPending {
   static final int BYTES = 40;
 
   /**
-   * The exclusive upper limit for release ranks. When XNACK releases a pending entry, a sequence
-   * number (the rank) replaces the entry's delivery time; see {@link #isReleased}. As a Unix time,
-   * this limit is in 1987, so real delivery times are above it.
+   * XNACK numbers the pending entries that it releases, and stores the number in the delivery time
+   * field (see {@link #isReleased}). These numbers are below this limit. Real delivery times are
+   * above it, because 2^39 Unix milliseconds is in 1987.
    */
   static final long RELEASE_RANKS = 1L << 39;
 
@@ -49,8 +49,9 @@ public final class StreamPending {
   }
 
   /**
-   * Returns the delivery time field as it is saved and propagated. If XNACK has released the entry,
-   * the field holds a rank instead of a time; see {@link #isReleased}.
+   * Returns the raw delivery time field, for RDB files and replication. If XNACK has released the
+   * entry, the field holds the entry's position in the release order instead; see {@link
+   * #isReleased}.
    */
   public static long storedMillis(long pending) {
     return Memory.getLong(pending + DELIVERED);
@@ -91,9 +92,9 @@ public final class StreamPending {
   }
 
   /**
-   * Whether a stored delivery time is low enough to be the sequence number (rank) that XNACK stores
-   * in the same field. A low value alone does not prove that the entry was released, so {@link
-   * #isReleased} also checks the entry's consumer.
+   * When XNACK releases a pending entry, it replaces the delivery time with a small sequence number
+   * (the rank). Returns whether this value could be a rank. To be certain, use {@link #isReleased},
+   * which also checks the entry's consumer.
    */
   public static boolean isReleaseRank(long millis) {
     return millis >= 0 && millis < RELEASE_RANKS;

@@ -43,8 +43,9 @@ public final class StreamProducers {
   private static final int RECORD_NAME = 32;
 
   /**
-   * How many other producers each XADD checks for expired records. An XADD adds at most one
-   * producer, so checking two removes idle producers faster than new ones appear.
+   * Each XADD also checks this many other producers for expired deduplication records. A producer
+   * with no records left is removed. An XADD adds at most one producer, so checking two lets the
+   * cleanup keep up.
    */
   private static final int SWEPT_PER_ADD = 2;
 
@@ -156,14 +157,14 @@ public final class StreamProducers {
     return producers(stream).after(producer);
   }
 
-  /** The oldest record of a producer. */
+  /** Returns a producer's oldest deduplication record. */
   public static long oldest(long producer) {
     return Memory.getLong(producer + OLDEST);
   }
 
   /**
-   * Returns the address of the name in a producer or a deduplication record. A record's name is its
-   * idempotent ID.
+   * For a producer, returns the address of its name. For a deduplication record, returns the
+   * address of its idempotent ID.
    */
   public static long nameAddress(long block) {
     return NameTree.nameOf(block);
@@ -199,9 +200,9 @@ public final class StreamProducers {
    * id}.
    */
   public void add(long stream, long name, int nameLength, long key, int keyLength, StreamId id) {
-    // A replica may still have an old record for this idempotent ID. The master did not treat the
-    // ID as a duplicate, so that record and all older ones have already expired on the master. Drop
-    // them on the replica too.
+    // A replica may still hold a deduplication record that has expired on its master. If the master
+    // has accepted the same idempotent ID again, drop that record and the producer's older records,
+    // which have expired too.
     while (find(stream, name, nameLength, key, keyLength) != 0) {
       dropOldest(stream, producers(stream).find(name, nameLength));
     }
@@ -257,7 +258,10 @@ public final class StreamProducers {
     }
   }
 
-  /** Drops a producer's oldest record, and removes the producer if no records remain. */
+  /**
+   * Drops a producer's oldest deduplication record. Also removes the producer if it has no records
+   * left.
+   */
   private void dropOldest(long stream, long producer) {
     long record = oldest(producer);
     names.open(stream, producer + RECORDS).remove(record);
@@ -293,7 +297,7 @@ public final class StreamProducers {
     stateField(to, DUPLICATES, duplicates(stream));
   }
 
-  /** Frees a part of the state of a deleted stream; returns whether more remains. */
+  /** Frees part of a deleted stream's deduplication state; returns whether more remains. */
   boolean freeSome(long stream, int effort) {
     for (int left = effort; left > 0 && count(stream) > 0; left--) {
       dropOldest(stream, first(stream));

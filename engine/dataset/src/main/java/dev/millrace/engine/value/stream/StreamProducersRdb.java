@@ -8,9 +8,11 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Saves and loads a stream's deduplication state ({@link StreamProducers}). Redis 8.6 stores this
- * state in an RDB type that Redis 7.0 and Valkey reject. Millrace instead writes it after the value
- * with {@link ValueSink#annotation}, in a form that those servers ignore.
+ * Saves and loads a stream's deduplication state ({@link StreamProducers}).
+ *
+ * <p>Redis 8.6 uses a new RDB type for this state, but Redis 7.0 and Valkey reject that type.
+ * Millrace therefore writes the state after the stream, as extra data that both servers ignore
+ * ({@link ValueSink#annotation}). Each item has one of three layouts:
  *
  * <pre>
  * limits    'L'  long duration  long records per producer

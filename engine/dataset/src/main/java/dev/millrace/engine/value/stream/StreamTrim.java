@@ -64,7 +64,10 @@ final class StreamTrim {
     return removed;
   }
 
-  /** Whether the node's last entry, deleted or not, is below the MINID threshold. */
+  /**
+   * Whether the node's last ID is below the XTRIM MINID threshold. That ID may belong to a deleted
+   * entry.
+   */
   private boolean endsBefore(long node) {
     return lastOf(node).compareTo(millis, sequence) < 0;
   }

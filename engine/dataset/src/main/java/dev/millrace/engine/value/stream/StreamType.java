@@ -122,10 +122,11 @@ public final class StreamType implements StoredType, ValueLoader {
   }
 
   /**
-   * Finds the first entry whose ID is at least {@code from}, and reports on the node that holds it.
+   * Finds the first entry whose ID is at least {@code from}, and counts the live entries in its
+   * node.
    *
    * @param last receives the ID of the node's last entry, even if that entry is marked as deleted
-   * @return the number of live entries in the node; 0 if no entry was found
+   * @return the count, or 0 if no entry was found
    */
   public long nodeFrom(long stream, StreamId from, StreamId last) {
     cursor.forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);

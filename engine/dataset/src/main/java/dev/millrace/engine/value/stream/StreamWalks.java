@@ -85,7 +85,8 @@ final class StreamWalks {
     }
   }
 
-  // The methods below report changes to a tree. The parameter "state" is the tree's address.
+  // The methods below notify a running snapshot of changes to an IdTree. In each method, "state" is
+  // the address of that tree.
 
   void added(long state, long block) {
     IdTreeWalk walk = of(state);
