@@ -355,10 +355,7 @@ public final class SetType extends PackedOrTable {
     }
   }
 
-  /**
-   * Like {@link #remove(Database, long, long, long, int)}, but also accepts a member read from this
-   * set.
-   */
+  /** Like {@link #remove(Database, long, long, long, int)}, for a member read from this set. */
   public long remove(Database database, long entry, long hash, Element member) {
     if (!member.isInteger()) {
       return remove(database, entry, hash, member.address(), member.length());
