@@ -19,15 +19,17 @@ public final class ExpiredFields {
   private final FieldEvent event = new FieldEvent();
   private State state = State.IDLE;
 
-  /** Collects the fields that expire from now until {@link #end}. */
+  /**
+   * Starts a batch of expired hash fields. {@link #end} publishes one event for the whole batch.
+   */
   public void begin(Call call) {
     event.begin(call);
     state = State.BEGUN;
   }
 
   /**
-   * Reports an expired hash field. Between calls to {@link #begin} and {@link #end}, the fields are
-   * collected into one event. At any other time, the field gets its own event, which is published
+   * Reports an expired hash field. If {@link #begin} has started a batch, the field joins that
+   * batch until {@link #end} publishes it. Otherwise this method publishes {@code hexpired}
    * immediately.
    */
   void add(Call call, Database database, long key, int keyLength, long field, int fieldLength) {
@@ -39,7 +41,10 @@ public final class ExpiredFields {
     }
   }
 
-  /** Publishes the events, if a field has expired. */
+  /**
+   * Ends a batch of expired hash fields. Publishes {@code hexpired} if any field expired, and then
+   * {@code del} if the hash became empty.
+   */
   public void end(Call call, Database database, long key, int keyLength, boolean emptied) {
     boolean any = state == State.COLLECTED;
     state = State.IDLE;

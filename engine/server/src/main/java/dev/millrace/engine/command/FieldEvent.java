@@ -17,7 +17,7 @@ public final class FieldEvent {
   private int count;
   private boolean wanted;
 
-  /** Begins an event without fields. */
+  /** Starts a new event by clearing the list of fields. */
   public FieldEvent begin(Call call) {
     count = 0;
     wanted = call.wantsEvents(KeyspaceEvents.SUBKEYS);
@@ -58,7 +58,7 @@ public final class FieldEvent {
     publish(call, event, call.database(), call.address(1), call.length(1));
   }
 
-  /** Publishes the event for any key. */
+  /** Publishes the event for the given key. */
   public void publish(Call call, String event, Database database, long keyAddress, int keyLength) {
     call.notify(KeyspaceEvents.HASH, event, database, keyAddress, keyLength);
     if (count > 0) {

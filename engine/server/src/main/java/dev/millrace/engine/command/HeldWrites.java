@@ -3,9 +3,8 @@ package dev.millrace.engine.command;
 import dev.millrace.engine.protocol.Request;
 
 /**
- * Selects writes that must wait briefly while other writes proceed. For example, writes to a hash
- * slot wait while the slot is handed off to another shard. {@link Pauses#retryWaiting} retries the
- * delayed writes.
+ * Decides which writes must wait briefly. For example, while a hash slot is handed off to another
+ * shard, only the writes to that slot wait. {@link Pauses#retryWaiting} retries them later.
  *
  * <p>Runs on: executor thread.
  */

@@ -13,6 +13,6 @@ public enum Hold {
    * The command needs a one-time initialization ({@link Preparation}) that has not finished yet.
    */
   PREPARATION,
-  /** The wait is over, and the client resumes in this executor loop iteration. */
+  /** The client no longer has to wait. The executor resumes it in the current loop iteration. */
   RELEASED
 }

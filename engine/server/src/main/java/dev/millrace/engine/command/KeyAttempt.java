@@ -13,12 +13,12 @@ package dev.millrace.engine.command;
 @FunctionalInterface
 public interface KeyAttempt {
   /**
-   * Tries to run the blocked client's command on one key. Any changes are propagated separately
-   * from the command that made the key ready.
+   * Tries to run a blocking command, such as BLPOP, on one key. If an LPUSH wakes the BLPOP, the
+   * push and the pop are propagated separately.
    *
    * @param argument index of the key in the request
-   * @return false if the key has no data; there is then no reply or change, and the client keeps
-   *     its place in the queue
+   * @return false if the key has no data. In that case the attempt writes no reply and changes
+   *     nothing, and the client keeps its place among the waiting clients
    * @throws CommandError to unblock the client with that error
    */
   boolean attempt(Call call, int argument);
@@ -32,8 +32,8 @@ public interface KeyAttempt {
   }
 
   /**
-   * Whether it is time to retry the blocked command on all its keys. Called only if {@link
-   * #isTimed} is true.
+   * Whether enough time has passed to retry the blocked command. The retry covers all the command's
+   * keys. Called only if {@link #isTimed} is true.
    */
   default boolean becomesDue(long nowMillis) {
     return false;

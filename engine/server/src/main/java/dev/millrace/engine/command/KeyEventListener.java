@@ -21,8 +21,8 @@ public interface KeyEventListener {
       FieldEvent fields, String event, Database database, long keyAddress, int keyLength) {}
 
   /**
-   * Whether keyspace notifications are enabled for any of these event classes. Commands check this
-   * only if detecting the event would be expensive.
+   * Whether keyspace notifications are enabled for any of these event classes. Only a command whose
+   * event is expensive to detect needs to check this first.
    */
   default boolean wants(int eventClasses) {
     return false;

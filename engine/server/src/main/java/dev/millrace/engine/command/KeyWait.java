@@ -18,7 +18,7 @@ public final class KeyWait implements Client.Blocker {
     void write(Client client);
   }
 
-  /** The timeout reply of BLPOP, BLMOVE, BZPOPMIN and XREAD. */
+  /** Replies with a null array, as BLPOP, BLMOVE, BZPOPMIN and XREAD do when they time out. */
   public static final TimeoutReply NULL_ARRAY = client -> client.reply().nullArray();
 
   final Client client;

@@ -51,8 +51,8 @@ public final class KeyWaiters implements AutoCloseable {
   private static final int ABSENT = 1 << 31;
 
   /**
-   * Retries a blocked client's command. The resulting changes are propagated separately from the
-   * command that made the key ready.
+   * Retries a blocked command, such as a BLPOP that an LPUSH has woken. The push and the pop are
+   * propagated separately.
    */
   @FunctionalInterface
   public interface Server {
@@ -195,8 +195,8 @@ public final class KeyWaiters implements AutoCloseable {
   }
 
   /**
-   * Whether a client waits on this key with the mask {@link #ANYTHING}. Checking {@link
-   * WaitedKey#wanted} is not enough, because its bits are not cleared when a client stops waiting.
+   * Whether a client waits for any change to this key ({@link #ANYTHING}). This method checks each
+   * waiting client, because {@link WaitedKey#wanted} may include clients that no longer wait.
    */
   private static boolean hasWaiterForAnything(WaitedKey key) {
     Node node = key.wanted == ANYTHING ? key.first : null;
@@ -206,7 +206,10 @@ public final class KeyWaiters implements AutoCloseable {
     return node != null;
   }
 
-  /** Rechecks the keys of clients whose time-based retry is due ({@link KeyAttempt#becomesDue}). */
+  /**
+   * Schedules retries of blocked commands that depend on time, such as XREADGROUP CLAIM. {@link
+   * KeyAttempt#becomesDue} decides when to retry.
+   */
   public void tick(long nowMillis) {
     if (timed.isEmpty()) {
       return;
@@ -241,8 +244,8 @@ public final class KeyWaiters implements AutoCloseable {
         }
         node = next;
       }
-      // Clear the flag only now. The commands that were just served may have changed this key, and
-      // the flag kept those changes from adding the key to the ready queue again.
+      // Clear key.ready last. Serving a client may modify this key. While the flag is set, such a
+      // change cannot put the key back in the ready queue.
       key.ready = false;
     }
   }

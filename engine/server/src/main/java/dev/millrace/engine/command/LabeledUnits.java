@@ -5,9 +5,12 @@ import dev.millrace.engine.memory.Region;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Wraps the writes of a slot migration in MULTI/EXEC blocks that carry a {@link MigrationLabel}.
- * The writes are all in database 0. Each transaction gets its own block. Consecutive commands
- * outside a transaction share one block, so the label adds only a few bytes per batch.
+ * Labels the writes of a slot migration in the replication stream. It wraps the writes in
+ * MULTI/EXEC blocks, and starts each block with a {@link MigrationLabel}. All writes go to database
+ * 0.
+ *
+ * <p>Each transaction gets its own block. Consecutive standalone commands share a block, so they
+ * need only one label of a few bytes.
  *
  * <p>Owned by: executor thread.
  */
@@ -25,8 +28,9 @@ final class LabeledUnits implements AutoCloseable {
   }
 
   /**
-   * Writes MULTI and the migration label before a command or transaction. A single command reuses a
-   * block that is already open, but a transaction always starts a new one.
+   * Called before each command or transaction of a slot migration. Opens a block by writing MULTI
+   * and the migration label. A transaction always gets a new block, whereas consecutive standalone
+   * commands share one.
    */
   void beginUnit(boolean isTransaction) {
     if (isTransaction) {
@@ -41,8 +45,9 @@ final class LabeledUnits implements AutoCloseable {
   }
 
   /**
-   * Writes EXEC if a transaction has ended. After a single command, the MULTI block stays open so
-   * that the next command can share it.
+   * Called after each command or transaction of a slot migration. After a transaction, this method
+   * closes the MULTI block with EXEC. After a standalone command, it leaves the block open for the
+   * next command.
    */
   void endUnit(boolean isTransaction) {
     if (isTransaction) {

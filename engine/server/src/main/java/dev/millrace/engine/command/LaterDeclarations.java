@@ -1,11 +1,11 @@
 package dev.millrace.engine.command;
 
 /**
- * Updates the metadata of Redis 7.0 commands to match later Redis versions. This includes the
- * command tips, which cluster clients use for routing.
+ * Commands are declared with their Redis 7.0 metadata. This class applies the changes of later
+ * Redis versions, such as new routing tips for cluster clients.
  *
- * <p>Later versions also put WAIT in the ACL category {@code blocking}, and flag SUBSCRIBE as
- * {@code denyoom}. These two changes are omitted, because they would reject calls that 7.0 accepts.
+ * <p>It omits two changes that would reject calls that Redis 7.0 accepts. WAIT does not join the
+ * ACL category {@code blocking}, and SUBSCRIBE does not get the {@code denyoom} flag.
  *
  * <p>Stateless.
  */
@@ -16,7 +16,7 @@ final class LaterDeclarations {
 
   private LaterDeclarations() {}
 
-  /** Updates a command's declaration and those of its subcommands. */
+  /** Applies the metadata changes made since Redis 7.0 to a command and its subcommands. */
   static void update(Command.Builder command) {
     update(command.name(), command);
     for (Command.Builder child : command.subcommands()) {

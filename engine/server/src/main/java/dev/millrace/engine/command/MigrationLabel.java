@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * does not apply to later client writes.
  */
 public enum MigrationLabel {
-  /** Labels writes that import keys from another shard. */
+  /** The label for writes that import keys from another shard during a slot migration. */
   IN("in"),
   /** Labels writes that delete local keys because another shard now stores them. */
   OUT("out");
@@ -64,8 +64,9 @@ public enum MigrationLabel {
   }
 
   /**
-   * Whether the writes after this PING originally ran as one transaction. If false, they were
-   * independent commands, and were wrapped in MULTI/EXEC only to share one label.
+   * A slot migration wraps its writes in MULTI/EXEC blocks, and labels each block with a PING.
+   * Returns true if this PING labels a real transaction, and false if it labels a batch of
+   * independent commands.
    */
   public boolean isTransaction(Request ping) {
     return ping.is(1, transaction);

@@ -5,8 +5,9 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 
 /**
- * The keyspace events {@code overwritten} and {@code type_changed} of Redis 8.2, for commands that
- * replace a key's whole value. The key is looked up only if these events are enabled.
+ * Publishes keyspace events when a command replaces a key's whole value. The events are {@code
+ * overwritten} and {@code type_changed}, from Redis 8.2. If both are disabled, this class does no
+ * key lookups.
  *
  * <p>Stateless; executor thread.
  */
@@ -15,7 +16,12 @@ public final class Overwrites {
 
   private Overwrites() {}
 
-  /** Call before a key argument is replaced, and pass the result to {@link #after}. */
+  /**
+   * Captures the type of a key's value before a command overwrites it. Pass the result to {@link
+   * #after}.
+   *
+   * @param key the key's argument index
+   */
   public static int before(Call call, int key) {
     return isWanted(call) ? typeOf(call, call.database(), key) : NOTHING;
   }
@@ -25,7 +31,10 @@ public final class Overwrites {
     return isWanted(call) ? typeOf(call, database, key) : NOTHING;
   }
 
-  /** Publishes the events if a value was replaced. */
+  /**
+   * Publishes {@code overwritten} if the command replaced an existing value. Also publishes {@code
+   * type_changed} if the new value has a different type.
+   */
   public static void after(Call call, int key, int before) {
     if (before != NOTHING) {
       after(call, call.database(), key, before);
@@ -35,8 +44,8 @@ public final class Overwrites {
   /** Like {@link #after(Call, int, int)}, for a key in the given database. */
   public static void after(Call call, Database database, int key, int before) {
     long address = call.address(key);
-    // Use present(), because it also finds expired keys. The event must be published even if the
-    // new value has already expired.
+    // Include expired keys, because "overwritten" must be published even if the new value has
+    // already expired.
     long entry =
         before == NOTHING
             ? 0

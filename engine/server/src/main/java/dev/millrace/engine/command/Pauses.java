@@ -45,8 +45,8 @@ public final class Pauses {
   }
 
   /**
-   * Which commands must wait when the disk cannot keep up. Each level also delays the commands of
-   * the levels before it.
+   * Which commands must wait when the disk cannot keep up. The constants are ordered from least to
+   * most restrictive.
    */
   public enum Held {
     NOTHING,
@@ -56,8 +56,8 @@ public final class Pauses {
      */
     DATA_WRITES,
     /**
-     * Delays all commands that may append to the replication stream, including PUBLISH. Used when
-     * there is no room to append more.
+     * Delays all commands that may be replicated, including PUBLISH. Used when the replication
+     * backlog or a running snapshot has no buffer space left.
      */
     ALL_WRITES;
 
@@ -76,7 +76,8 @@ public final class Pauses {
   private final MigratingKeys migratingKeys = new MigratingKeys();
   private HeldWrites handoffs = HeldWrites.NONE;
   private Held forDisk = Held.NOTHING;
-  // The time at which CLIENT PAUSE ends, or 0. After that time, expire() resets this field to 0.
+  // The deadline of CLIENT PAUSE, or 0 if there is none. A past deadline stays here until expire()
+  // clears it.
   private long untilMillis;
   private boolean writesOnly;
   private Consumer<Boolean> onPause = _ -> {};
@@ -108,9 +109,9 @@ public final class Pauses {
    * command.
    */
   public Reason of(Client client, Request request, @Nullable Command command, long nowMillis) {
-    // If CLIENT PAUSE has timed out, end it now, before a write can run. During a pause, expired
-    // keys are hidden but not deleted, so no DEL is propagated. If a write then used such a key,
-    // replicas would apply the write to the old value.
+    // End a timed-out CLIENT PAUSE before any write runs, because a paused server hides expired
+    // keys without propagating a DEL. A write to such a key would find no value here, but would
+    // find the old value on the replicas.
     expire(nowMillis);
     boolean mayWait = migratingKeys.any() || isSet() || forDisk != Held.NOTHING || handoffs.any();
     return mayWait && command != null ? examine(client, request, command, nowMillis) : Reason.NONE;
@@ -177,14 +178,14 @@ public final class Pauses {
     return Math.max(0, untilMillis - nowMillis);
   }
 
-  /** Which commands wait for the disk. */
+  /** Returns which commands are currently delayed by disk backpressure. */
   public Held forDisk() {
     return forDisk;
   }
 
   /**
-   * Sets which commands must wait for the disk. If the new level delays fewer commands, the waiting
-   * clients are retried.
+   * Sets which commands are delayed by disk backpressure. If the backpressure has eased, retries
+   * the waiting clients.
    */
   public void forDisk(Held next) {
     boolean isLess = next.compareTo(forDisk) < 0;

@@ -4,14 +4,14 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.SkippedData;
 
 /**
- * Keeps the dataset from silently diverging after the server has skipped keys of unsupported types
- * ({@link SkippedData}). For example, the master may RENAME a skipped key onto a key that this
- * server does store. The stored key would then differ from the master's, so this class rejects the
- * command.
+ * Rejects commands that would make this replica silently diverge from its master. That risk arises
+ * when the replica has skipped keys of unsupported types ({@link SkippedData}). For example, the
+ * replica skips key A but stores key B. After {@code RENAME A B}, the master has a new value in B,
+ * but the replica would keep the old one.
  *
- * <p>The server needs no list of the skipped keys. A master propagates only commands that
- * succeeded. If such a command needs a key that this server lacks, the key must have been skipped.
- * The check therefore also works after a restart.
+ * <p>A master propagates only commands that succeeded. So if the replica lacks a key that a command
+ * needs, it must have skipped that key. This check needs no list of skipped keys, so it also works
+ * after a restart.
  */
 public final class SkippedKeys {
   private static final CommandError MIXED =
@@ -21,16 +21,17 @@ public final class SkippedKeys {
   private SkippedKeys() {}
 
   /**
-   * Whether the command may name a key that this server skipped because of its unsupported type.
-   * True if skipping is enabled and the command comes from a master or the AOF.
+   * Whether the command might refer to a key that {@code skip-unsupported-types} left out of the
+   * dataset. This is possible if that setting is enabled and the command comes from a master or the
+   * AOF.
    */
   public static boolean mayBeNamedBy(Call call) {
     return call.keyspace().skipped().isAllowed() && call.client().isMasterOrInternal();
   }
 
   /**
-   * Throws if a replicated command would overwrite an existing key with an unsupported value. This
-   * server skips such values, so the key would wrongly keep its old value.
+   * Call when a replicated command writes a value whose type this server skips as unsupported.
+   * Throws if the destination key exists, because that key would wrongly keep its old value.
    */
   public static void refuseOverwrite(Call call, Database target, int key) {
     if (mayBeNamedBy(call)
@@ -40,8 +41,8 @@ public final class SkippedKeys {
   }
 
   /**
-   * Call when a write, such as SET XX, does not find its key. Throws if the key may be missing only
-   * because this server skipped it as unsupported.
+   * Call when a write, such as SET XX, does not find its key. Throws if {@code
+   * skip-unsupported-types} may have left that key out of the dataset.
    */
   public static void refuseMissing(Call call) {
     if (mayBeNamedBy(call)) {

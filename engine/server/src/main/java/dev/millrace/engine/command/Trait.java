@@ -3,18 +3,17 @@ package dev.millrace.engine.command;
 /** Internal command properties, in addition to the flags that Redis exposes. */
 public enum Trait {
   /**
-   * The command changes the server's role, as REPLICAOF does. Such a command is allowed even while
-   * a full sync is loading, as long as the old dataset is still intact, and it may abort the sync.
-   * This lets a replica be promoted if its master hangs in the middle of a sync.
+   * The command changes the server's role, as REPLICAOF does. It may run during a full sync and
+   * abort that sync, so that a replica can be promoted if its master hangs. This is allowed only
+   * while the replica's old dataset is still intact.
    */
   CHANGES_ROLE,
   /** Runs the commands queued by MULTI. */
   RUNS_QUEUE,
 
   /**
-   * The command ends an open transaction, as EXEC and DISCARD do. Inside MULTI, the server may
-   * refuse to queue more commands, for example at the memory limit. This command runs instead of
-   * being queued, so that refusal does not apply to it.
+   * The command ends an open transaction, as EXEC and DISCARD do. It is never queued, so it skips
+   * the checks for queuing a command, such as the memory limit check.
    */
   ENDS_TRANSACTION,
 
@@ -45,14 +44,15 @@ public enum Trait {
    */
   TELLS_HEALTH,
   /**
-   * A required argument, such as BITOP's operation or RESTORE's payload, may need a feature that
-   * Millrace lacks. {@code CommandTrial} detects unsupported features by running a command on an
-   * empty dataset. With this trait, it does so even if the request has no optional arguments.
+   * Makes {@code CommandTrial} always dry-run the command to detect unsupported features. Usually
+   * only optional arguments can select such a feature. In this command a required argument can too,
+   * such as BITOP's operation or RESTORE's payload.
    */
   OPTION_IN_ARGUMENT,
   /**
-   * A numeric argument, such as a BITFIELD offset, can make the command allocate a lot of memory
-   * even on an empty dataset. {@code CommandTrial} therefore never dry-runs the command.
+   * One argument, such as a large BITFIELD offset, can make the command allocate a lot of memory
+   * even on an empty dataset. {@code CommandTrial}, which dry-runs commands to detect unsupported
+   * features, therefore skips this command.
    */
   ALLOCATES_BY_ARGUMENT
 }

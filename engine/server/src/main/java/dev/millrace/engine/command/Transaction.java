@@ -72,10 +72,9 @@ public final class Transaction {
   }
 
   /**
-   * Returns one queued command of each kind. Two commands are of the same kind if the server
-   * refuses them in the same states, such as when out of memory ({@link Command#isRefusedLike}).
-   * EXEC checks these commands again, because the server's state may have changed since they were
-   * queued.
+   * Returns the queued commands that EXEC must check again, because the server's state may have
+   * changed. For example, the server may now be out of memory. If the same checks apply to several
+   * commands, the list holds only the first of them ({@link Command#isRefusedLike}).
    */
   public List<Command> kinds() {
     return kinds;

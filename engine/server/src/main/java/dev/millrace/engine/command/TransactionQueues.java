@@ -35,9 +35,11 @@ public final class TransactionQueues implements AutoCloseable {
   }
 
   /**
-   * Returns how many bytes of a buffer count toward the client's memory usage. A small buffer
-   * counts in full. In a large buffer, the free space does not count. That memory has never been
-   * touched, and its size depends on which buffer the client happened to get from the pool.
+   * Returns how many bytes of a transaction's buffer count toward the client's memory usage. A
+   * small buffer counts in full.
+   *
+   * <p>For a large buffer, only the used part counts. The unused part has never been touched, and
+   * its size varies with the pooled buffer that the client happened to get.
    */
   static long chargeFor(RequestBuffer queue) {
     long used = queue.memoryBytes() - (queue.capacity() - queue.filled());

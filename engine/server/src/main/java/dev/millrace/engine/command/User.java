@@ -33,9 +33,9 @@ public interface User {
   }
 
   /**
-   * Whether the user may run this command on a view. A view is a virtual key that exposes data from
-   * all keys, as the change stream does. The user needs read permission either on all keys or on
-   * the view's exact name.
+   * Whether the user may run this command on a virtual key (a view), such as the change stream. A
+   * view exposes data from all keys. The user's ACL must therefore either allow reading all keys,
+   * or allow reading the view by its exact name.
    *
    * @param view the index of the argument that names the view
    */

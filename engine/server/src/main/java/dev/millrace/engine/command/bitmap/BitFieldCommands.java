@@ -210,8 +210,8 @@ final class BitFieldCommands implements CommandGroup {
     long entry = BitString.findForWrite(call);
     long bytes = (highestBitWritten >>> 3) + 1;
     boolean grows = BitString.length(entry) < bytes;
-    // Grow the string to its final length. Pass an empty byte range, because no existing byte
-    // changes yet. Each SET or INCRBY calls prepare() again for the bytes that it changes.
+    // Only grow the string here: the empty range [bytes, bytes) tells prepare() that no existing
+    // byte changes. Each SET or INCRBY later prepares the bytes that it writes.
     entry = BitString.prepare(call, entry, bytes, bytes);
     long address = Entry.valueAddress(entry);
     long length = Entry.valueLength(entry);

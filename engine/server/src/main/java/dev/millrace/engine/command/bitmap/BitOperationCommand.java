@@ -37,7 +37,7 @@ final class BitOperationCommand implements CommandGroup {
     NOT,
     /** Bits set in the first source and in no other. */
     DIFF,
-    /** Bits set in any other source but not in the first. */
+    /** Bits that are clear in the first source and set in at least one other. */
     DIFF1,
     /** Bits set in the first source and in at least one other. */
     ANDOR,
@@ -176,8 +176,9 @@ final class BitOperationCommand implements CommandGroup {
   }
 
   /**
-   * Computes the BITOP result. Two scratch areas follow the result in memory. The first holds the
-   * digits of an integer-encoded source. The second is used only by BITOP ONE.
+   * Computes the BITOP result. The result buffer must have scratch space at its end, for converting
+   * an integer-encoded source to text. BITOP ONE needs further space after that, to track the bits
+   * that it has seen.
    */
   private void combine(Kind kind, int count, long result, long length) {
     switch (kind) {
@@ -204,9 +205,9 @@ final class BitOperationCommand implements CommandGroup {
     long n = BitString.length(sources[first]);
     long source = BitString.address(sources[first], result + length);
     int next = first + 1;
-    // If the first two sources have the same length, combine them in one pass, which saves a copy.
-    // Do not do this for short strings. Both might be stored as integers, and there is only one
-    // buffer in which to convert an integer to text.
+    // Fast path: if the first two sources have the same length, combine them directly to save a
+    // copy. Short strings are excluded because both might be integer-encoded, and the scratch
+    // buffer can hold the digits of only one integer.
     if (next < count && n > Decimal.MAX_LENGTH && BitString.length(sources[next]) == n) {
       combiner.combine(
           operation, source, BitString.address(sources[next++], result + length), result, n);

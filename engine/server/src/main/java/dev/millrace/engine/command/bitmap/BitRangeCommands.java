@@ -80,9 +80,11 @@ final class BitRangeCommands implements CommandGroup {
   }
 
   /**
-   * Looks up the string, and returns 0 if the key is missing. As in Redis 7.4 and later, an error
-   * in the range arguments takes precedence over WRONGTYPE. As in Redis 7.0, the range arguments
-   * are not checked if the key is missing.
+   * Looks up the string. If the key is missing, returns 0 without checking the range arguments, as
+   * Redis 7.0 does.
+   *
+   * <p>If the key has the wrong type and the range is invalid too, throws the range error, as Redis
+   * 7.4 and later do. When emulating Redis 7.0, throws WRONGTYPE instead.
    *
    * @param start the index of the first range argument
    */

@@ -73,15 +73,15 @@ final class FieldType {
       return increment > 0 ? 1 : -1;
     }
     if (type < 0) {
-      // Match a Redis quirk. For a very negative value, (max - value) overflows, and Redis then
-      // treats the value as too large rather than too small.
+      // Match a Redis quirk: BITFIELD SET treats a value near Long.MIN_VALUE as too large, not too
+      // small. The cause is that (max - value) overflows in Redis's range check.
       if (increment == 0 && sum < 0 && max(type) - sum < 0) {
         return bits(type) < Long.SIZE ? 1 : 0;
       }
       return sum > max(type) ? 1 : sum < min(type) ? -1 : 0;
     }
-    // The type is unsigned. For SET (increment 0), a negative value is read as a huge unsigned
-    // number, so it overflows. For INCRBY, a negative result underflows.
+    // The field is unsigned. BITFIELD SET (increment 0) treats a negative value as a huge unsigned
+    // number, which is too large. INCRBY treats a negative result as too small.
     boolean isAbove = increment == 0 ? Long.compareUnsigned(sum, max(type)) > 0 : sum > max(type);
     return isAbove ? 1 : sum < 0 ? -1 : 0;
   }

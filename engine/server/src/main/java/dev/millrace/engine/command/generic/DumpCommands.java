@@ -184,9 +184,9 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Converts a RESTORE payload from a newer RDB version to the format of Redis 7.0. The converted
-   * payload is propagated, because a replica that runs another version could reject the original. A
-   * hash with field TTLs is not converted, because Redis 7.0 has no format for it.
+   * Converts a RESTORE payload to the RDB format of Redis 7.0 before it is propagated, because a
+   * replica might reject a newer format. A hash with field TTLs is not converted, because Redis 7.0
+   * cannot represent it.
    *
    * @return whether {@link #payload} now holds the converted value
    */
@@ -313,8 +313,9 @@ final class DumpCommands implements CommandGroup {
   }
 
   /**
-   * Returns a hint about {@code skip-unsupported-types}, to be appended to the error message.
-   * Ordinary clients get no hint, because that setting does not apply to their RESTORE commands.
+   * Returns a suffix for RESTORE's error message that suggests enabling {@code
+   * skip-unsupported-types}. The suffix is empty for ordinary clients, because the setting does not
+   * apply to their commands.
    */
   private static String hint(Call call, boolean absent) {
     return absent && call.client().isMasterOrInternal() ? " (" + SkippedData.HINT + ")" : "";

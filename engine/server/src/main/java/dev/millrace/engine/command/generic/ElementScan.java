@@ -72,8 +72,8 @@ public final class ElementScan {
   }
 
   /**
-   * Counts a visited element, and returns whether to write it to the reply. Always false in the
-   * first pass, which only finds the next cursor.
+   * Counts a visited element, and returns whether to write it to the reply. A scan makes two
+   * passes. The first only finds the next cursor, so this method returns false during that pass.
    */
   public boolean accept(Element element) {
     if (writing && !options.matches(element)) {

@@ -134,9 +134,8 @@ public final class SlotDeletion implements CommandGroup {
 
   private static void deleteEntry(Call call, Database database, long entry) {
     long hash = call.keyspace().hashOf(entry);
-    // Report the change before deleting the entry, because the deletion frees the key name.
-    // Reporting early is safe: keyChanged() only flags the affected clients, and they do not run
-    // until the key is gone.
+    // Call keyChanged() first, because delete() frees the key name. This order is safe:
+    // keyChanged() only flags the affected clients, and none of them runs before the deletion.
     call.keyChanged(database, Entry.keyAddress(entry), Entry.keyLength(entry), hash);
     database.delete(entry, hash);
     call.changed();

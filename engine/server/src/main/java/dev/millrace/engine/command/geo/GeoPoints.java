@@ -50,7 +50,7 @@ final class GeoPoints {
     return (int) order.size();
   }
 
-  /** Reads the member at a position in the result order. */
+  /** Reads the member name of the search result at the given index. */
   void member(int index, Element into) {
     long point = order.get(index);
     int bytes = (int) length.get(point);

@@ -22,8 +22,8 @@ final class GeoShape {
   private static final double MERCATOR_MAX = 20037726.37;
 
   /**
-   * Latitudes, in degrees, beyond which the search uses larger geohash cells. Cells get narrower
-   * toward the poles, so the precision drops by one step beyond each of these latitudes.
+   * Latitude thresholds, in degrees. Geohash cells get narrower toward the poles, so a search
+   * doubles the cell size beyond NARROW, and doubles it again beyond NARROWER.
    */
   private static final double NARROW = 66;
 
@@ -152,7 +152,7 @@ final class GeoShape {
     }
   }
 
-  /** Estimates the precision at which a cell is about as large as the shape. */
+  /** Chooses the geohash precision so that one cell is about as large as the search area. */
   private static int stepsFor(double reach, double latitude) {
     if (reach == 0) {
       return GeoHash.STEPS_MAX;

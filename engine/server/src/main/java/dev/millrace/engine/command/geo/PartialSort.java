@@ -61,7 +61,8 @@ final class PartialSort {
     int start = from;
     while (to - start > INSERTION_MAX) {
       swap(start, pivot(start, to));
-      // Elements equal to the pivot collect at both ends: [start, equalLeft) and (equalRight, to).
+      // While partitioning, move elements that equal the pivot to the two ends of the range: before
+      // equalLeft and after equalRight.
       int equalLeft = start + 1;
       int left = start + 1;
       int right = to - 1;

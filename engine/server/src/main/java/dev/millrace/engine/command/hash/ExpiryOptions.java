@@ -38,7 +38,7 @@ final class ExpiryOptions {
     return word.getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Parses the arguments after the time. */
+  /** Parses the arguments that follow the expiry time: NX/XX/GT/LT and the FIELDS list. */
   void parse(Call call) {
     if (!call.acceptsLaterOptions()) {
       conditions = condition(call, 3);

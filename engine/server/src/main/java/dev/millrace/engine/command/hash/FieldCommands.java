@@ -125,7 +125,7 @@ final class FieldCommands implements CommandGroup {
             .handledBy(this::valueLength));
   }
 
-  /** Returns how many fields are new. */
+  /** Sets the fields of an HSET or HMSET. Returns how many of them did not exist before. */
   private long set(Call call) {
     if (call.argc() % 2 != 0) {
       throw new CommandError(

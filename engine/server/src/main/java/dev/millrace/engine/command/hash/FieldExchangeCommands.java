@@ -338,9 +338,9 @@ final class FieldExchangeCommands implements CommandGroup {
       call.changed(changedCount);
       fields(beginEffect(call, 2 + changedCount, HDEL), call);
       call.keyChanged(1);
-      // The step is 2 only for HSETEX, whose arguments are field-value pairs. HSETEX deletes fields
-      // if its expiry time is in the past. It has already published an hset event for all its
-      // fields, so the hdel event must list the same fields.
+      // An HSETEX (step == 2) with an expiry in the past has just published hset for all its
+      // fields, so publish hdel for all of them too. Other commands list only the fields that they
+      // deleted.
       (step == 2 ? event.begin(call).addPairs(call, first, end) : eventForChangedFields(call))
           .publish(call, "hdel");
       if (emptied) {

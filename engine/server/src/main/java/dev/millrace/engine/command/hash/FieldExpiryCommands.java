@@ -36,12 +36,12 @@ final class FieldExpiryCommands implements CommandGroup {
   private static final long MAX_EXPIRY_MILLIS = (1L << 46) - 1;
 
   /**
-   * A far-future expiry time, used to propagate HPERSIST safely.
+   * A far-future expiry time. Millrace propagates HPERSIST as two commands: HPEXPIREAT with this
+   * time, and then HPERSIST.
    *
-   * <p>A Redis server may replay HPERSIST, from its master or its AOF, after the field's old expiry
-   * time has passed. Redis then ignores HPERSIST and loses the field. However, Redis still accepts
-   * a new expiry time for such a field. Millrace therefore propagates two commands: one that sets
-   * this expiry time, and then HPERSIST.
+   * <p>HPERSIST alone is unsafe, because Redis may replay it (from a master or an AOF) after the
+   * field has expired. Redis ignores HPERSIST on an expired field, so the field would be lost.
+   * Redis does accept HPEXPIREAT on such a field.
    */
   static final long BEFORE_PERSIST_MILLIS = MAX_EXPIRY_MILLIS;
 

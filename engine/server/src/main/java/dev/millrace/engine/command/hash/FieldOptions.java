@@ -41,7 +41,10 @@ final class FieldOptions {
   /** Index after the last field or value. */
   int end;
 
-  /** Valkey's key condition: {@code nx}, {@code xx} or empty. */
+  /**
+   * HSETEX's NX or XX option (from Valkey), which tests whether the key exists. The value is {@code
+   * nx}, {@code xx} or empty.
+   */
   String keyCondition = "";
 
   private FieldOptions(String ttlKeyword, boolean conditions, int argsPerField) {
@@ -86,12 +89,11 @@ final class FieldOptions {
   }
 
   /**
-   * Returns the index of the next option to parse. If the given argument is an expiry option such
-   * as EX, the result is the index of the last expiry option before FIELDS. Otherwise the index is
-   * returned unchanged.
+   * Skips to the last expiry option before FIELDS, such as PX in {@code EX 1 PX 5}. A Valkey master
+   * propagates all these options but applies only the last, so the earlier ones may be invalid.
    *
-   * <p>A Valkey master accepts several expiry options, applies only the last, and propagates all of
-   * them. The earlier ones may be invalid, so they must be skipped.
+   * @return the index of the last expiry option, or {@code at} if that argument is not an expiry
+   *     option
    */
   private int lastExpiry(Call call, int at) {
     int last = at;

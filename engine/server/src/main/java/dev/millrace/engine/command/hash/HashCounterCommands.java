@@ -101,9 +101,8 @@ final class HashCounterCommands implements CommandGroup {
     event.begin(call).add(call, 2).publish(call, "hincrby");
     call.reply().integer(after);
     if (expireAt >= 0) {
-      // The field has a TTL, so propagate HSET with the result instead of HINCRBY. If a Redis
-      // server replayed HINCRBY after the field had expired, it would start from 0 and create a
-      // field without a TTL.
+      // The field has a TTL, so propagate the result as HSET. HINCRBY is unsafe: if Redis replayed
+      // it after the field had expired, Redis would count from 0 and create a field without a TTL.
       propagateSet(call).argument(after);
       propagateExpiry(call, expireAt);
     }

@@ -176,8 +176,8 @@ public final class HyperLogLogCommands implements CommandGroup {
       value.makeDense();
     }
     if (value.isDense()) {
-      // The destination can simply be overwritten, because collect() has already merged its old
-      // registers into the union.
+      // Overwriting the destination loses nothing, because the union already includes the
+      // destination's old registers.
       union.writeTo(value.address());
     } else {
       for (int i = union.nextNonZero(0); i < HyperLogLog.REGISTERS; i = union.nextNonZero(i + 1)) {

@@ -83,8 +83,9 @@ final class EditCommands implements CommandGroup {
       throw CommandError.NO_SUCH_KEY;
     }
     long given = call.longArgument(2);
-    // Redis 7.2 and later truncate LSET's index to 32 bits, but propagate the original index. If
-    // the command comes from a master, truncate the index too, so that the same element is changed.
+    // A master that runs Redis 7.2 or later truncates LSET's index to 32 bits, but propagates the
+    // full index. Truncate a replicated index in the same way, so that both servers change the same
+    // element.
     boolean truncate =
         call.client().isMasterOrInternal() && lists.length(entry) <= Integer.MAX_VALUE;
     long index = truncate ? (int) given : given;

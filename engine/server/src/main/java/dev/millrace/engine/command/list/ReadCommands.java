@@ -182,9 +182,8 @@ final class ReadCommands implements CommandGroup {
    */
   private long replyWithMatches(Call call, long entry, long rank, long count, long maxLen) {
     boolean forward = rank > 0;
-    // RANK may be Long.MIN_VALUE, for which Math.abs() stays negative. It then acts like RANK -1,
-    // which matches Redis 7.0. When emulating a later version, use the largest possible rank
-    // instead.
+    // LPOS with RANK Long.MIN_VALUE is a special case. When emulating Redis 7.0, it acts like RANK
+    // -1, because Math.abs() overflows. For later versions, it acts like RANK -Long.MAX_VALUE.
     long wanted =
         rank == Long.MIN_VALUE && !call.repliesAsRedis70() ? Long.MAX_VALUE : Math.abs(rank);
     long index = forward ? 0 : lists.length(entry) - 1;

@@ -129,9 +129,8 @@ public final class OnceCommand implements AutoCloseable {
 
   private List<KeyFinder.Key> keys(Request original, int at) {
     Command nested = commandAt(original, at + NESTED);
-    // Report no keys if the wrapped command has the NOSCRIPT flag, because such a command is
-    // rejected anyway. MILLRACE ONCE has that flag too, so this method does not recurse if one
-    // MILLRACE ONCE wraps another.
+    // MILLRACE ONCE refuses to wrap a NOSCRIPT command, so report no keys for one. This also
+    // prevents recursion, because MILLRACE ONCE is itself a NOSCRIPT command.
     return nested == null || nested.has(NOSCRIPT)
         ? List.of()
         : KeyFinder.find(nested, original, at + NESTED);
@@ -165,9 +164,8 @@ public final class OnceCommand implements AutoCloseable {
           "ERR session expired; the outcome of its commands is no longer recorded");
     }
     Command command = requireSupported(call);
-    // runOnce() executes nested commands, which reuse this Call object. Save its state now and
-    // restore it afterwards. The client's Request needs no copy, because the nested commands do not
-    // modify it.
+    // Save and restore the Call, because runOnce() reuses it to run other commands. Those commands
+    // do not modify the client's Request, so it needs no copy.
     Request original = call.request();
     Client client = call.client();
     serverMillis = call.serverMillis();

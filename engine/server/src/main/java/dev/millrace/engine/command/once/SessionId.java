@@ -6,11 +6,11 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ID of a MILLRACE ONCE session. The ID contains the session's creation time. A server may have
- * no deduplication records for a session because it is new, or because it has expired. The creation
- * time tells these cases apart.
+ * The ID of a session for idempotent retries (MILLRACE ONCE). The ID contains the session's
+ * creation time. Without that time, the server could not tell a new session from an expired one,
+ * because neither has deduplication records.
  *
- * @param text the form that clients use
+ * @param text the ID as clients send it
  * @param beganMillis the creation time
  */
 record SessionId(String text, long beganMillis) {

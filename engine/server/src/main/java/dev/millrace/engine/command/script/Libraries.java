@@ -258,8 +258,9 @@ public final class Libraries implements AutoCloseable {
   }
 
   /**
-   * Returns a placeholder command that carries the flags of the function named in an FCALL request.
-   * Returns null if the function does not exist.
+   * Looks up the function that an FCALL request names. Returns a dummy command with that function's
+   * flags, so that the server can check the function like any command. Returns null if the function
+   * does not exist.
    */
   @Nullable Command kind(Request request) {
     Library.Function function = functions.get(folded(request.text(1)));

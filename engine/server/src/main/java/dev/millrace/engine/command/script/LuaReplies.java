@@ -250,8 +250,7 @@ final class LuaReplies {
    * Pops the top Lua value and writes it as a reply.
    *
    * @param protocol the RESP version that the script selected with {@code redis.setresp}
-   * @param runner the script runner, which adds any errors in the value to the error statistics,
-   *     unless they were already counted
+   * @param runner counts error replies for INFO errorstats; no error is counted twice
    */
   static void write(long lua, ReplyWriter out, int protocol, ScriptRunner runner) {
     if (!LuaApi.checkStack(lua, SLOTS)) {

@@ -114,10 +114,10 @@ public final class ScriptCommands implements CommandGroup {
   }
 
   /**
-   * Implements SCRIPT DEBUG. There is no Lua debugger, so enabling it returns an error. The
-   * connection's later scripts are rejected too, until SCRIPT DEBUG NO. That protects clients such
-   * as {@code redis-cli --ldb}: they ignore the error, and then send a script that they expect to
-   * be a dry run.
+   * Implements SCRIPT DEBUG. Millrace has no Lua debugger, so YES and SYNC return an error.
+   *
+   * <p>{@code redis-cli --ldb} ignores that error and sends its script anyway, expecting a dry run.
+   * The server therefore rejects all scripts on the connection until it receives SCRIPT DEBUG NO.
    */
   private static void debug(Call call) {
     boolean on = call.is(2, YES) || call.is(2, SYNC);

@@ -56,9 +56,9 @@ final class ScriptKinds {
   }
 
   /**
-   * Returns the dummy command for a script without a shebang line. The command lacks the STALE
-   * flag, so a stale replica can reject the script before it starts. The command also lacks WRITE
-   * and DENYOOM, because those checks run later, on each command that the script calls.
+   * Returns the dummy command that stands for a script without a shebang line. The dummy has no
+   * flags. Because STALE is not set, a stale replica can reject the script before it starts. WRITE
+   * and DENYOOM are checked later, on each command that the script calls.
    */
   static Command withoutShebang() {
     return KINDS[0];

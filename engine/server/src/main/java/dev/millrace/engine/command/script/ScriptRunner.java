@@ -30,11 +30,14 @@ public interface ScriptRunner {
    */
   void run(Client client, Request request, Command command, long nowMillis, boolean propagate);
 
-  /** Counts a script error that did not come from a command's reply. */
+  /**
+   * Counts a script's own error in INFO errorstats. Do not use this for the error reply of a
+   * command that the script ran.
+   */
   void errorReplied(String error);
 
   /**
-   * Number of commands that the current command or transaction has queued for propagation so far.
+   * Returns how many writes are waiting to be propagated for the current command or transaction.
    */
   int effects();
 

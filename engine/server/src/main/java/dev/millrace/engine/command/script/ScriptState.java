@@ -106,9 +106,9 @@ final class ScriptState implements Preparation, AutoCloseable {
   }
 
   /**
-   * Returns the Lua state, and blocks if it is still being created. A client command never blocks
-   * in this method, because the command is postponed until the state exists. However, the executor
-   * can block here when it loads function libraries from a dataset or a master.
+   * Returns the Lua state, and blocks if it is still being created. The executor may block here
+   * while it loads function libraries from a dataset or a master. Client commands never block here,
+   * because they start only after the state exists.
    *
    * @throws CommandError if the state cannot be created
    */

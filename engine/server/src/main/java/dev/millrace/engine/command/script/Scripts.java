@@ -155,7 +155,7 @@ public final class Scripts implements AutoCloseable {
     try {
       return kind(Shebang.ofScript(request.bytes(1)).flags());
     } catch (CommandError | MemoryRefusedError e) {
-      // The error is reported when the script runs.
+      // Ignore the failure here. EVAL parses the shebang again, and reports the error then.
       return null;
     }
   }
@@ -179,8 +179,9 @@ public final class Scripts implements AutoCloseable {
   }
 
   /**
-   * Computes a script's lookup key from the first 16 hex digits of its SHA-1, ignoring case. Each
-   * argument holds 8 ASCII digits, and the result interleaves their values.
+   * Packs the first 16 hex digits of a script's SHA-1 into a long, for use as a cache key. Each
+   * argument holds 8 ASCII digits in upper or lower case. The result interleaves the two groups of
+   * digits.
    */
   private static long prefix(long firstDigits, long nextDigits) {
     return values(firstDigits) << 4 | values(nextDigits);

@@ -121,9 +121,10 @@ final class Sorter {
   /**
    * Sorts the elements.
    *
-   * @param alphabetically compare as strings instead of numbers
-   * @param byOtherWeight compare the string sort keys instead of the elements
-   * @param pastNul whether bytes after a NUL are compared too
+   * @param alphabetically whether to compare as strings instead of numbers
+   * @param byOtherWeight whether a string sort compares the values of SORT's BY pattern instead of
+   *     the elements
+   * @param pastNul whether a string comparison continues after a NUL byte
    */
   void sort(boolean alphabetically, boolean byOtherWeight, boolean reverse, boolean pastNul) {
     alpha = alphabetically;

@@ -25,7 +25,7 @@ public final class MemberChange {
   /** Only update a score if the new score is lower. */
   public static final int LT = 1 << 3;
 
-  /** The reply counts changed members too. */
+  /** Count updated members in the reply, as well as added members. */
   public static final int CH = 1 << 4;
 
   /** Increment the score and reply with the result. */

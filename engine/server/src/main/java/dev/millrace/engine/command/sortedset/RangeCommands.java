@@ -176,9 +176,8 @@ final class RangeCommands implements CommandGroup {
     long entry = keys.find(call, 2);
     long members = entry == 0 ? 0 : begin(entry);
     stored.begin(members);
-    // Pass an expected size only for a rank range, because only then does Redis know the size in
-    // advance. Clients can see the difference: the expected size decides whether a score of -0 is
-    // stored as 0.
+    // As in Redis, the result's size is known in advance only for a range by rank. This affects a
+    // score of -0: it is stored as 0 while the result is expected to fit in a listpack.
     long expected = by == null || by == By.RANK ? members : 0;
     for (long i = 0; i < members; i++) {
       stored.addToGrowing(cursor.score(), cursor.member(), expected);

@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class SampleCommands implements CommandGroup {
-  /** A sample is sparse if it covers at most 1/SPARSE of the set. */
+  /**
+   * ZRANDMEMBER picks distinct members by random rank if it needs at most 1/SPARSE of the set. For
+   * a larger sample, it scans the set.
+   */
   private static final int SPARSE = 8;
 
   private static final byte[] WITHSCORES = "withscores".getBytes(StandardCharsets.US_ASCII);
