@@ -113,8 +113,8 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   }
 
   /**
-   * Sets a listener that runs whenever authentication may have become required or optional for new
-   * clients ({@link #isOpen}).
+   * Sets a listener that runs whenever {@link #isOpen} may have changed. That method tells whether
+   * new clients can skip authentication.
    */
   public void onAuthRequirementChange(Runnable listener) {
     this.authListener = listener;

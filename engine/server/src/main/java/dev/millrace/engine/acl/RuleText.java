@@ -108,10 +108,11 @@ final class RuleText {
   }
 
   /**
-   * Picks the category for the next rule, such as {@code +@read}, or returns null if none
-   * qualifies. For an allow rule, a category qualifies if more than half of its commands still need
-   * to be allowed. Among those categories, the one with the fewest other commands wins. Deny rules
-   * are chosen in the same way.
+   * Picks the category for the next rule, such as {@code +@read}. Returns null if none qualifies.
+   *
+   * <p>The rule is useful for a command that still needs to be allowed (or denied, for a deny
+   * rule). Every other command in the category is a mismatch. A category qualifies if fewer than
+   * half of its commands are mismatches. The qualifying category with the fewest mismatches wins.
    */
   private @org.jspecify.annotations.Nullable String closest(
       CommandSet left, boolean additive, Set<String> applied) {

@@ -187,8 +187,8 @@ final class Rules {
         selector.channels.clear();
       }
       case "alldbs", "+@array", "-@array" -> {
-        // Accept and ignore these rules. Every user may use all databases anyway, and Millrace has
-        // no array commands.
+        // Ignore alldbs, because every user may already use all databases. Ignore the array
+        // category, because Millrace has no array commands.
       }
       case "allcommands", "+@all" -> selector.commands.setAll(true, commands.all());
       case "nocommands", "-@all" -> selector.commands.setAll(false, commands.all());

@@ -123,8 +123,8 @@ final class Selector {
   }
 
   /**
-   * Whether this selector allows the call and grants read access to the key by its exact name. A
-   * wildcard match is not enough.
+   * Whether this selector allows the call and has a read pattern that is identical to the key. For
+   * the key {@code foo}, the pattern {@code ~foo} counts, but {@code ~f*} does not.
    */
   boolean allowsReadingByName(Command command, Request request, int key) {
     return keys.stream()
@@ -139,7 +139,8 @@ final class Selector {
     try {
       found = KeyFinder.find(command, request, at);
     } catch (CommandError notFound) {
-      // Let the command report its own argument error.
+      // The keys cannot be found, because the arguments are invalid. Allow the call, so that the
+      // command itself reports the error.
       return true;
     }
     for (KeyFinder.Key key : found) {

@@ -16,7 +16,10 @@ public interface Lifecycle {
     /** No options. */
     public static final Shutdown DEFAULT = new Shutdown(null, false, false);
 
-    /** Merges in the options of a later request, whose SAVE or NOSAVE takes precedence. */
+    /**
+     * Combines these options with those of a later SHUTDOWN. If the two disagree on SAVE or NOSAVE,
+     * the later one wins.
+     */
     public Shutdown and(Shutdown later) {
       return new Shutdown(
           later.save == null ? save : later.save, now || later.now, force || later.force);

@@ -47,7 +47,10 @@ public interface Persistence {
     NOTHING
   }
 
-  /** Cancels the requested save, and notifies the requester that the file was not written. */
+  /**
+   * Implements BGSAVE CANCEL: cancels a scheduled or running save. The callback of that save is
+   * called with false.
+   */
   Cancelled cancelSave();
 
   /** Time of the last complete save, in Unix milliseconds. */

@@ -132,7 +132,8 @@ public final class DuplexSocket {
         unsentBytes.addAndGet(-bytes.length);
       }
     } catch (IOException | InterruptedException e) {
-      // Just close the socket. The reading thread then fails too, and reports the lost connection.
+      // The writing thread does not report failures. Closing the socket makes the reading thread
+      // fail, and that thread reports the lost connection.
       closeSocket();
     }
   }

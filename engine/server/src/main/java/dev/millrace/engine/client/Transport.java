@@ -59,10 +59,11 @@ public final class Transport {
   }
 
   /**
-   * Returns a copy whose read timeout can change during a blocked read.
+   * Returns a copy with a dynamic read timeout. A new timeout also applies to a read that is
+   * already blocked.
    *
-   * @param pollMillis how often a blocked read rechecks the timeout. This is the socket's own
-   *     timeout, so it also applies to the TLS handshake
+   * @param pollMillis how often a blocked read checks the current timeout. This value becomes the
+   *     socket's SO_TIMEOUT, so it also limits reads during the TLS handshake
    */
   public Transport withReadTimeout(LongSupplier millis, int pollMillis) {
     return new Transport(machine, layer, bufferBytes, keepAlive, pollMillis, millis);

@@ -64,7 +64,10 @@ public record Argument(
     return with("multiple");
   }
 
-  /** Marks the token as repeated before each occurrence of the argument. */
+  /**
+   * Declares that the argument's keyword is repeated with each value, like GET in {@code SORT key
+   * GET a GET b}.
+   */
   public Argument multipleToken() {
     return with("multiple_token");
   }

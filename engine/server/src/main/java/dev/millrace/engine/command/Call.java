@@ -40,9 +40,9 @@ public final class Call {
   private boolean isOnReplica;
 
   /**
-   * Creates the context from the state that all commands share.
+   * Creates the instance that is reused for all commands.
    *
-   * @param internal the client to use until the first command runs
+   * @param internal the initial value of {@link #client()}, until the first command runs
    */
   public Call(
       Keyspace keyspace,
@@ -270,8 +270,10 @@ public final class Call {
   }
 
   /**
-   * Starts a replacement command to propagate instead of the running one, in the client's database.
-   * {@code argc} includes the command name. May be called several times.
+   * Starts building a command that is propagated in place of the running one, such as PEXPIREAT for
+   * EXPIRE. It applies to the client's selected database. Call again to propagate several commands.
+   *
+   * @param argc the number of arguments, including the command name
    */
   public Effects effect(int argc) {
     replaced = true;
@@ -287,8 +289,9 @@ public final class Call {
   }
 
   /**
-   * Omits the MULTI/EXEC around this command's effects. Use it when the only effects are DELs of
-   * expired keys, as for SCAN. Does nothing inside a transaction or script, which must stay atomic.
+   * When one command propagates several commands, they are normally wrapped in MULTI/EXEC. This
+   * method turns that off for the running command. Use it if the command only deleted expired keys,
+   * as SCAN can. Does nothing inside a transaction or script, which must stay atomic.
    */
   public void propagateWithoutMulti() {
     if (effects.count() > 1 && !client.mayNotBlock()) {
@@ -405,7 +408,10 @@ public final class Call {
     replyBytes = bytes;
   }
 
-  /** Groups the events of hash fields that expire together. */
+  /**
+   * Returns the publisher of keyspace notifications for expired hash fields. Fields of one hash
+   * that expire together share one notification.
+   */
   public ExpiredFields expiredFields() {
     return expiredFields;
   }

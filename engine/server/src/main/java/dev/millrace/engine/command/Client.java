@@ -57,8 +57,8 @@ public final class Client {
     void abandoned(Client client);
 
     /**
-     * Called when EXEC has run all its commands and one of them has blocked the client. The EXEC
-     * reply has not been sent yet.
+     * Called at the end of EXEC if a command in the transaction, such as CONFIG REWRITE, has
+     * blocked the client. The EXEC reply has not been sent yet.
      *
      * @param replyStart offset of the EXEC reply in the client's pending output
      */
@@ -225,8 +225,8 @@ public final class Client {
   }
 
   /**
-   * Advances the CLIENT REPLY SKIP state after a command. SKIP drops the reply of the command that
-   * follows it.
+   * Call after each command. Updates the reply mode so that CLIENT REPLY SKIP suppresses the reply
+   * of the next command only.
    */
   public void afterCommand() {
     if (replyMode == ReplyMode.SKIP_NEXT) {
@@ -350,8 +350,8 @@ public final class Client {
   }
 
   /**
-   * Points {@code into} at the blocked command, whose bytes stay in place during the wait. Valid
-   * only while {@link #isBlocked}.
+   * Makes {@code into} a view of the command that blocked this client. The command's bytes do not
+   * move during the wait. Call only while {@link #isBlocked} is true.
    */
   public void selectBlocked(Request into) {
     RequestBatch held = batch;
@@ -403,23 +403,23 @@ public final class Client {
   }
 
   /**
-   * Records that the client has published a Pub/Sub message. The message is replicated like a
-   * write, so {@link #sawData} becomes true. The reply depends on no key, so {@link #sawKeys} does
-   * not change.
+   * Records that the client has published a Pub/Sub message. Messages are replicated like writes,
+   * so the reply may have to wait like a write's ({@link #sawData}). Publishing reads no key, so it
+   * does not set {@link #sawKeys}.
    */
   public void published() {
     seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
   }
 
   /**
-   * Whether the client's unsent replies may depend on keys. Unlike {@link #sawData}, this ignores
-   * Pub/Sub messages that the client has {@link #published}.
+   * Whether the client's unsent replies may depend on keys. If the client has only {@link
+   * #published} messages, this is false although {@link #sawData} is true.
    */
   public boolean sawKeys() {
     return seen == Seen.KEYS;
   }
 
-  /** Whether the unsent output contains an unsolicited message. */
+  /** Whether the unsent output contains a push message, such as a Pub/Sub message. */
   public boolean gotMessage() {
     return gotMessage;
   }

@@ -49,7 +49,7 @@ public final class ClientOptions {
     readsFromReplica = value;
   }
 
-  /** Whether the client sent ASKING before the script or transaction that it is running. */
+  /** Whether ASKING preceded the client's current script or transaction. */
   public boolean wasAsking() {
     return wasAsking;
   }

@@ -38,7 +38,10 @@ public final class Clients {
     return earlier != 0 ? earlier : Long.compare(one.id(), other.id());
   }
 
-  /** Sets the listener that counts errors sent to unblocked clients. Call only during startup. */
+  /**
+   * Sets a listener for error statistics. It is called when a blocked command is ended with an
+   * error, as by CLIENT UNBLOCK ERROR. Call only during startup.
+   */
   public void onError(Consumer<String> listener) {
     this.errors = listener;
   }
@@ -118,12 +121,12 @@ public final class Clients {
   }
 
   /**
-   * Unblocks a client whose reply has been written. The client's remaining pipelined commands run
-   * in this executor loop iteration.
+   * Unblocks a client. Write its reply first. The client's remaining pipelined commands run in this
+   * executor loop iteration.
    *
-   * @param replyMark the value that {@link dev.millrace.engine.protocol.ReplyWriter#bytesPending}
-   *     returned before the reply was written. If CLIENT REPLY has turned off replies, the output
-   *     is truncated to this length
+   * @param replyMark where the reply starts in the client's output, as given by {@link
+   *     dev.millrace.engine.protocol.ReplyWriter#bytesPending}. Used to discard the reply if CLIENT
+   *     REPLY has turned off replies
    */
   public void unblock(Client client, long replyMark) {
     assert client.isBlocked();
@@ -238,7 +241,7 @@ public final class Clients {
     return !runnable.isEmpty();
   }
 
-  /** The pauses that can delay commands. */
+  /** Returns the object that decides whether commands must wait, as during CLIENT PAUSE. */
   public Pauses pauses() {
     return pauses;
   }

@@ -71,8 +71,8 @@ public final class Command implements KnownCommand {
   @FunctionalInterface
   public interface FlagResolver {
     /**
-     * Returns a stand-in command whose flags apply to this request, or null if the declared flags
-     * apply.
+     * Returns the flags for this request, wrapped in a placeholder command. Returns null if the
+     * command's normal flags apply.
      */
     @Nullable Command of(Request request);
   }
@@ -80,7 +80,11 @@ public final class Command implements KnownCommand {
   /** Finds the keys of a command that wraps another command. */
   @FunctionalInterface
   public interface Keys {
-    /** Returns the keys of the request; see {@link KeyFinder#find}. */
+    /**
+     * Returns the request's key arguments, as {@link KeyFinder#find} does.
+     *
+     * @param at index of the command name in the request
+     */
     List<KeyFinder.Key> of(Request request, int at);
   }
 
@@ -227,7 +231,7 @@ public final class Command implements KnownCommand {
     return bits;
   }
 
-  @SuppressWarnings("EnumOrdinal") // safe: the ordinal is never stored or sent
+  @SuppressWarnings("EnumOrdinal") // the bits stay in this process, so enum order may change
   private static long bitOf(Enum<?> mark) {
     assert mark.ordinal() < Long.SIZE;
     return 1L << mark.ordinal();

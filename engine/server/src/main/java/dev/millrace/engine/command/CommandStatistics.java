@@ -22,8 +22,8 @@ public final class CommandStatistics {
   }
 
   /**
-   * Adds run time, and possibly a failure, for a command that was blocked. The call itself is
-   * counted separately, by {@link #ran}.
+   * Updates the run time and failure count when a blocked command, such as BLPOP, is retried or
+   * ends. Unlike {@link #ran}, this does not increment the call count.
    */
   public void ended(long durationNanos, boolean withError) {
     nanos += durationNanos;

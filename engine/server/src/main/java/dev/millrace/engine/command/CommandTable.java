@@ -121,7 +121,10 @@ public final class CommandTable implements CommandLookup {
     return Collections.unmodifiableList(modules);
   }
 
-  /** Returns the given argument declarations, or none with {@code redis-version 7.0}. */
+  /**
+   * Use this to declare arguments that were added after Redis 7.0. Returns an empty array if {@code
+   * redis-version} is 7.0, and the given arguments otherwise.
+   */
   public Argument[] laterArguments(Argument... arguments) {
     return version.isRedis70() ? new Argument[0] : arguments;
   }

@@ -8,20 +8,29 @@ import java.util.BitSet;
 
 /**
  * Marker keys for slot migration. During a migration, a master can hold copies of keys that another
- * shard owns. A marker key records the slot range of those copies. Its name hashes to the first
- * slot of the range, and its value is the last slot.
+ * shard owns. A marker is a special key that records which slots hold such copies. For slots 100 to
+ * 200, the marker's name hashes to slot 100 and its value is 200.
  *
- * <p>MSET creates markers. The command that removes a marker tells what became of the copies. DEL
- * means that this shard now owns the slots. UNLINK means that this shard has deleted the copies.
- * Backups and AOFs contain these commands, so their meaning must not change.
+ * <p>Three commands change markers:
+ *
+ * <ul>
+ *   <li>MSET creates markers.
+ *   <li>DEL removes a marker because this shard now owns the slots.
+ *   <li>UNLINK removes a marker because this shard has deleted the copies.
+ * </ul>
+ *
+ * <p>Backups and AOFs contain these commands, so their meaning must not change.
  *
  * <p>Thread-safe.
  */
 public final class CopyMarks {
-  /** The name prefix of every marker key. */
+  /** The prefix of every key that marks a slot range as copied during slot migration. */
   public static final String PREFIX = "millrace:copied-up-to:{";
 
-  /** The length of a marker key's name: the prefix, a two-byte hash tag and a closing brace. */
+  /**
+   * The key length of a slot migration marker: {@link #PREFIX}, a two-byte hash tag and a closing
+   * brace.
+   */
   public static final int NAME_BYTES = PREFIX.length() + 3;
 
   private static final byte[] PREFIX_BYTES = PREFIX.getBytes(StandardCharsets.US_ASCII);
@@ -32,11 +41,12 @@ public final class CopyMarks {
 
   private CopyMarks() {}
 
-  /** Returns the name of the marker key that hashes to this slot. */
+  /** Returns the key name for a slot migration marker. The name hashes to the given slot. */
   public static byte[] name(int slot) {
     byte[] name = (PREFIX + "  }").getBytes(StandardCharsets.US_ASCII);
-    // Find a two-byte hash tag for the slot. Four CRC16 values map to each slot, so there are four
-    // candidates. Skip any that contains a closing brace, which would end the tag.
+    // Find a two-byte hash tag that maps to the slot. The slot is the tag's CRC16 modulo 16384, so
+    // four checksums fit, and each gives one tag. Skip a tag that contains a closing brace, because
+    // the brace would end the tag early.
     for (int checksum = slot; ; checksum += SlotHashing.SLOTS) {
       int pair = withChecksum(checksum);
       name[TAG] = (byte) (pair >>> Byte.SIZE);
@@ -47,7 +57,7 @@ public final class CopyMarks {
     }
   }
 
-  /** The two bytes that have this checksum, found by running the CRC backwards. */
+  /** Inverts CRC16: returns the two-byte input that produces the given checksum. */
   private static int withChecksum(int checksum) {
     int pair = checksum;
     for (int step = 0; step < Short.SIZE; step++) {
@@ -56,19 +66,22 @@ public final class CopyMarks {
     return pair;
   }
 
-  /** Whether a key is one of these marker keys. */
+  /** Whether a key is a slot migration marker, judging by its length and {@link #PREFIX}. */
   public static boolean isMarker(long address, int length) {
     return length == NAME_BYTES && Memory.equalAscii(address, TAG, PREFIX_BYTES);
   }
 
-  /** Whether a command sets or deletes marker keys. Such a command may span several slots. */
+  /**
+   * Whether a command sets or deletes slot migration markers. The keys of such a command may belong
+   * to different slots.
+   */
   public static boolean areChangedBy(Request request) {
     return request.argc() > 1 && isMarker(request.address(1), request.length(1));
   }
 
   /**
-   * Decodes the slot range of a marker key. The key's name hashes to the first slot, and its value
-   * is the last slot.
+   * Returns the slots that a slot migration marker covers. For example, if the marker's name hashes
+   * to slot 100 and its value is 200, it covers slots 100 to 200.
    */
   public static BitSet slots(long nameAddress, long value) {
     int first = SlotHashing.slot(nameAddress, NAME_BYTES);

@@ -43,8 +43,8 @@ public final class Effects implements AutoCloseable {
   private boolean sealed;
   private @Nullable LabeledUnits labeled;
 
-  // Parallel arrays with one element per propagated command. A script or a transaction may
-  // propagate millions of commands.
+  // The arrays database, location and length each have one element per propagated command. They are
+  // off-heap, because a script or a transaction may propagate millions of commands.
   private final Longs database = new Longs();
 
   // The location of each command's bytes. A non-negative value is the address of an unchanged

@@ -38,9 +38,9 @@ final class HeldTransaction implements Client.Blocker {
   private boolean executed;
   private int pendingReplies;
 
-  // The reply buffers that were taken out of the client's output to delay the EXEC reply.
-  // copyUpTo() copies them back. The two counters hold the bytes copied so far: in total, and from
-  // the first remaining buffer.
+  // The client's output buffers, held here to delay the EXEC reply until copyUpTo() copies them
+  // back. "copied" counts all bytes copied back so far. "copiedFromFirst" counts only the bytes
+  // from the first buffer that is still held.
   private @Nullable ReplyBuffer held;
   private long copied;
   private int copiedFromFirst;
@@ -75,8 +75,8 @@ final class HeldTransaction implements Client.Blocker {
   }
 
   /**
-   * Records the reply of a command whose background work has finished. After the last such reply,
-   * the EXEC reply is sent.
+   * Called when one command of the transaction has finished its background work. Stores its reply.
+   * If no other command is still waiting, sends the whole EXEC reply.
    */
   void complete(Waiting waiting, Consumer<Client> reply) {
     for (Gap gap : gaps) {
@@ -115,8 +115,8 @@ final class HeldTransaction implements Client.Blocker {
   }
 
   /**
-   * Copies the withheld replies back to the client's output, up to the given position. Releases
-   * fully copied buffers.
+   * Copies reply bytes from {@link #held} back to the client's output, up to the given byte
+   * position. Releases each buffer after copying all of it.
    */
   private void copyUpTo(long position) {
     while (held != null && copied < position) {

@@ -49,8 +49,8 @@ public final class Waiting implements Client.Blocker {
   }
 
   /**
-   * Declares that this wait might never end. The wait is then cancelled if the client closes its
-   * sending side of the connection.
+   * Declares that this wait could last forever, so it must be cancelled if the client half-closes
+   * its connection (shuts down its sending side).
    */
   public void mayNeverEnd() {
     openEnded = true;

@@ -13,10 +13,14 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
 /**
- * Computes DEBUG DIGEST: 20 bytes that do not depend on key order and match Redis's result. The
- * digest of a key mixes in its name, type (4 bytes, big-endian) and value, in that order, plus the
- * marker {@code !!expire!!} if it has a TTL. The key digests are XORed together. The number of each
- * non-empty database is mixed in before its keys.
+ * Computes DEBUG DIGEST, a 20-byte hash of the dataset. The result matches Redis's and does not
+ * depend on key order.
+ *
+ * <p>Each key gets its own digest, which covers its name, type (4 bytes, big-endian) and value, in
+ * that order. A key with a TTL also adds the text {@code !!expire!!}.
+ *
+ * <p>Each non-empty database is added to the result in two steps. First its index is hashed in, and
+ * then the digests of its keys are XORed in.
  *
  * <p>Owned by: executor thread.
  */

@@ -87,7 +87,7 @@ public final class RdbDigest implements RdbVisitor {
     return keys;
   }
 
-  /** The digest of the whole dataset as 40 hex digits, as returned by DEBUG DIGEST. */
+  /** Returns the DEBUG DIGEST of the whole dataset, as 40 hex digits. */
   public String all() {
     byte[] all = new byte[Sha1Mix.BYTES];
     databases.forEach((database, keysDigest) -> {
@@ -97,14 +97,20 @@ public final class RdbDigest implements RdbVisitor {
     return HexFormat.of().formatHex(all);
   }
 
-  /** The digests of the non-empty partitions, in order. */
+  /**
+   * Keys are hashed into {@value #PARTS} partitions. Returns the digest of each non-empty
+   * partition, sorted by partition number.
+   */
   public Map<Integer, String> parts() {
     Map<Integer, String> hex = new TreeMap<>();
     parts.forEach((part, digest) -> hex.put(part, HexFormat.of().formatHex(digest)));
     return hex;
   }
 
-  /** The per-key digests of a requested partition, ordered by database and key. */
+  /**
+   * Returns the digest of each key in one hash partition, sorted by database and key. The result is
+   * empty unless the partition was passed to {@link #of}.
+   */
   public Map<Key, String> keysOf(int part) {
     return keysOf.getOrDefault(part, Map.of());
   }

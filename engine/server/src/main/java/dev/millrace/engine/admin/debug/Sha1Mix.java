@@ -28,8 +28,8 @@ final class Sha1Mix {
   }
 
   /**
-   * XORs another digest into this one. The other digest must have been built with {@link #xor}
-   * only.
+   * XORs {@code other} into {@code digest}. Build {@code other} only with {@link #xor}, never with
+   * the order-dependent {@link #mix}.
    */
   static void combine(byte[] digest, byte[] other) {
     for (int i = 0; i < BYTES; i++) {

@@ -16,15 +16,18 @@ import java.util.Arrays;
 
 /**
  * Computes the digest of a collection from its RDB serialization. Unlike the in-memory layout, that
- * serialization is the same on all servers. Element order matters only for lists and streams.
+ * serialization is the same on all servers.
+ *
+ * <p>Element order matters for lists and streams, so they use {@link Sha1Mix#mix}. The other types
+ * use the order-independent {@link Sha1Mix#xor}. Each type adds this data:
  *
  * <ul>
- *   <li>List: each element is mixed in, first to last.
- *   <li>Set: each member is XORed in.
- *   <li>Sorted set: the digest of each member and its score ({@code %.17g}) is XORed in.
- *   <li>Hash: the digest of each field and its value is XORed in. That digest includes {@code
- *       !!hexpire!!} if the field expires.
- *   <li>Stream: each entry's ID is mixed in as {@code ms.seq}, then its fields and values.
+ *   <li>List: each element, first to last.
+ *   <li>Set: each member.
+ *   <li>Sorted set: one digest per member/score pair. The score is formatted with {@code %.17g}.
+ *   <li>Hash: one digest per field/value pair. It includes the text {@code !!hexpire!!} if the
+ *       field has a TTL.
+ *   <li>Stream: for each entry, the ID as {@code ms.seq}, then the fields and values.
  * </ul>
  *
  * <p>Field expiry times and consumer groups go into a separate digest.
@@ -54,9 +57,9 @@ final class ValueDigest {
   }
 
   /**
-   * Returns an extra digest of the value that {@link #value} processed last. This digest covers
-   * what Redis's digest omits: field expiry times, consumer groups, consumers and pending entries.
-   * The time at which each consumer was last seen is excluded, because it differs between servers.
+   * Returns a digest of the data that DEBUG DIGEST ignores: field expiry times, consumer groups,
+   * consumers and pending entries. It covers only the most recent call to {@link #value}.
+   * Consumers' last-seen times are excluded, because they differ between servers.
    */
   byte[] extraDigest() {
     return extraDigest.clone();
@@ -159,8 +162,8 @@ final class ValueDigest {
   }
 
   /**
-   * Adds a hash's fields to the digest. Each field expiry is stored as (time - earliest expiry +
-   * 1), or 0 for no expiry.
+   * Adds a Redis hash to the digest. The RDB stores each field's expiry time relative to the
+   * earliest one, as {@code time - firstExpiry + 1}. A stored 0 means that the field has no TTL.
    */
   private void hash(byte[] digest, ValueSource from, long firstExpiry) throws IOException {
     for (long fields = from.length(); fields > 0; fields--) {
@@ -221,11 +224,11 @@ final class ValueDigest {
   }
 
   /**
-   * Adds a pair, such as a hash field and its value, to the digest. If the field expires, also adds
-   * the field and its expiry time to the second digest ({@link #extraDigest}).
+   * Adds a field/value or member/score pair to the digest. If a field has a TTL, its name and
+   * expiry time also go into {@link #extraDigest}.
    *
    * @param pairDigest the digest of the whole pair; may be overwritten
-   * @param firstDigest the digest of the field without its value; may be overwritten
+   * @param firstDigest the digest of only the field name or member; may be overwritten
    */
   private void endPair(byte[] digest, byte[] pairDigest, byte[] firstDigest, long expiry) {
     if (expiry != NO_EXPIRY) {
@@ -236,7 +239,10 @@ final class ValueDigest {
     sha1.xor(digest, pairDigest);
   }
 
-  /** Hashes a stream's nodes. Each node is a big-endian master ID followed by a listpack. */
+  /**
+   * Adds the entries of a Redis Stream to the digest. The RDB stores them in listpacks. Each
+   * listpack is preceded by a big-endian base ID, and its entry IDs are relative to that base.
+   */
   private void stream(byte[] digest, ValueSource from) throws IOException {
     for (long nodes = from.length(); nodes > 0; nodes--) {
       from.string();
@@ -249,13 +255,13 @@ final class ValueDigest {
   }
 
   /**
-   * Hashes the stream data that follows the nodes: the counters and the consumer groups. Group
-   * order does not affect the result.
+   * Adds a Redis Stream's metadata (such as its length and last ID) and its consumer groups to
+   * {@link #extraDigest}. The order of the groups does not affect the result.
    */
   private void groups(int rdbType, ValueSource from) throws IOException {
-    // RDB type 15 has three numbers here: the stream's length and the two halves of its last ID.
-    // Newer types have five more, for the first ID, the highest deleted ID and the count of entries
-    // ever added.
+    // The oldest stream format (RDB type 15) stores 3 numbers: the length and the last ID (ms,
+    // seq). Newer formats add 5: the first ID (ms, seq), the highest deleted ID (ms, seq) and the
+    // count of entries ever added.
     mixNumbers(extraDigest, from, rdbType == 15 ? 3 : 8);
     byte[] all = new byte[Sha1Mix.BYTES];
     for (long groups = from.length(); groups > 0; groups--) {
@@ -293,10 +299,17 @@ final class ValueDigest {
   }
 
   /**
-   * Hashes the live entries of one stream listpack. The listpack starts with the master entry: live
-   * count, deleted count, field count, field names and 0. Each later entry has flags, ID deltas (ms
-   * and seq), its content and an element count. The content is either the values alone, or a field
-   * count with field/value pairs.
+   * Adds one listpack of a Redis Stream to the digest, skipping deleted entries. The listpack
+   * contains:
+   *
+   * <ul>
+   *   <li>A header (Redis's "master entry"): live entry count, deleted entry count, field count,
+   *       field names, 0.
+   *   <li>For each entry: flags, ID delta (ms, seq), data, element count.
+   * </ul>
+   *
+   * <p>If an entry has the same field names as the header, its data is just the values. Otherwise,
+   * its data is a field count followed by field/value pairs.
    */
   private void streamNode(byte[] digest, long lp, long ms, long seq) {
     int at = Listpack.first(lp);

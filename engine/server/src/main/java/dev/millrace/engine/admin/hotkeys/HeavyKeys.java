@@ -42,8 +42,8 @@ final class HeavyKeys {
   void add(long hash, long address, int length, long weight) {
     total += weight;
     int first = ((int) hash & (BUCKETS - 1)) * WAYS;
-    // Pack each entry's index into the low bits of its weight, so that Math.min finds the lightest
-    // entry without an unpredictable branch.
+    // Search the bucket for the key, and also find the entry with the lowest weight. Weight and
+    // index are packed into one long, so that Math.min tracks both without an unpredictable branch.
     long lightest = Long.MAX_VALUE;
     for (int way = 0; way < WAYS; way++) {
       if (hashes[first + way] == hash) {
@@ -52,9 +52,9 @@ final class HeavyKeys {
       }
       lightest = Math.min(lightest, weights[first + way] * WAYS + way);
     }
-    // The key is not tracked yet, so it would replace the key with the lowest weight in the bucket.
-    // Replacing is expensive. If the new weight is far below that lowest weight, replace only with
-    // a small probability. A hot key is accessed often, so it is still tracked soon.
+    // The key is not tracked yet. Tracking it means evicting the bucket's lowest-weight key, which
+    // is expensive. So if the new key weighs far less than that key, evict only with probability
+    // 1/ADMISSION_ODDS. A hot key gets many chances, so it is soon tracked anyway.
     if (weight * ADMISSION_ODDS < lightest / WAYS && random.nextInt(ADMISSION_ODDS) != 0) {
       return;
     }

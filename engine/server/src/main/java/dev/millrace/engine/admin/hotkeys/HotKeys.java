@@ -34,11 +34,10 @@ public final class HotKeys implements CommandGroup, Periodic {
   private @Nullable Measurement measurement;
 
   /**
-   * Creates the command.
+   * Creates the HOTKEYS command.
    *
-   * @param running the shared call context, which supplies each command's reply size
-   * @param cluster supplies the cluster's {@link SlotCheck}, or null if this server is not a
-   *     cluster node
+   * @param running used to read the reply size of each finished command
+   * @param cluster supplies the {@link SlotCheck} in cluster mode, and null otherwise
    */
   public HotKeys(Environment environment, Call running, Supplier<@Nullable SlotCheck> cluster) {
     this.environment = environment;
@@ -47,8 +46,8 @@ public final class HotKeys implements CommandGroup, Periodic {
   }
 
   /**
-   * Attributes the cost of a finished command to its keys. For a script, these are its declared
-   * keys.
+   * Charges a finished command's run time and network bytes to its keys. A script's cost is charged
+   * to the keys in KEYS.
    */
   public void ran(Request request, Command command, long nanos) {
     if (measurement != null && measurement.isActive()) {
@@ -150,7 +149,7 @@ public final class HotKeys implements CommandGroup, Periodic {
     return named(name, summary)
         .flags(CommandFlag.ADMIN, CommandFlag.NOSCRIPT)
         .handledBy(call -> {
-          tick(call.serverMillis()); // DURATION may be over; idle servers tick once a second
+          tick(call.serverMillis()); // ends an expired session now; the next tick may be 1 s away
           handler.run(call);
         });
   }

@@ -20,7 +20,7 @@ public record DiskStatus(
     boolean needsRepair,
     int doubtfulCommands) {
   /**
-   * Segment fsync statistics.
+   * Statistics of AOF fsyncs.
    *
    * @param currentNanos elapsed time of the fsync in progress
    * @param delayed number of fsyncs that took more than two seconds

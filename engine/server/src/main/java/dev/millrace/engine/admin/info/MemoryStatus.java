@@ -6,8 +6,8 @@ public interface MemoryStatus {
   long datasetBytes();
 
   /**
-   * The part of {@link #reservedBytes} that is in use. Besides the dataset, it includes names
-   * stored for clients, such as watched keys.
+   * Memory that the allocator has handed out, which is part of {@link #reservedBytes}. It holds the
+   * dataset and some client state, such as the names of watched keys.
    */
   default long allocatedBytes() {
     return datasetBytes();

@@ -38,7 +38,8 @@ public interface PersistenceStatus {
   long lastLoadKeys();
 
   /**
-   * Number of keys that had already expired at the last load, whether they were skipped or kept.
+   * Number of expired keys found when the dataset was last loaded. Counts both those that were
+   * skipped and those that were loaded anyway.
    */
   long lastLoadKeysExpired();
 

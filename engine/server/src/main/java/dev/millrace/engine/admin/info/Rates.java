@@ -32,8 +32,8 @@ public final class Rates implements Periodic {
     if (lastMillis != 0 && elapsed <= 0) {
       return;
     }
-    // An idle server ticks less often than every 100 ms. Store the same rate for every sample
-    // interval that has passed since the previous tick.
+    // On an idle server, several 100 ms sample intervals can pass between calls. Record the same
+    // rate for each of them.
     int count = lastMillis == 0 ? 0 : Math.clamp(elapsed / SAMPLE_MILLIS, 1, SAMPLES);
     for (int i = 0; i < last.length; i++) {
       long now = counters.get(i).getAsLong();
@@ -46,7 +46,11 @@ public final class Rates implements Periodic {
     lastMillis = nowMillis;
   }
 
-  /** The mean per-second rate of the counter at {@code index} in the constructor's arguments. */
+  /**
+   * Returns one counter's average increase per second.
+   *
+   * @param index the counter's position among the constructor's arguments
+   */
   public long perSecond(int index) {
     long sum = 0;
     for (long sample : perSecond[index]) {

@@ -47,8 +47,8 @@ public interface ReplicationStatus {
   long backlogBytes();
 
   /**
-   * Writes the Millrace-specific fields about serving replicas from the AOF. They come after the
-   * standard Redis fields.
+   * Writes the INFO fields that only Millrace has, after the standard Redis fields. They describe
+   * how replicas sync from this server's AOF.
    */
   void writeAofFields(InfoWriter out);
 }

@@ -22,7 +22,7 @@ public final class LatencyHistogram {
     total++;
   }
 
-  // Values below 2^10 nanoseconds, about a microsecond, map linearly to the first buckets.
+  // Returns the bucket for a duration. Below 1024 ns, all buckets have the same width.
   private static int index(long nanos) {
     long value = Math.max(0, nanos);
     if (value < 1L << UNIT_BITS) {
@@ -64,10 +64,18 @@ public final class LatencyHistogram {
     return 0;
   }
 
-  /** Receives the cumulative counts of {@link #powers}. */
+  /**
+   * The callback of {@link #powers}. It is called once for each non-empty power-of-two range of
+   * durations.
+   */
   @FunctionalInterface
   interface PowerVisitor {
-    /** {@code cumulative} is the number of durations of at most {@code micros} microseconds. */
+    /**
+     * Reports one range of the histogram.
+     *
+     * @param micros the upper bound of the range, in microseconds
+     * @param cumulative the number of durations in this range and all lower ranges
+     */
     void count(long micros, long cumulative);
   }
 
@@ -86,8 +94,8 @@ public final class LatencyHistogram {
       if (inRow > 0) {
         cumulative += inRow;
         ranges++;
-        // Report the same upper bound as Redis, which is the power of two plus 1/128 of it.
-        // Monitoring tools identify a bucket by this number.
+        // Monitoring tools identify a bucket by its upper bound, so the bound must match Redis's.
+        // Redis reports a bound that is 1/128 larger than the exact power of two.
         long power = 1L << (UNIT_BITS + row);
         visitor.count((power + power / 128 - 1) / 1000, cumulative);
       }

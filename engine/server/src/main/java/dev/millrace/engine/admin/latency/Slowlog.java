@@ -62,8 +62,8 @@ public final class Slowlog implements CallObserver {
   }
 
   /**
-   * Logs a command called by a script only if it is slow. Its request and reply sizes are ignored,
-   * because they do not cross the network.
+   * Called after a script has run a command. Only the slow log applies. The large-request and
+   * large-reply logs do not, because nothing crosses the network.
    */
   @Override
   public void ranInScript(Client client, Request request, Command command, long nanos) {

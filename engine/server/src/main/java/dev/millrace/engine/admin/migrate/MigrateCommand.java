@@ -195,7 +195,8 @@ public final class MigrateCommand implements CommandGroup {
             clients.demotions());
     long[] hashes = IntStream.rangeClosed(firstKey, lastKey).mapToLong(call::keyHash).toArray();
     clients.pauses().migratingKeys().lock(call.keyspace(), hashes);
-    // Defer the deletion during a pause: failover relies on the dataset not changing while paused.
+    // finish() deletes the migrated keys. If the server is paused, it must wait until the pause
+    // ends, because failover relies on a paused dataset not changing.
     network.<Outcome>run(
         exchange::run,
         (outcome, _) -> clients.pauses().whenUnpaused(() -> finish(running, outcome)));
@@ -260,8 +261,8 @@ public final class MigrateCommand implements CommandGroup {
   private void finish(Running running, @Nullable Outcome outcome) {
     String error =
         outcome == null ? MigrateExchange.NOT_CONNECTED : deleteAcknowledged(running, outcome);
-    // Unlock the keys before replying. The clients that waited for them then run before the caller
-    // can start another MIGRATE.
+    // Unlock the keys before replying. This lets other clients that wait for these keys run before
+    // this client can start another MIGRATE.
     clients.pauses().migratingKeys().unlock(clients, running.waiters());
     running
         .caller()

@@ -47,7 +47,10 @@ final class MigrateConnection implements AutoCloseable {
     return client;
   }
 
-  /** Restarts the watchdog's timeout. Call after each successful read or write. */
+  /**
+   * Postpones the deadline at which this connection is closed as stalled. Call after each
+   * successful read or write.
+   */
   void progressed() {
     setDeadline(timeoutMillis);
   }

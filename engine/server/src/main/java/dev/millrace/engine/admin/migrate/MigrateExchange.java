@@ -33,9 +33,9 @@ final class MigrateExchange implements AutoCloseable {
   private static final int PIPELINED_MAX = 256;
 
   /**
-   * The result of the exchange.
+   * The result of sending the keys to the MIGRATE target.
    *
-   * @param error the error for the caller, or null
+   * @param error the error reply for the client, or null on success
    * @param acknowledged indexes of the keys that the target acknowledged
    */
   record Outcome(@Nullable String error, BitSet acknowledged) {}
@@ -122,8 +122,8 @@ final class MigrateExchange implements AutoCloseable {
   }
 
   /**
-   * Sends the keys over a cached connection. Returns false if the target had already closed it; the
-   * caller should then reconnect.
+   * Sends the keys over a cached connection. Returns false if the target server had already closed
+   * that connection. The keys must then be sent over a new one.
    */
   private boolean sendOnCached(MigrateConnection connection) {
     try {
