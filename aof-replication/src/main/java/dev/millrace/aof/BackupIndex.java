@@ -17,21 +17,24 @@ import java.util.TreeMap;
 import java.util.zip.CRC32C;
 
 /**
- * The index file stored next to each segment or base snapshot in a backup. It holds the metadata
- * that a server keeps in its ledger. An index is append-only, so it stays valid if it is copied
- * while the backup is still running. Each record has a type and four fields, a to d, whose meaning
- * depends on the type:
+ * The index file stored next to each segment or base snapshot in a backup. It holds checksums,
+ * times and replication IDs, which a server would keep in its ledger. An index is append-only, so
+ * it can be copied safely while the backup is still running.
+ *
+ * <p>A record has 36 bytes: the type (4 bytes), the fields a, b and c (8 each), the field d (4),
+ * and a CRC-32C of all these (4). The meaning of the fields depends on the type:
  *
  * <pre>
- *   type (4)  a (8)  b (8)  c (8)  d (4)  CRC-32C of these 32 bytes (4)
- *
- *   1 header    a: branch, b: ownFrom       4 time    a: offset, b: milliseconds, d: origin
- *   2 ID        a: offset, b c d: the ID    5 sealed  the next segment exists
- *   3 checksum  a: from, b: to, d: CRC-32C
+ * 1 header          a: branch, b: ownFrom (see the parameters below)
+ * 2 replication ID  a: offset, b to d: the ID
+ * 3 checksum        a: start offset, b: end offset, d: CRC-32C of that range
+ * 4 time            a: offset, b: milliseconds, d: origin of the timestamp
+ * 5 sealed          no fields; the segment is complete, and the next segment exists
  * </pre>
  *
- * @param branch the number of the branch that the file belongs to. A backup starts a new branch,
- *     with a higher number, whenever the master's stream does not continue the previous branch
+ * @param branch the number of the file's branch. A branch is a part of the backup that holds one
+ *     continuous replication stream. If the master's stream does not continue the current branch,
+ *     the backup starts a new branch with a higher number
  * @param ownFrom the offset at which this branch diverges from an earlier one
  * @param ids the replication IDs, keyed by the offset at which each took effect
  * @param validBytes the length of the index, excluding a torn last record

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the snapshot thread.
  */
 public final class BaseDraft implements WritableByteChannel {
-  /** Disk space reserved for the manifest and ledger, in addition to the base. */
+  /**
+   * Extra disk space that a new base snapshot reserves for updating the manifest and the ledger.
+   */
   static final long METADATA_RESERVE_BYTES = 16L << 20;
 
   static final String RENEWAL = "renewal-";
@@ -46,11 +48,12 @@ public final class BaseDraft implements WritableByteChannel {
   private volatile @Nullable FileStamp stamp;
 
   /**
-   * Creates the temporary file.
+   * Creates the temporary file for a base snapshot.
    *
-   * @param prefix marks the kind of draft in the file name, because drafts of two kinds can be open
-   *     at the same offset
-   * @param pin is closed with the draft, or at once if the file cannot be created
+   * @param prefix a part of the file name, such as "sync-" for a full sync. It prevents a name
+   *     clash between two drafts at the same offset
+   * @param pin protects segments from deletion. The draft releases it on close, or at once if the
+   *     file cannot be created
    */
   BaseDraft(SegmentedLog log, String prefix, long offset, Pin pin, long expectedBytes)
       throws IOException {
@@ -100,12 +103,11 @@ public final class BaseDraft implements WritableByteChannel {
   }
 
   /**
-   * Whether the journal must pause its AOF appends, because this base snapshot and its manifest
-   * entry need the remaining disk space. The snapshot has priority: once it is finished, all
-   * earlier segments can be deleted. If appends took the space instead, the snapshot would fail and
-   * the volume would stay full.
+   * Whether the disk is so full that AOF appends must pause until this base snapshot is installed.
+   * The snapshot has priority, because it allows all earlier segments to be deleted. If appends
+   * used up the space, the snapshot would fail and the disk would stay full.
    *
-   * @param written the AOF's written offset; the journal never pauses before it has reached the
+   * @param written the AOF's end offset. Appends pause only after the AOF has reached the
    *     snapshot's offset
    */
   boolean isShortOfSpace(long written) throws IOException {

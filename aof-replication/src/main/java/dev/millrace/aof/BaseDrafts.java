@@ -25,8 +25,8 @@ public final class BaseDrafts {
    * Starts writing a base snapshot at {@code offset}. The segments from that offset on are not
    * deleted until the draft is installed or closed.
    *
-   * <p>The snapshot can be installed only once a segment starts at its offset. If there is none
-   * yet, the journal starts one when it handles the BASE_CUT event.
+   * <p>Before the snapshot can be installed, a segment must start exactly at that offset. The
+   * BASE_CUT event makes the journal (the AOF writer) start such a segment, if there is none.
    *
    * @param expectedBytes the estimated size of the snapshot; on a nearly full volume, old segments
    *     are deleted to free this much space

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
  * stays compressed. A later one is decompressed, because it is needed to load the dataset. Leftover
  * files are deleted.
  *
- * <p>A compressed file may belong to an earlier AOF, because older Millrace releases overlook
- * compressed files when they replace the AOF. A file is therefore accepted only if the current
- * AOF's metadata ledger has its checksum (law L5).
+ * <p>When an older Millrace release replaces the AOF, it leaves the old AOF's compressed segments
+ * behind. Those must not be mistaken for part of the new AOF (law L5). A compressed segment is
+ * therefore accepted only if its checksum is recorded in the ledger.
  *
  * <p>Owned by: the thread that starts the server.
  */
@@ -109,8 +109,8 @@ final class CompressedAtStart {
   }
 
   /**
-   * Deletes the compressed segments that a gap separates from the rest of the AOF. The server does
-   * not track such segments, so they would otherwise stay on disk forever.
+   * Deletes the compressed segments before {@code offset}, which is where the contiguous part of
+   * the AOF starts. The server does not track them, so they would otherwise stay on disk forever.
    */
   void removeBefore(long offset) throws IOException {
     for (SegmentName name : older.keySet().stream().sorted().toList()) {

@@ -17,17 +17,18 @@ import java.util.function.LongPredicate;
 import java.util.zip.CRC32C;
 
 /**
- * Replaces one uncompressed (plain) segment with a compressed one. The table lists the steps, and
- * what remains on disk after a crash at each step:
+ * Replaces one uncompressed (plain) segment with a compressed one, in these steps:
  *
  * <pre>
- * 1. write a temporary file, fsync it        crash: a leftover temporary file, removed at start
- * 2. decode it, and compare that with the    crash: the same
- *    ledger's checksum
- * 3. fsync the ledger, rename the file       crash: the same, or both files
- * 4. fsync the directory                     crash: both files; the start keeps the plain one
- * 5. delete the plain file                   crash: both files, or the compressed one
+ * 1. Compress the segment into a temporary file, and fsync that file.
+ * 2. Decompress the file, and verify the result against the checksum in the ledger.
+ * 3. Fsync the ledger, and give the file its final name.
+ * 4. Fsync the directory.
+ * 5. Delete the uncompressed file.
  * </pre>
+ *
+ * <p>A crash may leave the temporary file, which startup deletes. From step 3 on, a crash may leave
+ * both versions of the segment. Startup then keeps the uncompressed one.
  *
  * <p>Retention, rollbacks and full syncs do not wait for a running compression. They cancel it
  * instead. Files are created, renamed and deleted only under the AOF's lock.

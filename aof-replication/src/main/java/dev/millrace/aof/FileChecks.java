@@ -35,8 +35,8 @@ public final class FileChecks {
   public static final long NO_REPAIR = -1;
 
   /**
-   * At shutdown, a segment that was never verified is read if it overlaps this many bytes at the
-   * end of the AOF.
+   * The length of the AOF tail that is checked at shutdown. The check reads each segment in that
+   * tail that has never been verified.
    */
   private static final long RECENT_BYTES = 128L << 20;
 
@@ -61,7 +61,10 @@ public final class FileChecks {
     return badFiles.get();
   }
 
-  /** How many commands were loaded although a power cut may have corrupted them. Never blocks. */
+  /**
+   * Returns the number of AOF commands that a power cut may have corrupted. The server has loaded
+   * these commands anyway. Never blocks.
+   */
   public int doubts() {
     return doubts.size();
   }
@@ -75,8 +78,9 @@ public final class FileChecks {
   }
 
   /**
-   * Returns the lowest offset at which a new base snapshot would make the AOF loadable again, or
-   * {@link #NO_REPAIR}.
+   * Returns the minimum offset for a new base snapshot that repairs the AOF. With such a base, a
+   * restart no longer needs any missing or corrupt file. Returns {@link #NO_REPAIR} if no repair is
+   * needed.
    */
   public long repairOffset() {
     List<Base> all = bases.files();
@@ -150,10 +154,12 @@ public final class FileChecks {
   }
 
   /**
-   * Checks the base and segments that a restart needs. A file's checksum is normally verified only
-   * if its metadata ({@link FileStamp}) has changed. But while the server appends to a segment, the
-   * metadata changes anyway, which hides writes by other programs. This method therefore also reads
-   * the recent segments that have never been verified.
+   * Checks the base and segments that a restart needs. Verifies the checksum of each file whose
+   * metadata ({@link FileStamp}) has changed.
+   *
+   * <p>Also verifies the recent segments that have never been verified. Another program may have
+   * modified such a segment while the server was still appending to it, and the metadata would not
+   * reveal that.
    */
   public void checkSegmentsForRestart() throws IOException {
     checkStampsForRestart();
@@ -335,8 +341,10 @@ public final class FileChecks {
 
   /**
    * Recreates the open segment's file after another program has deleted it. The file was still
-   * empty, so no data was lost. The usual repair, a new base snapshot, would not help: the AOF
-   * would still need this segment after that base.
+   * empty, so no data was lost.
+   *
+   * <p>Other lost files are repaired by writing a new base snapshot. That would not help here: a
+   * base replaces only the segments before it, and this empty segment would come after it.
    */
   private void recreate(Segment empty) throws IOException {
     log.runLocked(() -> {

@@ -63,17 +63,20 @@ final class HeldBases {
   }
 
   /**
-   * Installs a finished {@link BaseDraft} as the current base. The steps, and what a crash leaves:
+   * Installs a finished, fsynced {@link BaseDraft} as the current base snapshot:
    *
    * <pre>
-   * 1. the draft is fsynced          crash: a leftover temporary file, removed at startup
-   * 2. retire the ledger record of   crash: the old base stays valid; its length is unknown
-   *    any base at the same offset
-   * 3. rename, fsync the directory   crash: a base missing from the manifest, removed at startup
-   * 4. replace the manifest          crash: the new base is valid; startup retires the old one
-   * 5. record it in the ledger       crash: its length is unknown, so it is not checked
-   * 6. the caller retires older bases, then segments
+   * 1. If an old base has the same offset, invalidate its ledger record.
+   * 2. Give the draft's file its final name, and fsync the directory.
+   * 3. Replace the manifest.
+   * 4. Record the new base in the ledger.
    * </pre>
+   *
+   * <p>The caller then deletes the old bases, and after them the old segments.
+   *
+   * <p>If the server crashes before step 3, startup uses the old base and deletes the unlisted new
+   * file. After step 3, startup uses the new base. A crash may leave either base without a ledger
+   * record. That base is still valid, but startup cannot check its length.
    */
   void adopt(BaseDraft draft, Segment[] segments) throws IOException {
     long offset = draft.offset();
@@ -170,9 +173,9 @@ final class HeldBases {
   }
 
   /**
-   * Deletes the bases of an in-memory AOF that no replica needs. Every full sync pins the offset of
-   * its base, even before the base is written. Any base before the lowest pinned offset is
-   * therefore unused.
+   * Deletes the base snapshots before the given offset, in an in-memory AOF. The caller passes the
+   * lowest offset that a {@link Pin} protects. No replica needs an earlier base, because each full
+   * sync takes a pin at its base's offset, even before that base is written.
    */
   void deleteBefore(long pinnedOffset) throws IOException {
     for (BaseInfo base : bases) {

@@ -47,8 +47,8 @@ final class HeldSegments {
   private volatile Segment[] segments;
   private volatile long followedFrom = Long.MAX_VALUE;
   private volatile List<Claim> claims = List.of();
-  // firstHeld is the lowest offset that pin() accepts. retire() raises firstHeld before it deletes
-  // a segment, and updates roomBytes afterwards.
+  // firstHeld is the lowest offset that a reader may still pin (protect from deletion). It is
+  // raised before a segment is deleted. roomBytes is updated after the deletion.
   private volatile long firstHeld;
   private volatile long roomBytes = Long.MAX_VALUE;
   private volatile RetentionLimit lastLimit = RetentionLimit.SIZE;
@@ -215,8 +215,9 @@ final class HeldSegments {
   }
 
   /**
-   * Replaces the segment list after the AOF was replaced on disk. The caller must then update the
-   * AOF's offsets, and finally call {@link #resetFirstHeld}.
+   * Replaces the segment list after a full sync, rollback or other replacement of the AOF. The
+   * caller must next set the AOF's written and durable offsets, and then call {@link
+   * #resetFirstHeld}.
    */
   void replace(List<Segment> found) {
     segments = found.toArray(Segment[]::new);
@@ -232,11 +233,12 @@ final class HeldSegments {
 
   /**
    * Deletes the oldest segments until the {@link Retention} limits are met or a {@link Pin}
-   * prevents further deletion. Also deletes the bases that depend on those segments.
+   * prevents further deletion. Also deletes the base snapshots that precede a deleted segment,
+   * because they are useless without it.
    *
    * @param written the AOF's end offset; the journal may advance it concurrently
    * @param options the retention limits; CONFIG SET may change them concurrently
-   * @param reservedBytes free space still needed by a base being written
+   * @param reservedBytes the disk space that an unfinished base snapshot still needs
    * @return whether a file was deleted
    */
   boolean retire(LongSupplier written, Supplier<LogOptions> options, long reservedBytes)

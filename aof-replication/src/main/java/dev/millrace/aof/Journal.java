@@ -150,8 +150,8 @@ public final class Journal implements EventHandler<StreamEvent> {
   }
 
   /**
-   * Records the current replication IDs in the AOF, in case they changed before this journal began
-   * to receive events. Journal thread.
+   * Records the current replication IDs in the AOF. A new journal needs this call, because it may
+   * have missed an ID change before it started. Call on the journal thread.
    */
   public void recordHistory(ReplicationHistory history) {
     try {
@@ -324,8 +324,9 @@ public final class Journal implements EventHandler<StreamEvent> {
     if (due && fsyncRequestedUpTo < writer.written()) {
       requestFsync();
     }
-    // Queue the checkpoint before startRequests(), so that it is handled together with the fsync
-    // requested above. The ledger then shows the checkpointed bytes as already fsynced.
+    // A checkpoint is a ledger record that also notes how much of the AOF is fsynced. Queue it
+    // before startRequests(), so that it runs in the same batch as the fsync requested above, and
+    // can report that fsync.
     if (writer.bytesSinceCheckpoint() >= LogWriter.CHECKPOINT_BYTES
         || (now - lastCheckpointNanos >= SECOND_NANOS && writer.bytesSinceCheckpoint() > 0)) {
       writer.checkpoint(selectedDb);

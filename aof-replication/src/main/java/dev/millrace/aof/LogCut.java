@@ -58,9 +58,9 @@ public final class LogCut implements AutoCloseable {
   }
 
   private void prepare(long start) throws IOException {
-    // Find the newest base that survives the rollback, and decompress all segments after it. The
-    // rollback needs them uncompressed: it lists the surviving ones in the manifest, and saves the
-    // discarded ones as cut-*.aof files.
+    // Find the newest base snapshot that the rollback keeps, and decompress all segments after it.
+    // The rollback will list each of these segments in the manifest, or save it as a cut-*.aof
+    // file. Both require an uncompressed file.
     long base =
         log.bases().stream()
             .mapToLong(BaseInfo::offset)

@@ -52,9 +52,9 @@ public final class LogNotes {
   }
 
   /**
-   * Returns the times at which stream offsets were written, sorted by offset. The list covers only
-   * the data that existed when the AOF was opened. For an offset beyond the last entry, that
-   * entry's time is a lower bound. Waits until the ledger is open.
+   * Returns the times at which replication offsets were written, sorted by offset. The list covers
+   * only the data that existed when the AOF was opened. Any later offset was written no earlier
+   * than the last time in the list. Waits until the ledger is open.
    *
    * @throws IOException if the ledger cannot be read
    */

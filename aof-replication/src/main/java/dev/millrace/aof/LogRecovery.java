@@ -27,14 +27,14 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Recovers an AOF directory at startup and reports the repairs.
+ * Recovers an AOF directory at startup and reports the repairs. Never drops data silently.
  *
- * <p>A crash can leave: temporary files; a torn tail; a sealed last segment without a successor;
- * segments or a base missing from the manifest; deleted bases or segments that reappear; a
- * half-finished AOF replacement; a ledger that lacks some or all records. Each case is repaired and
- * reported. The loss of an fsynced tail is also accepted, if {@link RecoveryOptions#loadTruncated}
- * is set. Anything else is corruption: startup aborts and prints the location and a repair command.
- * Data is never dropped silently.
+ * <p>Recovery repairs whatever a crash can cause. Temporary or deleted files may still exist. The
+ * last segment may be torn, or the next one not yet created. The manifest may lack segments or a
+ * base, and the ledger may lack records. A replacement of the AOF may be half finished.
+ *
+ * <p>Any other problem aborts startup, which prints the location and a repair command. As an
+ * exception, {@link RecoveryOptions#loadTruncated} tolerates losing fsynced data at the AOF's end.
  *
  * <p>The segments are read once, while the ledger opens on its own thread; only the checksum
  * comparison waits for the ledger. Owned by: the thread that starts the server.
@@ -245,9 +245,9 @@ final class LogRecovery {
   }
 
   /**
-   * If the ledger ends with a clean shutdown but the AOF has later data, the ledger has lost that
-   * data's replication ID. This method then assigns a new ID (law L5). Call it before appending
-   * other ledger records, which could supersede the shutdown record.
+   * Assigns a new replication ID to any AOF data past the ledger's final clean-shutdown record (law
+   * L5). Such data means that the ledger lost its later records, so the real ID is unknown. Call
+   * this before appending to the ledger, because a new record could hide the shutdown record.
    */
   private void forkAtCleanStop(long end) {
     ReplicationHistory known = state.history();
@@ -304,12 +304,11 @@ final class LogRecovery {
   }
 
   /**
-   * Drops the segments that were lost at the end of the AOF.
+   * Drops the segments that the disk has lost at the end of the AOF. First deletes the segment
+   * files that are empty, and then removes all lost segments from the manifest.
    *
-   * <pre>
-   * 1. delete the empty files    crash: the next recovery finds them missing
-   * 2. replace the manifest      crash: the ledger shows that the AOF ends early
-   * </pre>
+   * <p>If the server crashes in between, the next recovery still detects the loss, because the
+   * manifest lists missing files. After both steps, the ledger still shows that the AOF was longer.
    */
   private @Nullable Manifest withoutLost(LostTail lost, @Nullable Manifest listed)
       throws IOException {
@@ -375,16 +374,12 @@ final class LogRecovery {
   }
 
   /**
-   * Truncates the torn tail.
+   * Truncates the AOF's torn tail. First records the truncation in the ledger, and then truncates
+   * the file. Each step is fsynced. After a crash in between, recovery repeats both steps.
    *
-   * <pre>
-   * 1. record it in the ledger, fsync    crash: the same tail is found and truncated again
-   * 2. truncate the file, fsync          crash: nothing is left to truncate
-   * </pre>
-   *
-   * The ledger may have checkpoints past the new end, whose checksums would make new data look
-   * corrupt. Step 1 invalidates those checkpoints. It therefore comes first, and is needed even if
-   * the power cut has left no bytes to truncate.
+   * <p>The ledger may still have checksums for the lost bytes. New data at the same offsets would
+   * not match them, and would look corrupt. The truncation record invalidates those checksums. That
+   * record must therefore come first, and is needed even if there are no bytes to truncate.
    */
   private void truncateTail(SegmentCheck last, long end) throws IOException {
     cutBytes = last.fileEnd() - end;
@@ -416,7 +411,7 @@ final class LogRecovery {
     List<Segment> segments = new ArrayList<>();
     compressed.removeBefore(chain.start());
     for (SegmentName name : files.segments()) {
-      // Delete segments before a gap. They are not tracked, so they would otherwise stay forever.
+      // If the AOF has a gap, delete the segments before it. Nothing else would ever delete them.
       if (name.startOffset() < chain.start() && store.exists(name.fileName())) {
         store.delete(name.fileName());
         report.add("removed " + name + ", which is not contiguous with the AOF");
@@ -465,8 +460,8 @@ final class LogRecovery {
       late.add(() -> manifest.write(store, options.name()));
     }
     if (!late.isFinished()) {
-      // The disk is full, so the steps above are still pending. The server will nevertheless treat
-      // the recovered data as durable. So at least fsync that data, which needs no free space.
+      // A full disk has deferred some recovery steps. Fsync the recovered data now, because the
+      // server will treat it as durable. An fsync needs no free space.
       for (SegmentCheck check : checks) {
         check.fsyncIfPossible();
       }
@@ -518,7 +513,7 @@ final class LogRecovery {
       // retention keeps the segment longer than configured.
       segment.seal(end, knownCrc, now);
       if (knownCrc != null) {
-        // Queue the record after any deferred fsync, because it declares the segment durable.
+        // A Sealed record declares the segment durable, so it must wait for any deferred fsync.
         late.add(
             () -> ledger.append(new LedgerRecord.Sealed(name.startOffset(), end, now, knownCrc)));
       }
@@ -572,12 +567,12 @@ final class LogRecovery {
     // Replicas at or before this offset can still do a partial resync.
     ReplicationId id = ReplicationId.random(random);
 
-    // If the AOF is empty, forget its earlier replication IDs. Startup may still import an RDB
-    // file, and those IDs would not describe the imported data.
+    // If the AOF is empty, forget its old replication IDs. The server may load an RDB file next,
+    // and that file's data was not written under those IDs.
     boolean isEmpty = lacksBase && end == 0;
     ReplicationHistory forked =
         before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
-    // Append the new ID first. Otherwise a crash between these two records would keep the old ID.
+    // Record the new replication ID first, so that a crash in between cannot leave the old ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
     if (!clean) {

@@ -25,8 +25,8 @@ public final class LogRetention {
   }
 
   /**
-   * Returns the free disk space plus the size of the files that are kept only for replicas. The
-   * value dates from the last retention check.
+   * Returns how much disk space would be free if the AOF kept only the files that a restart needs.
+   * The value is updated at each retention check.
    */
   public long roomBytes() {
     return segments.roomBytes();

@@ -20,24 +20,23 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Performs a rollback: truncates the AOF at the offset where it diverges from the master's stream.
- * The discarded writes are saved in files outside the AOF ({@link CutName}). A crash leaves either
- * the original or the truncated AOF. The table shows the steps, and what a crash at each step
- * leaves:
+ * The discarded writes are saved in cut-* files outside the AOF ({@link CutName}).
  *
  * <pre>
- * 1. copy the discarded tail of the segment,      crash: a temporary file, removed at startup
- *    fsync it (LogCut)
- * 2. rename the copy (or the segment, if all of   from here on, recovery finishes the rollback
- *    it is discarded) to rollback-‹offset›-…;
- *    fsync the directory
- * 3. delete later bases                           crash: the same
- * 4. rename later segments to cut-…, truncate     crash: the same
- *    the last one, create a new one; fsync
- * 5. record it in the ledger, fsync               crash: the same
- * 6. replace the manifest                         crash: the same
- * 7. rename rollback-… to cut-…, fsync the
- *    directory
+ * 1. Find the segment that contains the offset. Copy its tail to a temporary file, and fsync
+ *    the copy (LogCut).
+ * 2. Rename the copy to rollback-*, and fsync the directory. If the whole segment is
+ *    discarded, rename the segment itself.
+ * 3. Delete the base snapshots after the offset.
+ * 4. Rename the later segments to cut-*. Truncate the last remaining segment, create a new
+ *    segment, and fsync.
+ * 5. Record the rollback in the ledger, and fsync the ledger.
+ * 6. Replace the manifest.
+ * 7. Rename the rollback-* file to cut-*, and fsync the directory.
  * </pre>
+ *
+ * <p>A crash before step 2 leaves the original AOF, and startup deletes the temporary file. After a
+ * later crash, recovery finds the rollback-* file and finishes the rollback.
  */
 final class LogRollback {
   private static final String PREFIX = "rollback-";
@@ -46,11 +45,12 @@ final class LogRollback {
   private LogRollback() {}
 
   /**
-   * Describes a rollback in progress. The fields are encoded in the name of the rollback-* file, so
-   * that recovery can finish the rollback after a crash.
+   * Describes a rollback in progress. A rollback saves the first discarded bytes in a rollback-*
+   * file. That file's name encodes this record, so that recovery can finish the rollback after a
+   * crash.
    *
    * @param fork the new end of the AOF, and the replication ID at that offset
-   * @param to the end offset of the discarded bytes that the file holds
+   * @param to the offset at which the bytes in the file end
    * @param former the replication ID of the last writes before the rollback
    */
   record Step(DivergencePoint fork, long to, ReplicationId former) {
@@ -81,7 +81,10 @@ final class LogRollback {
     }
   }
 
-  /** Completes a started rollback (steps 3 to 7 above). Safe to repeat after any interruption. */
+  /**
+   * Truncates the AOF to complete a rollback (steps 3 to 7 in the class comment). Safe to repeat
+   * after any interruption.
+   */
   static Manifest finish(
       LogOptions options,
       SegmentStore store,
@@ -158,8 +161,8 @@ final class LogRollback {
   private static void shorten(SegmentStore store, SegmentName segment, long end)
       throws IOException {
     try (SegmentFile file = store.open(segment.fileName())) {
-      // This segment may end before the AOF's new end, if compressed segments follow it. Keep its
-      // size in that case.
+      // This is the last uncompressed segment that the rollback keeps. If compressed segments
+      // follow it, it already ends before the truncation offset, and its size must not change.
       file.truncate(Math.min(file.size(), end - segment.startOffset()));
       file.sync();
     }

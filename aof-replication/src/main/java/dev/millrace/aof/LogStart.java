@@ -20,23 +20,21 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates a new AOF or replaces an existing one.
- *
- * <p>A replica replaces its AOF in a full sync, for example. A crash during these steps leaves
- * either the old or the new AOF:
+ * Creates a new AOF or replaces an existing one. For example, a replica replaces its AOF with the
+ * RDB file from a full sync:
  *
  * <pre>
- * 1. fsync the received dataset             crash: a temporary file, removed at startup
- * 2. rename it to restart-‹offset›-‹id›.rdb,
- *    fsync the directory                    from here on, recovery finishes the replacement
- * 3. delete segments and bases              crash: the same
- * 4. create the first segment, fsync the
- *    directory                              crash: the same
- * 5. record it in the ledger, fsync         crash: the same
- * 6. replace the manifest                   crash: the same
- * 7. rename the dataset to base-‹offset›.rdb,
- *    fsync the directory
+ * 1. Fsync the temporary RDB file.
+ * 2. Rename that file to restart-‹offset›-‹id›.rdb, and fsync the directory.
+ * 3. Delete the old segments and base snapshots.
+ * 4. Create the first segment, and fsync the directory.
+ * 5. Record the replacement in the ledger, and fsync the ledger.
+ * 6. Replace the manifest.
+ * 7. Rename the RDB file to base-‹offset›.rdb, and fsync the directory.
  * </pre>
+ *
+ * <p>A crash before step 2 leaves the old AOF, and startup deletes the temporary file. After a
+ * later crash, recovery finds the restart-* file and finishes the replacement.
  *
  * <p>From step 3 until step 7, the manifest lists a file that does not exist. This is deliberate:
  * stock Redis refuses to start on such a directory. If the manifest were deleted instead, Redis
@@ -152,8 +150,8 @@ final class LogStart {
   }
 
   /**
-   * Completes a started AOF replacement (steps 3 to 7 above). Safe to repeat after any
-   * interruption.
+   * Finishes replacing the AOF with an RDB file (steps 3 to 7 in the class comment). Safe to repeat
+   * after any interruption.
    */
   static BaseInfo finish(
       LogOptions options,

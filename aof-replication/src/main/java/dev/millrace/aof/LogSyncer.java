@@ -15,24 +15,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a {@link LogWriter}'s output durable: fsyncs and seals segments, and updates the ledger and
- * the manifest. The writer queues requests without waiting. {@link #complete} handles all pending
- * requests in one sync cycle, so a slow disk leads to larger batches.
+ * Makes a {@link LogWriter}'s output durable. The writer queues requests without waiting. {@link
+ * #complete} handles all pending requests in one sync cycle, so a slow disk leads to larger
+ * batches. A cycle has these steps:
  *
  * <pre>
- * 1. fsync each finished segment, then      crash: segments missing from the manifest; recovery
- *    the open one if requested                     keeps those that continue the AOF without
- *                                                  a gap ({@link ProvisionalSegments})
- * 2. fsync the directory                    crash: the same, but all of them exist
- * 3. append checkpoints and seals to the    crash: the same; recovery computes a missing seal
- *    ledger, and fsync it
- * 4. list the new segments in the manifest  crash: an ordinary AOF
- * 5. advance the durable offset
+ * 1. Fsync each finished segment. Then fsync the open segment, if requested.
+ * 2. If there are new segments, fsync the directory.
+ * 3. Append the queued records to the ledger. If there are new segments, fsync the ledger.
+ * 4. Add any new segments to the manifest.
+ * 5. Advance the durable offset.
  * </pre>
  *
- * <p>Steps 2 and 4, and the fsync of step 3, are needed only after a new segment was started. The
- * ledger never records bytes as durable before they are (law L2). The manifest never lists a
- * segment that follows an incomplete segment.
+ * <p>In this order, the ledger never records bytes as durable before they are (law L2). Also, the
+ * manifest lists a segment only after the previous one is complete.
+ *
+ * <p>A crash before step 4 can leave segments that the manifest does not list. Recovery keeps those
+ * that continue the AOF without a gap ({@link ProvisionalSegments}), and recomputes any missing
+ * segment checksums.
  *
  * <p>Threads: requests come from the journal thread; {@link #complete} and {@link #close} run on
  * one thread at a time. The monitor guards the requests and is never held during I/O.
@@ -192,8 +192,8 @@ final class LogSyncer {
       long endOfSegment = ended.segment().end(end);
       steps.add(() -> fsync(ended, endOfSegment));
       if (ended.equals(cycle.ended.getFirst())) {
-        // The first segment is durable as soon as it is fsynced, because the manifest already lists
-        // it. The later segments become durable only when they are added to the manifest.
+        // A segment counts as durable when it is both fsynced and listed in the manifest. Of the
+        // segments in this batch, only the first is listed already, so report only that one now.
         steps.add(() -> publish(endOfSegment));
       }
     }

@@ -72,8 +72,8 @@ public final class LogWriter {
   }
 
   /**
-   * Updates the {@link StockBarrier} before a write, so that stock Redis refuses an AOF that it
-   * would load incorrectly.
+   * Marks the manifest if stock Redis would load wrong data from this AOF. The mark ({@link
+   * StockBarrier}) makes Redis refuse to start. Call before each write.
    */
   void raiseBarrier() throws IOException {
     log.finishStart();
@@ -86,8 +86,8 @@ public final class LogWriter {
   }
 
   /**
-   * Whether {@link #raiseBarrier} must run again. That is the case if, since its last run, a
-   * segment was flagged as one that stock Redis would apply to the wrong database.
+   * Whether a segment has been flagged as unsafe for stock Redis since the last call to {@link
+   * #raiseBarrier}. A segment is unsafe if Redis would replay it into the wrong database.
    */
   boolean isBarrierStale() {
     return barrierMisread != log.stockBarrier().misread();

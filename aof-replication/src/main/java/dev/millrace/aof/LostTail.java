@@ -14,11 +14,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lists the segments at the end of the AOF that were fsynced, but that the disk has lost anyway.
- * Gaps in the middle of the AOF are not included. Both lists are sorted by offset.
+ * The segments that the disk has lost at the end of the AOF, even though they were fsynced. Gaps in
+ * the middle of the AOF are not included. Both lists are sorted by offset.
  *
  * @param missing the segments that are in the manifest but have no file
- * @param empty the empty segments that follow a truncated segment
+ * @param empty the segments whose files have no data. They count as lost only if the segment before
+ *     them is incomplete
  */
 record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
   static LostTail of(

@@ -12,9 +12,9 @@ import java.util.Objects;
  * Holds the current manifest of an open AOF. All manifest updates go through this class. The file
  * is updated first, then the in-memory copy.
  *
- * <p>If the disk was full at startup, a manifest write from recovery may still be pending ({@link
- * LateSteps}). Every update runs the pending steps first. Otherwise the old manifest could later
- * overwrite the new one.
+ * <p>If the disk is full at startup, recovery defers writing its manifest ({@link LateSteps}). That
+ * deferred write must not overwrite a newer manifest. Every update therefore completes the deferred
+ * write first.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock; {@link #isListed} is thread-safe.
  */
@@ -68,9 +68,9 @@ final class ManifestFile {
   /**
    * Creates or replaces the manifest, so that it lists this base and the segments after it.
    *
-   * <p>If the manifest cannot be written, this method deletes the base file. There are two
-   * exceptions, in which a restart needs the file: the old manifest lists a base with the same
-   * name, or the new manifest is already in place and only its final fsync failed.
+   * <p>If the write fails, this method deletes the base file, unless a restart needs it. A restart
+   * needs the file if the old manifest lists the same file name. It also needs the file if the new
+   * manifest is already in place, and only the final fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
     Manifest updated = LogFiles.manifestOf(manifest, base, segments);
@@ -83,9 +83,9 @@ final class ManifestFile {
       throw e;
     }
     if (!listed) {
-      // A restart can now load this AOF, so delete the marker file that says otherwise. If the
-      // deletion throws, the AOF still counts as having no base, and the server retries with a new
-      // base snapshot.
+      // The AOF now has its first manifest. Delete the replicas-only marker file, which tells a
+      // restart to ignore the AOF. If the deletion fails, the server tries again with a new base
+      // snapshot.
       store.delete(LogFiles.REPLICAS_ONLY);
       listed = true;
     }

@@ -126,9 +126,9 @@ public final class PartialBase implements WritableByteChannel {
 
   private void truncateToLastFsync() throws IOException {
     long bytes = Math.min(openFile().size(), base.bytes());
-    // Round the length down to the last completed fsync. If the file ends exactly where an fsync
-    // was due, that fsync may not have finished. Subtracting 1 selects the previous fsync in that
-    // case.
+    // The file was fsynced at every multiple of fsyncBytes(), so round the length down to such a
+    // multiple. If the length is an exact multiple, its fsync may not have finished, so go back to
+    // the previous multiple.
     position = Math.max(0, bytes - 1) / fsyncBytes() * fsyncBytes();
     openFile().truncate(position);
   }

@@ -12,16 +12,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest segments, which the manifest does not list yet. The journal writes to a new segment at
- * once. But {@link LogSyncer} adds the segment to the manifest only after fsyncing the previous
- * one.
+ * The newest AOF segments, which the manifest does not list yet. The server writes to a new segment
+ * at once, but {@link LogSyncer} lists it only after fsyncing the previous segment.
  *
  * <p>After a process crash, these segments are a valid part of the AOF. After a power cut, a
  * segment may be torn. Recovery then discards all segments after the torn one, which is safe
  * because none of their data counted as durable.
  *
- * @param unsealed the unlisted segments, preceded by the last listed one; empty if the manifest
- *     lists the newest segment
+ * @param unsealed the manifest's last segment and all newer segments; empty if there are no newer
+ *     segments
  */
 record ProvisionalSegments(List<SegmentName> unsealed) {
   static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {
@@ -39,9 +38,9 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
   }
 
   /**
-   * Returns the segments that follow the first torn or missing segment, oldest first. A segment
-   * that the ledger records as fsynced never counts as torn. A crash cannot damage such a segment,
-   * so damage there means corruption.
+   * Returns the segments that follow the first torn or missing segment, oldest first. Only checks
+   * the segments that were not fully fsynced, according to the ledger. A crash cannot tear an
+   * fsynced segment, so a defect in one must be treated as corruption instead.
    */
   List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
       throws IOException {

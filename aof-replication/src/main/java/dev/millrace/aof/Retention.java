@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  * its file size. Pure functions.
  */
 final class Retention {
-  // The default retention size is twice the size of the base snapshot. If a replica has missed more
-  // than that, it is cheaper to write, send and load a snapshot than to send the missed bytes. The
-  // size is at least 1 GB, so that a small dataset can absorb a burst of writes.
+  // By default, the AOF's size limit is twice the size of the base snapshot. If a replica has
+  // missed more than that, a full sync is cheaper than a partial resync. The limit is at least 1
+  // GB, so that it covers a burst of writes even if the dataset is small.
   private static final int AUTO_BASES = 2;
   private static final long AUTO_BYTES_MIN = 1L << 30;
 
@@ -37,9 +37,9 @@ final class Retention {
   private Retention() {}
 
   /**
-   * Whether an in-memory AOF must drop its data before offset {@code end}, because too much has
-   * been written since (law L7). The data is dropped even if a slow reader still needs it. That
-   * reader must then start over.
+   * Whether an in-memory AOF has grown too far past offset {@code end} (law L7). If so, the data
+   * before that offset is dropped, even if a slow reader still needs it. That reader must then
+   * start over.
    */
   static boolean exceedsMemoryLimit(long end, long written) {
     return written - end > UNSENT_MEMORY_BYTES_MAX;
@@ -90,9 +90,9 @@ final class Retention {
   }
 
   /**
-   * Returns how many bytes of segments the disk has room to retain. The calculation starts from the
-   * space that would be free without any segments, subtracts the size of one more base snapshot,
-   * and halves the result.
+   * Returns how many bytes of segments the disk has room to retain: (space - base size) / 2. Here,
+   * space is the disk space that would be free without any segments. The base size is subtracted to
+   * leave room for the next base snapshot.
    *
    * @param roomBytes see {@link LogRetention#roomBytes}
    */
@@ -111,19 +111,19 @@ final class Retention {
   }
 
   /**
-   * Returns the reason to delete the oldest segment, or null to keep it. The segment is kept if it
-   * is open, if a restart needs it, or if no limit is exceeded. The caller checks for pins.
+   * Returns the reason to delete the oldest segment, or null to keep it. The segment is always kept
+   * if it is open or if a restart needs it. The caller checks for pins. The reasons are:
    *
-   * <p>There are limits on size, age and disk space. The disk space limit is exceeded when the
-   * files that a restart does not need take more space than remains free. That limit always
-   * applies. The other two do not apply to a segment that a reader still needs.
+   * <ul>
+   *   <li>This segment or a later one is missing or corrupt, so readers cannot use this segment.
+   *   <li>The size or age limit is exceeded, and no reader needs the segment.
+   *   <li>Disk space is short: the old files, which a restart does not need, are larger in total
+   *       than the free space. This reason applies even if a reader needs the segment.
+   * </ul>
    *
-   * <p>Old base snapshots count towards the disk space limit, and towards a configured size limit.
-   * They do not count towards the automatic size limit, because a single base would use half of it.
-   * An old base is useless without the segments that follow it, so it is deleted before any of
-   * them.
-   *
-   * <p>Segments before a missing or corrupt one are deleted, because readers cannot use them.
+   * <p>Old base snapshots count as old files, and also count towards an explicitly configured size
+   * limit. The default size limit ignores them, because a single base would use half of that limit.
+   * An old base is useless without the segments that follow it, so the base is deleted first.
    *
    * @param neededFrom the lowest offset that a reader needs; {@link Long#MAX_VALUE} without readers
    * @param freeBytes free space on the volume
@@ -169,12 +169,13 @@ final class Retention {
   }
 
   /**
-   * Whether to delete the oldest base snapshot instead of the oldest segment. The result is true if
-   * the segment follows that base, because the base would be useless without the segment.
+   * Whether to delete the oldest base snapshot instead of the oldest segment. There are two cases:
    *
-   * <p>With the automatic size limit, the result is also true if disk space is short and the
-   * segment is still worth keeping. A segment is worth keeping while a partial resync from it is
-   * cheaper than a full sync.
+   * <ul>
+   *   <li>The base is older than the segment, and would be useless without it.
+   *   <li>Disk space is short, but the segment is worth keeping: a partial resync from it is still
+   *       cheaper than a full sync. This case applies only if no explicit size limit is configured.
+   * </ul>
    *
    * @param end the end offset of the oldest segment
    */
@@ -260,9 +261,9 @@ final class Retention {
       long nowMillis) {
     long usedBytes = storedBytes(segments, segment.start(), end);
     if (!options.isRetentionAuto() && options.basesKept() > 1) {
-      // Old base snapshots count towards a configured size limit. A base that is newer than this
-      // segment stays on disk longer than the segment does, and so leaves less room for it. Count
-      // the largest such base as used space.
+      // With an explicit size limit, old base snapshots and segments share that limit. The bases
+      // after this segment will still be on disk when the segment is deleted. So count the largest
+      // of those bases as used space.
       long segmentEnd = segment.end(end);
       usedBytes +=
           bases.stream()

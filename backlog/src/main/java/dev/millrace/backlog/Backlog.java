@@ -141,9 +141,9 @@ public final class Backlog implements AutoCloseable {
     if (holdsStart() < published) {
       return false;
     }
-    // Every Hold has reached the published offset, so none prevents trimming. Trim again, because a
-    // Hold may have advanced since the trim above. If nothing is left to trim, accept the bytes
-    // even beyond the limit, because waiting would not free any space.
+    // No Hold prevents trimming now, but one may have blocked the trim above, so trim again. If
+    // there is nothing left to trim, waiting would not free any space. In that case, accept the
+    // bytes even though they exceed the size limit.
     boolean moreToTrim = trim();
     return windowBytes() + bytes <= limit || (!moreToTrim && holdsStart() >= published);
   }

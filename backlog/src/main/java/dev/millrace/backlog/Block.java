@@ -106,8 +106,8 @@ final class Block {
   void release() {
     int before = (int) REFERENCES.getAndAdd(this, -1);
     if (before <= 1) {
-      // We released the last reference, so unmap the block. This can happen only after the backlog
-      // has closed: an open backlog has its own reference, which only tryReclaim() drops.
+      // We released the last reference, so unmap the block. The backlog must be closed by now: an
+      // open backlog keeps its own reference until tryReclaim() frees the block.
       Check.that(before == 1 && abandoned, "a block with %d references was released", before);
       BlockMemory.unmap(address, bytes);
     }

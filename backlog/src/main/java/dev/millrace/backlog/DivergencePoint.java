@@ -8,10 +8,12 @@ import org.jspecify.annotations.Nullable;
  * The divergence point of two servers: the offset up to which their replication streams are
  * identical (law L5).
  *
- * <p>Only one server ever writes under a replication ID. Suppose that an ID is valid up to offset
- * 100 on one server, and up to offset 80 on the other. Their first 80 bytes are then identical.
- * Every ID that both servers know gives such an offset, and the highest is the divergence point. If
- * nothing was written under an ID, that ID ends at the same offset as its predecessor.
+ * <p>Suppose that a replication ID is valid up to offset 100 on one server, and up to offset 80 on
+ * the other. Their first 80 bytes are then identical, because only one master ever writes under an
+ * ID. If the servers share several IDs, the ID that proves the longest match gives the divergence
+ * point.
+ *
+ * <p>An ID under which nothing was written is valid up to the same offset as the ID before it.
  *
  * @param id a replication ID that is valid on both servers up to the offset
  * @param offset where the streams diverge, or where the shorter one ends

@@ -27,9 +27,9 @@ public final class Pace implements SequenceBarrier {
   private long wanted;
 
   /**
-   * Whether an idle consumer should sleep for {@code napNanos} and poll again, before it waits for
-   * a wake-up. True if the last event arrived within that time. With rarer events, the poll would
-   * find nothing.
+   * True if the consumer's last wait for an event took less than {@code napNanos}. Events are then
+   * frequent, so an idle consumer first sleeps for that time and polls again. If events are rare,
+   * the poll would find nothing, so the consumer just waits to be woken.
    */
   private boolean isNapWorthwhile = true;
 

@@ -146,12 +146,12 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Returns the history after this server has rolled back to its divergence point from a master.
-   * The replication ID that both servers share at that point becomes the current ID. That ID is
-   * marked as received from a master, so this server may not add its own writes under it.
+   * Returns the history after a rollback, in which this server discarded the writes that its master
+   * does not have. The replication ID at the divergence point becomes the current ID. It counts as
+   * the master's ID, so this server may not add its own writes under it.
    *
-   * <p>The history keeps the IDs of the discarded writes, because replicas may still use those IDs.
-   * Their validity now ends at the divergence point.
+   * <p>The IDs of the discarded writes stay in the history, because replicas may still use them.
+   * Those IDs are now valid only up to the divergence point.
    */
   public ReplicationHistory rolledBackTo(DivergencePoint fork) {
     if (!fork.id().equals(id)) {
@@ -165,8 +165,8 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
   }
 
   /**
-   * Returns what the list of earlier IDs becomes when the given ID replaces the current one at the
-   * given offset.
+   * Returns the new list of earlier replication IDs, for a switch to the ID {@code next} at {@code
+   * offset}.
    */
   private List<Earlier> earlierAfterSwitch(long offset, ReplicationId next) {
     List<Earlier> all = new ArrayList<>(earlier.size() + 1);
@@ -175,9 +175,9 @@ public record ReplicationHistory(ReplicationId id, List<Earlier> earlier, boolea
         all.add(new Earlier(each.id(), Math.min(each.validUpTo(), offset)));
       }
     }
-    // Put the replaced ID first in the list. Put it second if this server generated the ID and
-    // wrote nothing under it. The first entry thus remains the ID of the most recent writes, which
-    // this server sends in its PSYNC even after several ID changes.
+    // The list must start with the ID of the most recent writes, because this server may send that
+    // ID in a PSYNC. So the outgoing ID normally goes first. But if this server generated it and
+    // wrote nothing under it, it goes second.
     int index = isIdUnused(offset) ? Math.min(1, all.size()) : 0;
     all.add(index, new Earlier(id, offset));
     return shortened(all);

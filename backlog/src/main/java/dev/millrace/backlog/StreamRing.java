@@ -202,7 +202,7 @@ public final class StreamRing implements AutoCloseable {
     return waitingControls.size();
   }
 
-  /** Number of pending APPENDED events that were superseded by a later event. */
+  /** Returns how many APPENDED events were merged into a later event because the ring was full. */
   public long coalescedEvents() {
     return coalesced;
   }
