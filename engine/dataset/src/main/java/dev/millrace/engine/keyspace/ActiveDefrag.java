@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
  * Starts defragmentation passes ({@link Compaction}) when slabs are fragmented, and limits them to
  * a share of the executor's time.
  *
- * <p>Defragmentation runs after each iteration of the executor's loop, for a time proportional to
- * the time elapsed since its last run. A short iteration is thus followed by only a little
- * defragmentation. Client latency therefore grows by a percentage, not by a fixed pause.
+ * <p>Defragmentation runs briefly after each iteration of the executor's loop. With a 10 % share,
+ * for example, it runs for 0.1 ms if 1 ms has elapsed. Client latency therefore grows by a
+ * percentage, not by a fixed pause.
  *
  * <p>Owned by: executor thread.
  */
@@ -47,8 +47,8 @@ public final class ActiveDefrag {
   private long checkedReservedBytes;
   private long peakUsedBytes;
 
-  // If the last pass could not move any block: the fragmented bytes that remained, and the time at
-  // which that pass ended. Otherwise stuckBytes is 0.
+  // Set when a defragmentation pass could not move any block. stuckBytes is the memory still lost
+  // to fragmentation, and stuckNanos is when the pass ended. After any other pass, stuckBytes is 0.
   private long stuckBytes;
   private long stuckNanos;
 
@@ -88,9 +88,9 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     peakUsedBytes = Math.max(peakUsedBytes, memory.usedBytes());
     if (policy.enabled() && memory.usedBytes() < peakUsedBytes / 2) {
-      // Memory usage has fallen below half of its peak, so release the pages that were prefaulted
-      // for larger hash tables. The end of a defragmentation pass releases them too, but FLUSHDB
-      // and FLUSHALL free memory without triggering a pass.
+      // The dataset has shrunk by more than half, so release the pages that were prefaulted for
+      // growing hash tables. Do not wait for a defragmentation pass to release them, because
+      // FLUSHDB and FLUSHALL trigger no pass.
       peakUsedBytes = memory.usedBytes();
       memory.releasePrepared();
     }
@@ -157,9 +157,9 @@ public final class ActiveDefrag {
     checkedReservedBytes = memory.reservedBytes();
     stuckBytes = 0;
     if (mover.hits() == hitsBeforePass) {
-      // The pass moved nothing, so the remaining waste is due to cached empty slabs, or to blocks
-      // that belong to no key. Release the slabs. Remember the rest, so that it does not trigger
-      // another pass at once.
+      // The pass moved no block. Any remaining fragmentation comes from cached empty slabs, or from
+      // blocks that belong to no key. Release the empty slabs. Then record how many bytes are still
+      // wasted, so that those bytes do not trigger another pass at once.
       memory.trim();
       stuckBytes = memory.reclaimableBytes();
       stuckNanos = clock.nanos();

@@ -68,9 +68,8 @@ final class ActiveExpiry {
   }
 
   /**
-   * Deletes expired keys, and then expired hash fields. Each of the two phases runs for about the
-   * given time. A phase gets only half of that time if the other phase could not finish its last
-   * run.
+   * Deletes expired keys for about the given time, and then expired hash fields for the same time.
+   * If expired fields have a backlog, the time for keys is halved, and vice versa.
    *
    * @return the number of keys deleted
    */

@@ -4,16 +4,19 @@ import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Relocation;
 
 /**
- * An incremental defragmentation pass. It offers every memory block of the keyspace to a {@link
- * BlockMover}: the tables, the entries, and the memory that values own outside their entries.
+ * An incremental defragmentation pass over the keyspace. It visits the memory blocks of all hash
+ * tables, entries and values. A {@link BlockMover} decides which blocks to move.
  *
- * <p>Commands run between the steps. A step changes only addresses, which clients and snapshots
- * cannot observe. If a command causes the pass to miss a block, the next pass handles that block.
+ * <p>The pass runs in steps, and commands run between the steps. A step changes only addresses,
+ * which clients and snapshots cannot observe. If a command causes the pass to miss a block, the
+ * next pass handles that block.
  *
- * <p>One step handles the entries of a bucket, and queues their addresses. The following steps
- * handle the values of those entries. A command may free a queued entry in the meantime, so the
- * pass first checks that the address is still in the table, as {@link Eviction} does. Decision 0029
- * lists all other code that holds addresses.
+ * <p>One step defragments the entries of a bucket and queues them. Later steps defragment their
+ * values. A command may free an entry while it is queued, so the pass checks that the entry is
+ * still in the table before using it. {@link Eviction} makes the same check.
+ *
+ * <p>For all other code that holds addresses of movable blocks, see
+ * docs/decisions/0029-active-defragmentation.md.
  *
  * <p>Owned by: executor thread.
  */
@@ -51,10 +54,10 @@ public final class Compaction {
   }
 
   /**
-   * Defragments one bucket of keys, or a part of one value.
+   * Defragments one hash table bucket, or a part of one value.
    *
-   * @param blocksMax about how many blocks of a value to examine
-   * @return false when the pass is complete; the next step begins a new pass
+   * @param blocksMax the approximate limit on the memory blocks examined in a value
+   * @return false if the pass is complete, in which case the next call begins a new pass
    */
   public boolean step(long blocksMax) {
     long hits = mover.hits();

@@ -20,7 +20,9 @@ public final class CompactionCursor {
     return part;
   }
 
-  /** The bucket or rank within the current substructure, starting at 0. */
+  /**
+   * Where defragmentation continues: a bucket index in a dict, or a rank in a tree. Starts at 0.
+   */
   public long position() {
     return position;
   }
@@ -47,8 +49,9 @@ public final class CompactionCursor {
   }
 
   /**
-   * For a Redis Stream: moves the cursor to the start of an internal structure ({@link #part}) of
-   * the given consumer group or consumer.
+   * Moves on to another consumer group or consumer while a Redis Stream is being defragmented.
+   *
+   * @param newPart the index of the internal structure to start with; see {@link #part}
    */
   public void begin(int newPart, long groupRank, long consumerRank) {
     part = newPart;

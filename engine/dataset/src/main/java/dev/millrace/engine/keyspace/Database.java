@@ -118,9 +118,9 @@ public final class Database {
   }
 
   /**
-   * Prefetch stage 3, for commands such as HGET that search within a collection. Returns the
-   * address at which the collection's dict is stored ({@link ValueType#membersDict}), or 0 if there
-   * is no dict. The key is matched only by its hash, so the result may belong to another key.
+   * Returns the address of a collection's dict ({@link ValueType#membersDict}), or 0 if it has
+   * none. The caller uses it to prefetch for commands such as HGET; this is the third prefetch
+   * stage, after {@link #likely}. Keys are not compared, so the dict may belong to another key.
    */
   public long membersDict(long hash) {
     long entry = tables.likely(hash);
@@ -206,8 +206,9 @@ public final class Database {
   }
 
   /**
-   * Returns the entry that a write will replace or delete, or 0. In {@link ExpiryMode#DELETE}, an
-   * expired entry is deleted here and 0 is returned; other modes return the expired entry.
+   * Looks up a key that is about to be overwritten or deleted. Returns its entry, or 0. An expired
+   * entry is returned too, except in {@link ExpiryMode#DELETE}, where this method deletes it and
+   * returns 0.
    */
   private long findToReplace(long keyAddress, int keyLength, long hash) {
     long entry = tables.find(keyAddress, keyLength, hash);
@@ -371,8 +372,9 @@ public final class Database {
   }
 
   /**
-   * Like {@link #reserveString}, for a caller that writes only the bytes {@code [from, to)}. A
-   * running snapshot then has to copy only that range before the write.
+   * Prepares the bytes {@code [from, to)} of a string for an in-place write. Works like {@link
+   * #reserveString}, but a running snapshot has to save only that range instead of the whole
+   * string.
    *
    * @return the entry
    */
@@ -451,9 +453,9 @@ public final class Database {
   }
 
   /**
-   * Creates an entry that has no key and is in no table. Such an entry lets a command free a large
-   * removed part of a value lazily. The command stores that part as the entry's value, and then
-   * passes the entry to {@link #release}.
+   * Creates a temporary entry for lazy freeing. The entry has no key and is in no table. For
+   * example, a command that removes many nodes from a list stores them as this entry's value, and
+   * then passes the entry to {@link #release}.
    */
   public long createDetached(int type, int encoding, int inlineBytes) {
     return store.create(0, 0, type, encoding, true, 0, inlineBytes, 0, NO_EXPIRY);

@@ -28,7 +28,7 @@ final class LargeBlocks {
   private static final int LINKS = 8;
   private static final int SLOT_SIZE = 24;
 
-  /** A block that shrinks to a quarter of its slot moves to a smaller slot. */
+  /** A shrinking block is moved once it fits in a quarter of the space reserved for it. */
   private static final int SHRINK_DIVISOR = 4;
 
   private final PreparedPages prepared;

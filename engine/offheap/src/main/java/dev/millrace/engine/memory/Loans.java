@@ -22,15 +22,21 @@ final class Loans {
   private final Runnable unmap;
 
   /**
-   * The loans of blocks that are still allocated. Also holds returned loans, so that the {@link
-   * Loan} objects can be reused.
+   * The loans of blocks that have not been freed. A {@link Loan} object stays in this list after
+   * the loan ends, so that the object can be reused.
    */
   private final List<Loan> current = new ArrayList<>();
 
-  /** Loans of blocks that the owner has already freed. */
+  /**
+   * The loans of blocks that were passed to {@link #free} while another thread was still reading
+   * them. Those blocks are actually freed later.
+   */
   private final List<Loan> orphaned = new ArrayList<>();
 
-  /** Reference count: one per borrower, plus one for the owner until it closes. */
+  /**
+   * A reference count that keeps the memory mapped. Each reader of a lent block holds one
+   * reference. The allocator holds one more until it is closed.
+   */
   private final AtomicInteger holders = new AtomicInteger(1);
 
   /**
@@ -65,15 +71,18 @@ final class Loans {
     return loanOf(block) != null;
   }
 
-  /** Whether any block starting in this range is lent, including freed blocks. */
+  /**
+   * Whether another thread is still reading any block that starts in this address range. This
+   * includes blocks that are waiting to be freed.
+   */
   boolean isAnyLent(long address, long bytes) {
     return firstOutstanding(current, address, bytes) != null
         || firstOutstanding(orphaned, address, bytes) != null;
   }
 
   /**
-   * Frees a block. For a lent block, the free is deferred until {@link #freeReturned} finds the
-   * loan returned.
+   * Frees a block. If another thread is still reading the block, the block is queued instead, and
+   * {@link #freeReturned} frees it after the reader has finished.
    */
   void free(long block) {
     Loan loan = loanOf(block);

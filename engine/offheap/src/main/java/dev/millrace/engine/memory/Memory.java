@@ -33,8 +33,8 @@ public final class Memory {
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   /**
-   * {@link #fill} uses a MemorySegment for ranges larger than this. For smaller ranges, allocating
-   * the MemorySegment would take more time than it saves.
+   * Above this size, {@link #fill} delegates to {@code MemorySegment.fill}. That needs a new
+   * segment object, which is not worth allocating for a small range.
    */
   private static final long SLICE_FILLED_BYTES = 64 * 1024;
 

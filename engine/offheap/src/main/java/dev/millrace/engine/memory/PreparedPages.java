@@ -144,9 +144,9 @@ final class PreparedPages {
       Mapping mapping = kept[i];
       if (mapping != null && mapping.bytes == bytes) {
         if (bytes == Pages.HUGE_PAGE_BYTES && !mapping.isDone()) {
-          // The background thread is still prefaulting this huge page, so map another one. Keep the
-          // unfinished page for the next request, so that the kernel's work of zeroing it is not
-          // wasted.
+          // The background thread has not finished prefaulting this huge page, so return a new
+          // mapping instead. Let the prefaulting continue: the next request can use that page, and
+          // the work is not wasted.
           return map(bytes);
         }
         kept[i] = null;
@@ -188,7 +188,10 @@ final class PreparedPages {
     }
   }
 
-  /** Creates a low-priority thread, so that it does not preempt the executor on few cores. */
+  /**
+   * Creates the prefaulting thread. It has low priority, so that it does not take CPU time from the
+   * executor on a machine with few cores.
+   */
   private static Thread thread(Runnable work) {
     return Thread.ofPlatform()
         .name("prepared-pages")

@@ -25,9 +25,8 @@ public final class RealParser {
   private static final int INFINITE = 0x7FF;
 
   /**
-   * The negative powers of five are computed as fixed-point numbers with this many fraction bits.
-   * The smallest power, 5^{@link #POWER_MIN}, needs 795 bits for its leading zeros, plus 128
-   * significant bits.
+   * The fixed-point precision, in bits, used to compute the negative powers of five. The smallest
+   * of them (see {@link #POWER_MIN}) needs 923 bits: 795 leading zeros and 128 significant bits.
    */
   private static final int INVERSE_BITS = 1024;
 
@@ -39,9 +38,9 @@ public final class RealParser {
   private boolean outOfRange;
 
   /**
-   * Builds the table of powers of five. Each power is derived from the previous one, to keep
-   * startup fast. This loses no precision: repeated truncating division gives the same result as a
-   * single division.
+   * Builds the table of powers of five. To keep startup fast, each power is computed from the
+   * previous one. Rounding errors do not accumulate, because {@code x / 5 / 5 == x / 25} in integer
+   * division.
    */
   private static long[] fives() {
     long[] table = new long[2 * (POWER_MAX - POWER_MIN + 1)];
@@ -54,9 +53,9 @@ public final class RealParser {
     BigInteger inverse = BigInteger.ONE.shiftLeft(INVERSE_BITS);
     for (int q = -1; q >= POWER_MIN; q--) {
       inverse = inverse.divide(five);
-      // Round the table entry up for q >= -27. With such exponents, a decimal number can have an
-      // exact binary value, as 5e-1 does. An entry that was rounded down would give a result just
-      // below that value.
+      // Round 5^q up if q >= -27. In that range, the input may be exactly representable as a
+      // double, such as 5e-1. If 5^q were rounded down, the computed value would fall just short of
+      // 0.5.
       put(table, q, inverse, q >= -27 ? 1 : 0);
     }
     return table;
@@ -242,8 +241,8 @@ public final class RealParser {
       }
       mantissa >>>= 1 - exponent;
       mantissa += mantissa & 1;
-      // The number is subnormal, so its exponent field is 0. Rounding may have carried a 1 into
-      // that field. The result is then the smallest normal number, which is correct.
+      // The result is subnormal, so there is no exponent to add. If rounding up overflowed the
+      // mantissa, the carry bit sets the exponent to 1. That correctly gives Double.MIN_NORMAL.
       return Double.longBitsToDouble(mantissa >>> 1);
     }
     if (Long.compareUnsigned(low, 1) <= 0
@@ -267,8 +266,8 @@ public final class RealParser {
   }
 
   /**
-   * Parses a hexadecimal number. Returns false if no digit follows the "0x", in which case the
-   * caller parses just the "0".
+   * Parses a number that starts with "0x". Returns false if no hexadecimal digit follows. The
+   * caller then parses the leading "0" as a decimal number.
    */
   private boolean hexadecimal(long address, int from, int length) {
     int at = from + 2;

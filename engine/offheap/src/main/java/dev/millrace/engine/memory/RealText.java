@@ -153,9 +153,10 @@ public final class RealText {
   }
 
   /**
-   * Returns the decimal exponent, for example -2 for 0.05. A literal such as 1e-2 is slightly
-   * larger than the true power of ten. The comparisons are still correct, because no double lies
-   * between the two.
+   * Returns the decimal exponent, for example -2 for 0.05.
+   *
+   * <p>The double {@code 1e-2} is not exactly 0.01, but it is the smallest double above 0.01. The
+   * test {@code size >= 1e-2} is therefore exact. The same holds for the other literals below.
    */
   private static int exponent(double size) {
     if (size >= 1) {

@@ -13,9 +13,8 @@ public final class Region implements AutoCloseable {
   private static final int LINE_BYTES = 64;
 
   /**
-   * The number of start offsets that {@link #staggered} cycles through. The number is prime,
-   * because callers may create regions in pairs or triples. With an even number, the first regions
-   * of all pairs would share only half of the offsets.
+   * The number of start offsets that {@link #staggered} assigns to new regions in turn. It is
+   * prime, so that a caller that gets every second or third region still gets all offsets.
    */
   private static final int OFFSETS = 53;
 

@@ -81,7 +81,10 @@ final class Shadow {
     return requested[requireLive(address, "used as a block")];
   }
 
-  /** Extends a block's valid range to its usable length. */
+  /**
+   * Allows access to the first {@code usable} bytes of a block, which may be more than were
+   * requested when the block was allocated.
+   */
   void widen(long address, long usable) {
     bounds[requireLive(address, "used as a block")] = usable;
   }

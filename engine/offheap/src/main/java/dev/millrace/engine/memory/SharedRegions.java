@@ -8,9 +8,10 @@ import static dev.millrace.engine.memory.Memory.rawPutLong;
 import java.util.Arrays;
 
 /**
- * Packs many large blocks into each mapping, because Linux limits a process to about 65,000
- * mappings. Each block gets a slot of address space. Only touched pages use memory, so a slot may
- * be much larger than its block, which can then grow in place.
+ * Packs many large blocks into each mapping (a region), because Linux limits a process to about
+ * 65,000 mappings. A region is divided into equal slots, each holding one block. A slot may be much
+ * larger than its block, so that the block can grow in place. This wastes no memory, because only
+ * touched pages use any.
  *
  * <pre>
  * region (64 MiB, aligned) = [slot 0: the header] [slot 1] [slot 2] ...
@@ -22,9 +23,9 @@ import java.util.Arrays;
  *         64 long[4] bitmap of free slots
  * </pre>
  *
- * One empty region of each kind is cached. Each of the smaller kinds also caches one freed slot
- * with its pages, so that overwriting a value reuses them: zeroing pages is much faster than
- * faulting in new ones.
+ * <p>For each slot size, one empty region is cached. For the smaller slot sizes, one freed slot is
+ * cached too, and keeps its physical pages. A command that overwrites a value can then reuse those
+ * pages. Zeroing them is much faster than faulting in new ones.
  *
  * <p>Owned by: the thread of its allocator.
  */
@@ -36,8 +37,8 @@ final class SharedRegions {
   private static final int KINDS = 6;
 
   /**
-   * How many of the smallest slot sizes keep one freed slot for reuse. Larger slots are not kept,
-   * because zeroing one for reuse would take too long.
+   * Freed slots are cached only for the three smallest slot sizes, one slot per size. Zeroing a
+   * larger slot for reuse would take too long.
    */
   private static final int KINDS_KEPT = 3;
 

@@ -25,8 +25,9 @@ public final class ShortRealText {
   private static final long[] SIGNIFICANDS = new long[POWER_COUNT];
   private static final int[] EXPONENTS = new int[POWER_COUNT];
 
-  // Target range of the binary exponent after scaling. In this range the integer part fits in 32
-  // bits, and the fraction can be multiplied by ten without overflow.
+  // Grisu2 multiplies the double by a power of ten to bring its binary exponent into this range.
+  // The product's integer part then fits in 32 bits, and its fraction can be multiplied by ten
+  // without overflow.
   private static final int SCALED_EXPONENT_MIN = -60;
   private static final int SCALED_EXPONENT_MAX = -32;
 
@@ -106,13 +107,13 @@ public final class ShortRealText {
   }
 
   /**
-   * Generates the decimal digits. The result may be any number in the double's rounding interval,
-   * because all of those parse back to the same double. To find a short one, this method truncates
-   * the interval's upper bound to the fewest digits that still lie inside the interval.
+   * Generates the decimal digits of a double. All numbers in a small interval around the double
+   * parse back to it, so any of them may be printed. This method starts from the interval's upper
+   * bound, and drops as many trailing digits as it can without leaving the interval.
    *
-   * @param toValue the distance from the upper bound to the value
-   * @param point the number of fraction bits
-   * @param power the decimal exponent of the scaled value
+   * @param toValue the distance from the upper bound to the double
+   * @param point the number of fraction bits in the fixed-point arguments
+   * @param power the decimal exponent of the fixed-point arguments
    */
   private static long digits(long top, long toValue, long width, int point, int power, long to) {
     long one = 1L << point;
@@ -140,8 +141,8 @@ public final class ShortRealText {
   }
 
   /**
-   * Decrements the last digit while that brings the number closer to the double's exact value.
-   * Stops before the number would parse to a different double.
+   * Corrects the last generated digit, which may be too high. Picks the digit that comes closest to
+   * the double's exact value, among those that still parse back to that double.
    */
   private static long nearest(long digits, long rest, long unit, long toValue, long width) {
     while (Long.compareUnsigned(rest, toValue) < 0

@@ -290,8 +290,8 @@ public final class SlabAllocator implements AutoCloseable {
   }
 
   /**
-   * Swaps all blocks with another allocator, without moving them. Both allocators must have been
-   * {@link #handOver handed over} by their threads.
+   * Swaps the contents of two allocators. All blocks keep their addresses. The thread that owns
+   * each allocator must first call {@link #handOver}.
    */
   public void exchange(SlabAllocator other) {
     CheckedHeap otherChecked = other.checked;

@@ -56,8 +56,8 @@ final class SlabHeap {
   private static final int LIST = 40;
 
   /**
-   * The index in {@link #withRoom} at which the lists of draining slabs begin, one list per size
-   * class. A slab is draining while defragmentation empties it.
+   * {@code withRoom[DRAINING + sizeClass]} is the list of slabs that defragmentation is emptying.
+   * See {@link #withRoom}.
    */
   private static final int DRAINING = SizeClass.COUNT;
 
@@ -160,12 +160,12 @@ final class SlabHeap {
   }
 
   /**
-   * Whether defragmentation should move this block. The result is true if the block's slab was
-   * chosen to be emptied ("draining") and another slab has space.
+   * Whether defragmentation should move this block. True if the block's slab is being emptied
+   * ("draining") and another slab has space.
    *
-   * <p>As a side effect, this method may choose the block's slab. It does so only if the slab is
-   * sparsely used, and the slabs that are not draining can hold all blocks of the size class. One
-   * pass can therefore empty every chosen slab, and no block is moved in vain.
+   * <p>As a side effect, this method may mark the block's slab as draining. The slab must be
+   * sparsely used, and the remaining slabs must have room for all blocks of the size class. One
+   * pass can therefore empty every draining slab, and no move is wasted.
    */
   boolean worthMoving(long block) {
     long header = headerOf(block);

@@ -31,8 +31,8 @@ public final class BlockWalks {
   private final Map<Long, BlockWalk> open = new HashMap<>();
 
   /**
-   * Whether {@link #start} accepts a block of this length. It accepts only blocks so large that
-   * defragmentation never moves them.
+   * Whether a block of this length can be snapshotted incrementally ({@link #start}). The block
+   * must be large enough that defragmentation never moves it.
    */
   public static boolean canWalk(long bytes) {
     return SlabAllocator.isImmovable(bytes);

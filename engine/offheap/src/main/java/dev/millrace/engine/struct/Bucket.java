@@ -89,12 +89,12 @@ final class Bucket {
   }
 
   /**
-   * Maps a slot to a number, such that a slot with the wanted fingerprint gets a smaller number
-   * than any other slot. The caller can then find a match by taking the minimum.
+   * Returns a sort key for a slot. Slots with the wanted fingerprint sort first, so the caller
+   * finds a match by taking the minimum.
    *
-   * <p>The XOR clears the top 16 bits of a matching slot, which makes it small as an unsigned
-   * number. Adding {@code Long.MAX_VALUE} converts unsigned order to signed order. The one
-   * exception is 0, which becomes the largest number, so that an empty slot never matches.
+   * <p>If the fingerprint matches, the XOR clears the top 16 bits. Adding {@code Long.MAX_VALUE}
+   * then wraps around to a value near {@code Long.MIN_VALUE}. An empty slot never matches, even for
+   * fingerprint 0, because adding to 0 does not wrap around.
    */
   private static long rank(long slot, long fingerprint) {
     return (slot ^ fingerprint) + Long.MAX_VALUE;

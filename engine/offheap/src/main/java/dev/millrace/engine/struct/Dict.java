@@ -40,8 +40,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   private int version;
 
   /**
-   * The running snapshots of off-heap dicts. {@link #load} looks up the loaded dict's snapshot in
-   * this registry. Null unless this object was created by {@link #unbound}.
+   * The registry in which {@link #load} finds a dict's running snapshot. Null unless this object
+   * was created by {@link #unbound}.
    */
   private final @Nullable DictWalks walks;
 
@@ -287,9 +287,9 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Like {@link #touch}, on a dict saved by {@link #store}, without loading it.
+   * Prefetches the bucket for a hash, like {@link #touch}, in a dict saved by {@link #store}.
    *
-   * @return a value that the caller must consume, so that the load is not optimized away
+   * @return a value that the caller must consume, so that the memory read is not optimized away
    */
   public static long touchStored(long state, long hash) {
     return Memory.getLong(DictState.bucket(state, hash));
@@ -392,9 +392,11 @@ public final class Dict extends DictTables implements AutoCloseable {
 
   /**
    * Starts a point-in-time snapshot, which passes every current entry to the visitor exactly once.
-   * Normally {@link Walk#advance} does that. An entry is passed earlier if {@link #insert}, {@link
-   * #remove}, {@link #replace} or {@link #aboutToChange} is about to touch its bucket. The visitor
-   * must not use the dict.
+   * Call {@link Walk#advance} to make progress. The visitor must not use the dict.
+   *
+   * <p>If a bucket is about to change before the snapshot has reached it, the bucket is visited
+   * immediately. That can happen in {@link #insert}, {@link #remove}, {@link #replace} and {@link
+   * #aboutToChange}.
    *
    * @throws IllegalStateException if a snapshot is already running
    */
@@ -459,10 +461,14 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Saves this dict's state to an off-heap block of {@link #STATE_BYTES}. Any {@link #unbound}
-   * object with the same allocator, {@link Keys} and {@link DictWalks} can later {@link #load} that
-   * state. While a snapshot is running, this method works only on an unbound object. The block has
-   * this layout, with each field preceded by its byte offset:
+   * Saves this dict's state to an off-heap block of {@link #STATE_BYTES}. To use the dict again,
+   * call {@link #load} on any object that {@link #unbound} created with the same allocator, {@link
+   * Keys} and {@link DictWalks}.
+   *
+   * <p>A dict created with the public constructor cannot be saved while its snapshot (walk) is
+   * running.
+   *
+   * <p>In the block's layout, each field is preceded by its byte offset:
    *
    * <pre>
    * 0 long table   8 long next table or 0   16 long moved   24 long size   32 long child buckets
@@ -503,8 +509,8 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Binds this object to a new empty table. Any dict that was bound before must already be saved
-   * with {@link #store}.
+   * Allocates a new empty dict and points this object at it. This object forgets its previous dict,
+   * so save that one with {@link #store} first.
    */
   public void create() {
     current = new DictTable();

@@ -5,17 +5,16 @@ import dev.millrace.engine.memory.SlabAllocator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Incrementally frees the tables removed by {@link Dict#detach()}. A running snapshot ({@link
- * DictWalk}) continues to read these tables. If it has not reached an entry yet, it receives the
- * entry just before the entry is freed.
+ * Incrementally frees the tables that {@link Dict#detach()} removed from a dict. A running snapshot
+ * ({@link DictWalk}) stays valid: before an entry is freed, it is added to the snapshot if it is
+ * still missing there.
  *
  * <p>Owned by: executor thread.
  */
 public final class DictClear extends DictSource {
   /**
-   * Marks a dict's state block as partly freed. {@link #suspend} overwrites the child bucket count
-   * with this value. The size field then holds {@link #indexOfNext}, the bucket at which freeing
-   * resumes in the dict's second table.
+   * Marks a dict as partly freed. {@link #suspend} reuses two fields of the dict's off-heap state:
+   * it writes this marker over the child bucket count, and {@link #indexOfNext} over the size.
    */
   private static final long SUSPENDED = -1;
 

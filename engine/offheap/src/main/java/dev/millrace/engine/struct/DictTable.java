@@ -6,13 +6,14 @@ import dev.millrace.engine.memory.SlabAllocator;
 /**
  * A power-of-two array of buckets, indexed by the lowest {@code log2} bits of the hash.
  *
- * <p>Each slot also stores 16 bits of the hash as a fingerprint. These start at bit {@link
- * #fingerprintShift}, which is {@code log2} rounded down to a multiple of 8. With 2^10 buckets, for
- * example, the index is bits 0 to 9 and the fingerprint is bits 8 to 23. At least 9 fingerprint
- * bits always lie outside the index, and tell the entries of a bucket apart.
+ * <p>A bucket stores 16 bits of each entry's hash as a fingerprint. With 2^10 buckets, for example,
+ * the index is bits 0 to 9 and the fingerprint is bits 8 to 23. In general, the fingerprint starts
+ * at {@code log2} rounded down to a multiple of 8 ({@link #fingerprintShift}). So at least 9 of its
+ * bits can differ between the entries of one bucket.
  *
- * <p>When the table doubles, the additional index bit comes from the fingerprint. The keys must be
- * read and hashed again only at every eighth doubling, when the fingerprint moves to higher bits.
+ * <p>When the table doubles, the index needs one more hash bit. The fingerprint already holds that
+ * bit, so the keys need not be read and hashed again. The exception is every eighth doubling, when
+ * the fingerprint moves up by 8 bits.
  *
  * <p>Owned by: executor thread.
  */
@@ -58,7 +59,10 @@ final class DictTable {
     return base + (index << Bucket.SHIFT);
   }
 
-  /** The fingerprint, shifted to the top bits of a slot. */
+  /**
+   * Extracts the 16-bit fingerprint from a hash. Returns it in the top 16 bits, which is where a
+   * bucket slot stores it.
+   */
   long fingerprint(long hash) {
     return (hash >>> fingerprintShift) << Bucket.FINGERPRINT_SHIFT;
   }
@@ -92,8 +96,8 @@ final class DictTable {
   void releaseUpTo(SlabAllocator memory, long index) {
     long end = (index + 1) << Bucket.SHIFT;
     if ((end & (DISCARD_BYTES - 1)) == 0) {
-      // Release exactly one huge page. The table starts 64 bytes into its first page, after the
-      // allocator's header. So subtract 64 from the table offsets to reach the page boundaries.
+      // Release one huge page. The allocator's 64-byte header precedes the table, so the page
+      // boundary is at end - 64, not at end.
       long from = Math.max(0, end - DISCARD_BYTES - Bucket.BYTES);
       memory.discard(base, from, end - Bucket.BYTES - from);
     }

@@ -19,8 +19,8 @@ abstract class DictTables extends DictSource {
   static final int GROW_LOAD = 6;
 
   /**
-   * Prefaulting of the next larger table starts when the entry count is within 1/16 of the growth
-   * threshold. This constant is log2(16).
+   * When a dict is within 1/16 (2^-4) of the size at which it grows, it starts to prefault the
+   * memory for the larger table.
    */
   static final int PREFAULT_MARGIN_LOG2 = 4;
 
@@ -210,9 +210,8 @@ abstract class DictTables extends DictSource {
     if (walk != null) {
       walk.before(head);
     }
-    // Avoid hashing the keys again if possible. The low bits of an entry's hash can be rebuilt from
-    // its bucket index and fingerprint. Those bits are enough, unless the new table takes its
-    // fingerprints from higher bits.
+    // If the new table needs no higher hash bits than the old one, the keys need not be hashed
+    // again. An entry's old bucket index and fingerprint then contain all the needed bits.
     boolean known = next.fingerprintShift <= current.fingerprintShift;
     long bucket = head;
     while (true) {

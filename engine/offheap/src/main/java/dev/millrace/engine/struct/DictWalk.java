@@ -6,13 +6,13 @@ import java.util.function.Consumer;
  * An incremental point-in-time snapshot of a dict that continues to be modified. The snapshot emits
  * each entry once, by passing it to a visitor.
  *
- * <p>Each snapshot has a version number. After emitting a bucket's entries, it stamps the bucket
- * with that number, and skips the bucket from then on. The dict must call {@link #before} ahead of
- * any change to a bucket. An unstamped bucket therefore still has its original entries.
+ * <p>After emitting a bucket's entries, the snapshot writes its own version number into the bucket
+ * to mark it as done. The dict must call {@link #before} whenever a bucket is about to change, so
+ * that the original entries are emitted first.
  *
- * <p>Before a rehash moves an entry, both its old and its new bucket are emitted. The snapshot can
- * thus ignore any table created after it began: the entries there are either new or already
- * emitted.
+ * <p>A rehash counts as a change to both the source bucket and the target bucket. A table created
+ * during the snapshot therefore holds only new or already emitted entries, and the snapshot can
+ * skip that table.
  *
  * <p>Owned by: executor thread.
  */

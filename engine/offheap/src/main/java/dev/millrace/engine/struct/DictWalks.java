@@ -18,8 +18,8 @@ public final class DictWalks {
   private int lastVersion;
 
   /**
-   * A snapshot's own copy of an off-heap dict's table addresses and rehash progress. Each {@link
-   * Dict#store} updates the copy.
+   * Tells a snapshot where a dict's tables are, and how far the rehash has got. The values are
+   * copied from the dict, and {@link Dict#store} keeps them up to date.
    */
   private static final class Stored extends DictSource {
     private final DictTable current = new DictTable();

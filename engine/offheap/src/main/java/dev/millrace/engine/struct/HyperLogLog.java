@@ -115,7 +115,10 @@ public final class HyperLogLog {
     return bits & 63;
   }
 
-  /** Raises a dense register to {@code rank}; returns false if it is already at least that high. */
+  /**
+   * Sets a register of a dense HyperLogLog to {@code rank}, if that is higher than its current
+   * value. Returns whether the register changed.
+   */
   public static boolean raiseDense(long address, int index, int rank) {
     if (denseRegister(address, index) >= rank) {
       return false;

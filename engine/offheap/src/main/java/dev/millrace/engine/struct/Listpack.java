@@ -184,10 +184,11 @@ public final class Listpack {
   }
 
   /**
-   * Finds the first element with this text. A {@code skip} of 1 compares every second element.
+   * Finds the first element that equals the given string.
    *
-   * @param from the start position; if it is 0, the result is 0
-   * @return the element's position, or 0
+   * @param from the position at which to start; 0 means that there is nothing to search
+   * @param skip the number of elements to skip after each comparison, such as 1 for a hash's values
+   * @return the element's position, or 0 if not found
    */
   public static int find(long lp, int from, long address, int length, int skip) {
     if (from == 0) {
@@ -526,7 +527,8 @@ public final class Listpack {
   private static void addToCount(long lp, int change) {
     int count = Memory.getShort(lp + COUNT) & 0xFFFF;
     if (count != UNKNOWN_COUNT) {
-      // The count cannot overflow: 65535 equals UNKNOWN_COUNT, so counting stops there.
+      // The 16-bit count cannot overflow. Once it reaches 65535 (UNKNOWN_COUNT), it is no longer
+      // updated.
       Memory.putShort(lp + COUNT, (short) (count + change));
     }
   }

@@ -58,8 +58,9 @@ public final class ListpackValidation {
     if (back > end - pos - bytes) {
       return 0;
     }
-    // Read only the expected number of bytes, because a corrupt backlen could run past the
-    // listpack's start.
+    // Decode the element's trailing length (backlen), which is read backwards. Stop after the
+    // expected number of bytes, or corrupt data could cause a read before the start of the
+    // listpack.
     long at = lp + pos + bytes + back - 1;
     int value = 0;
     for (int i = 0; i < back; i++) {

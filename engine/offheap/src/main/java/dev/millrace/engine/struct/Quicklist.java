@@ -53,7 +53,7 @@ public final class Quicklist extends QuicklistChain {
   private long soughtOrdinal;
   private int soughtIndex;
 
-  /** Creates a flyweight for lists that are never snapshotted. */
+  /** Creates a reusable accessor for off-heap lists, without support for snapshots. */
   public Quicklist(SlabAllocator memory) {
     this(memory, new QuicklistWalks());
   }

@@ -27,7 +27,7 @@ abstract class QuicklistChain {
    */
   long bookmark;
 
-  /** The running snapshot of the loaded list, if any. */
+  /** The snapshot that is being taken of this list, or null if there is none. */
   @Nullable QuicklistWalk walk;
 
   /** Unlinked nodes waiting to be freed, chained by their next pointers; 0 if none. */
@@ -104,11 +104,11 @@ abstract class QuicklistChain {
     return bookmark != 0;
   }
 
-  // Detached nodes, not yet freed
+  // Removing nodes now and freeing them later
 
   final void detach(long first, long last, long count) {
-    // Make a running snapshot save both neighbours now. It finds unsaved nodes by following their
-    // links, and the neighbours' links are about to change.
+    // The nodes before and after the removed range are about to get new links. A running snapshot
+    // relies on the original links, so let it save those two nodes first.
     aboutToChange(QuicklistNode.previous(first));
     aboutToChange(QuicklistNode.next(last));
     bridge(QuicklistNode.previous(first), QuicklistNode.next(last));
@@ -185,7 +185,7 @@ abstract class QuicklistChain {
     return node;
   }
 
-  /** The block size for a node whose content grows by {@code growth}, without a leading gap. */
+  /** Returns the minimum size of a node after its content has grown by {@code growth} bytes. */
   private static long needed(long node, int growth) {
     return QuicklistNode.HEADER_BYTES + QuicklistNode.contentBytes(node) + growth;
   }
@@ -297,8 +297,8 @@ abstract class QuicklistChain {
   final void link(long node, long left, long right) {
     QuicklistNode.mark(node, walkVersion());
     if (left != 0 && right != 0) {
-      // Make a running snapshot save the left node now. It finds unsaved nodes by following their
-      // links, and must not follow the changed link into the new node.
+      // Let a running snapshot save the left node before its next pointer changes. Otherwise the
+      // snapshot would follow that pointer to the new node.
       aboutToChange(left);
     }
     bridge(left, node);

@@ -8,18 +8,17 @@ import java.util.Objects;
 
 /**
  * An incremental point-in-time snapshot of a quicklist that continues to be modified. The snapshot
- * emits each node once, by passing it to a visitor together with its original index (ordinal). That
- * happens when the snapshot reaches the node, or just before the node changes.
+ * emits each node once, by passing it to a visitor. A node that is about to change is emitted
+ * early. The visitor therefore also receives each node's original index (ordinal).
  *
- * <p>Nodes do not store their ordinals. Instead, the snapshot tracks <em>runs</em>: sequences of
- * adjacent nodes that it has not emitted yet, and whose links are therefore unchanged. Each run
- * knows the ordinals of its first and last node. When a command changes a node inside a run, the
- * snapshot finds that node's ordinal by counting the nodes to the nearer end of the run. The
- * counting costs no more than the command has already spent on finding the node.
+ * <p>Nodes do not store their ordinals, so the snapshot computes them from <em>runs</em>. A run is
+ * a sequence of adjacent nodes that have not been emitted, and so have not changed. Each run
+ * records the ordinals of its two ends. For example, in a run from 10 to 20, the node two links
+ * after the first has ordinal 12. The snapshot counts from the nearer end, which costs no more than
+ * the command's own search for the node.
  *
- * <p>Each snapshot has a version number. A node's {@code mark} field holds that number if the node
- * is new or already emitted. The field holds the negated number if the node is first or last in a
- * run.
+ * <p>A snapshot with version number v sets a node's {@code mark} field to v if the node is new or
+ * already emitted, and to -v if the node is an end of a run.
  *
  * <p>Owned by: executor thread.
  */

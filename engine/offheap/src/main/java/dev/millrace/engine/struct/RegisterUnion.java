@@ -21,19 +21,17 @@ public final class RegisterUnion {
   private static final long TOP_BITS = 0x820820820820L;
 
   /**
-   * The number of fraction bits in the fixed-point sum that {@link #count} computes. Each non-zero
-   * register with value r adds a weight of 2^-r to the sum. No weight is small enough to reach the
-   * lowest bits, so those bits are used to count the zero registers.
+   * {@link #count} sums 2^-value over all non-zero registers. The sum is a fixed-point number with
+   * this many fraction bits. Its lowest 15 bits would always be 0, so they hold a separate counter:
+   * the number of registers that are zero.
    */
   private static final int WEIGHT_POINT = 48;
 
   private static final long ZEROS_MASK = 2 * REGISTERS - 1;
 
   /**
-   * A lookup table that lets {@link #count} process two registers at once. The index is the 12 bits
-   * of two adjacent registers, whose values must be below 32. The entry is the amount that they add
-   * to the sum: their weights (2^-value) in the high bits, and the number of zero registers in the
-   * low bits.
+   * Holds {@code weight(a) + weight(b)} for each pair of register values below 32, at index {@code
+   * b << 6 | a}. This lets {@link #count} add up two registers with one lookup.
    */
   private static final long[] PAIR_WEIGHTS = new long[1 << 12];
 
@@ -81,10 +79,9 @@ public final class RegisterUnion {
       long a = words[i];
       long b = other[i];
       long differing = a ^ b;
-      // Take the maximum of eight register pairs at once. Start by comparing the five low bits of
-      // each pair: set each register's top bit in a, clear it in b, and subtract. The top bit
-      // absorbs any borrow, so the registers do not affect each other. It stays set if a's low bits
-      // are >= b's.
+      // Both a and b hold eight 6-bit registers. Compute all eight maximums at once. The first step
+      // compares the five low bits of each register, by subtracting 0bbbbb from 1aaaaa. The leading
+      // 1 survives only if aaaaa >= bbbbb. It also prevents a borrow from the next register.
       long lowAtLeast = (a | TOP_BITS) - (b & ~TOP_BITS);
       long atLeast = (lowAtLeast ^ ((lowAtLeast ^ a) & differing)) & TOP_BITS;
       words[i] = b ^ (differing & ((atLeast << 1) - (atLeast >>> 5)));
@@ -150,8 +147,8 @@ public final class RegisterUnion {
     if ((bits & TOP_BITS) != 0) {
       return countByHistogram();
     }
-    // Every register value is below 32, so the fixed-point sum has no rounding error. Neither does
-    // the floating-point sum that Redis uses, so our estimate matches Redis's.
+    // This estimate matches Redis's, although Redis sums in floating point and this method in fixed
+    // point. Both sums are exact when every register value is below 32, as is the case here.
     return HyperLogLog.estimate(
         Math.scalb((double) (sum & ~ZEROS_MASK), -WEIGHT_POINT), (int) (sum & ZEROS_MASK));
   }

@@ -23,7 +23,10 @@ public interface Relocation {
    */
   long relocate(long entry, BlockMover mover);
 
-  /** Whether entries may be moved and so have to be visited. False only for {@link #NONE}. */
+  /**
+   * Whether defragmentation must call {@link #relocate} for each entry. False only for {@link
+   * #NONE}.
+   */
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   default boolean movesEntries() {
     return this != NONE;

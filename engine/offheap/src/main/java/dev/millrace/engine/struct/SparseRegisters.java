@@ -13,7 +13,7 @@ import dev.millrace.engine.memory.Memory;
  * <p>Owned by: executor thread.
  */
 public final class SparseRegisters {
-  /** The maximum growth in bytes from raising one register. */
+  /** The most bytes by which a sparse HyperLogLog can grow when one register is updated. */
   public static final int GROWTH_BYTES_MAX = 3;
 
   private static final int ZEROS_SHORT_MAX = 64;
@@ -31,8 +31,8 @@ public final class SparseRegisters {
   private int firstBefore;
   private int beforeThat;
 
-  // A position just before the last raised register. A search for a higher register index starts
-  // there, instead of at the beginning.
+  // Where the next search can resume: shortly before the most recently updated register. Only a
+  // search for a later register can use this shortcut.
   private int resume = NONE;
   private int resumeFirst;
   private int resumeIndex;
@@ -50,8 +50,8 @@ public final class SparseRegisters {
   public boolean locate(long address, int bytes, int register) {
     if (resume != NONE && register > resumeIndex) {
       boolean found = search(address, bytes, register, resume, resumeFirst);
-      // raise() also needs to know the preceding run. If the resumed search matched its very first
-      // run, it never saw the preceding one, so search again from the start.
+      // The search must also find the run before the register's run, because raise() needs it. If
+      // the search resumed too late to see that run, repeat it from the start.
       if (found && before != NONE) {
         return true;
       }
@@ -60,7 +60,7 @@ public final class SparseRegisters {
   }
 
   private boolean search(long address, int bytes, int register, int from, int fromFirst) {
-    // The loop uses local variables, because it would write fields to memory in every iteration.
+    // Use local variables instead of the fields, to avoid memory writes in every iteration.
     int position = from;
     int start = fromFirst;
     int previous = NONE;
@@ -151,8 +151,8 @@ public final class SparseRegisters {
   }
 
   /**
-   * Returns the number of registers in run n - 2, where run n is the one that {@link #locate}
-   * found.
+   * Returns the number of registers in the run at offset {@link #beforeThat}. That is two runs
+   * before the one that {@link #locate} found.
    */
   private int lengthOf(long address, int bytes) {
     return run(address + beforeThat, address + bytes);

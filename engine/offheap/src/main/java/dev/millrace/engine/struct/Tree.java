@@ -208,9 +208,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Counts the items that sort before a search key, ignoring the primary sort keys (prefixes). The
-   * result is correct only if ignoring the prefixes does not change the order, for example because
-   * all prefixes are equal.
+   * Counts the items that sort before a search key, as for ZLEXCOUNT. This method compares only the
+   * items, and not their primary sort keys (prefixes). The items must therefore be in order by
+   * themselves, as they are when all prefixes are equal.
    */
   public long countBefore(Target target) {
     if (root == 0) {
@@ -287,9 +287,9 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   }
 
   /**
-   * Runs one defragmentation step, which handles a few items. The step that handles the first items
-   * of a tree node also handles the node itself. If items are removed between steps, the ranks
-   * shift and the pass may skip some items.
+   * Runs one defragmentation step, which may move a few items in memory. At the start of a tree
+   * node, the step may also move that node. If items are removed between steps, the ranks shift and
+   * the pass may skip some items.
    *
    * @param rank 0 to begin, then the previous result
    * @return the next rank, 0 at the end

@@ -4,7 +4,9 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 
 /**
- * The layout of a {@link Tree}'s nodes. The number before each field is its byte offset.
+ * The layout of a {@link Tree}'s nodes. A node is a header followed by an array of slots. The
+ * numbers below are byte offsets: the array starts at byte 24 in a leaf, and at byte 8 in an inner
+ * node.
  *
  * <pre>
  * leaf:   0 int count   4 int capacity   8 long previous leaf   16 long next leaf

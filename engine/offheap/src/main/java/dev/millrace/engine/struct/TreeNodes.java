@@ -35,7 +35,7 @@ abstract class TreeNodes {
   /** Whether the last call to {@link #position} found an exact match. */
   boolean exact;
 
-  /** Rank of the first slot of the leaf that {@link #leafOf} found. */
+  /** A result of {@link #leafOf}: the number of elements in all leaves before the one found. */
   long rankOfLeaf;
 
   /** A result of {@link #descendToRank}: the index of the found slot within its leaf. */
@@ -387,9 +387,9 @@ abstract class TreeNodes {
   }
 
   /**
-   * Defragments the leaf that the last search found. Also defragments each inner node whose
-   * leftmost leaf it is, so that a pass handles every inner node once. Updates the recorded search
-   * path.
+   * Defragments the leaf that the last search found. If the leaf is its parent's first child,
+   * defragments the parent too, and so on up the tree. A pass thus handles every inner node once.
+   * Updates the recorded search path.
    *
    * @return the leaf's current address
    */
