@@ -59,7 +59,7 @@ final class HandshakeThreads {
   private final ThreadPoolExecutor threads;
   private Load load = Load.NORMAL;
 
-  @SuppressWarnings("ThreadLocalUsage") // the pool's threads do not outlive this object
+  @SuppressWarnings("ThreadLocalUsage") // no leak: the threads end with this pool
   private final ThreadLocal<TlsBuffers.Buffer> scratch =
       ThreadLocal.withInitial(TlsBuffers.Buffer::new);
 
@@ -96,8 +96,8 @@ final class HandshakeThreads {
    */
   Step submit(Progress progress, Consumer<TlsBuffers.Buffer> work) {
     Step step = new Step(progress, work);
-    // Call load() before adding the step, so that it can see an empty queue and leave the STORM
-    // state. The queue may have become empty unnoticed, if all its steps were cancelled.
+    // Refresh the load state before adding the step. The STORM state ends only when load() finds
+    // the queue empty, and cancellations may have emptied the queue since the last call.
     Load _ = load();
     threads.execute(step);
     return step;

@@ -16,11 +16,13 @@ import org.slf4j.LoggerFactory;
  * The event loop's side of one connection: decides when to read, passes request batches to the
  * {@link RequestSink}, writes replies, and handles closing.
  *
- * <p>Normally, reading stops once the next batch is full (law L7). That could deadlock while the
- * client is blocked or is not reading its replies ({@link Wait}). For example, a pipelining client
- * might read nothing until it has sent all its requests. In those states, reading continues up to
- * {@code client-query-buffer-limit}. For the same reason, requests that will never run are still
- * read, and then discarded.
+ * <p>Normally, the loop stops reading once the next batch is full (law L7). But a pipelining client
+ * may send all its requests before it reads any reply. If the server stopped reading, each side
+ * would wait for the other. Two rules prevent such deadlocks.
+ *
+ * <p>While a client is blocked or is not reading its replies ({@link Wait}), the loop keeps
+ * reading, up to {@code client-query-buffer-limit}. The loop also reads and discards requests that
+ * will never run.
  *
  * <p>Owned by: the connection's event loop.
  */
@@ -132,7 +134,7 @@ final class Intake implements Endpoint {
     return since;
   }
 
-  /** The size of the executor's last output to this client. */
+  /** The total size of the latest batch of replies for this client. */
   long lastReplyBytes() {
     return lastReplyBytes;
   }
@@ -302,7 +304,7 @@ final class Intake implements Endpoint {
 
   void flush() {
     flushPending = false;
-    // sent(0) runs the afterReplies() actions that have no unsent replies before them.
+    // An action queued by afterReplies() may have no replies to wait for. sent(0) runs it now.
     unsent.sent(0);
     link.send();
   }
@@ -323,9 +325,8 @@ final class Intake implements Endpoint {
     requests.discard();
     if (closing == Closing.NO) {
       closing = Closing.AFTER_REPLIES;
-      // The close happens only when the output is next flushed. The mailbox flushes after running
-      // its tasks, so use a task. If we did this directly during a socket poll, no flush would
-      // follow.
+      // afterReplies() only queues the close; a flush must follow to carry it out. So call it from
+      // a mailbox task. The loop flushes after those tasks, but not after a socket poll.
       mailbox.run(() -> {
         afterReplies(link::close);
         advance();

@@ -169,8 +169,8 @@ final class LoopMailbox {
     for (int i = 0; i < waiting; i++) {
       Intake first = postponed.pollFirst();
       if (first != null && !first.retry()) {
-        // The executor's queue is full, so stop retrying. The failed retry() has put its connection
-        // at the end of "postponed". Move it back to the front, so that it keeps its turn.
+        // The executor's queue is still full, so stop retrying. This connection has just requeued
+        // itself at the back. Move it to the front, so that it is retried first next time.
         Intake again = postponed.pollLast();
         if (again != null) {
           postponed.addFirst(again);
@@ -219,7 +219,7 @@ final class LoopMailbox {
         case RequestBatch batch -> releaseBatch(batch);
 
         default -> {
-          // Other tasks need not run, because all sockets are closed by now.
+          // The message is a Runnable. Drop it, because all sockets are already closed.
         }
       }
     }

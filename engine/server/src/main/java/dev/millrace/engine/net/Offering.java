@@ -9,62 +9,62 @@ import java.util.function.LongSupplier;
  * Passes one event loop's request batches to the executor, and wakes the executor once per socket
  * poll. A request is never delayed in order to batch it with later ones (decision 0009).
  *
- * <p>At light load, the loop "lends" its CPU core: it makes the executor wake up on that core,
- * which is faster than waking an idle core. A busy executor or another process may then keep the
- * core for too long. In that case the loop stops lending for a while.
+ * <p>Waking an idle CPU core is slow. So at light load, the loop lets the executor run on the
+ * loop's own core. We call this "lending" the core. If the executor or another process keeps the
+ * core for too long, the loop stops lending for a while.
  *
- * <p>If a few clients send requests in quick succession, the loop does not lend its core, but
- * busy-polls between the requests ({@link Polling}).
+ * <p>If a few clients send requests in quick succession, the loop keeps its core and busy-polls
+ * between the requests ({@link Polling}).
  *
  * <p>Owned by: its event loop.
  */
 final class Offering {
   /**
-   * The size at which queued requests wake the executor early, before the event loop has finished
-   * polling its sockets. The size includes the expected replies, each estimated from the client's
-   * previous reply. See also {@link #pendingCommandsMax}.
+   * The event loop normally reads all ready sockets before it wakes the executor. It wakes the
+   * executor earlier once the queued requests and their expected replies reach this size. A reply
+   * is assumed to be as large as the client's previous one. See also {@link #pendingCommandsMax}.
    */
   private static final int PENDING_BYTES_MAX = 64 * 1024;
 
   /**
-   * The most commands that the executor is asked to run on the event loop's CPU core. Running more
-   * would take longer than waking the executor on another core.
+   * If at most this many commands are queued, the executor may run them on the event loop's CPU
+   * core. With more commands, it is faster to wake the executor on another core.
    */
   static final int COMMANDS_ON_THIS_CORE = 63;
 
   /**
-   * How long the event loop stops lending its CPU core to the executor after a socket poll has
-   * found many commands. Even under heavy load, some polls find only a few commands. Without this
-   * pause, each such poll would move the executor away from its own core.
+   * After a large burst of commands, the event loop does not lend its CPU core to the executor for
+   * this long. Even heavy load has brief lulls. Without this pause, each lull would move the
+   * executor to the loop's core.
    */
   static final long AFTER_LARGE_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * How long the executor may keep a CPU core that the event loop has lent to it. Any extra time is
-   * reported to the {@link Backoff} as lost. The value is roughly what lending saves: one round
-   * trip between two cores on a virtual machine.
+   * When the event loop lends its CPU core to the executor, it expects the core back within this
+   * time. Any overrun counts toward a {@link Backoff} that suspends lending. The value is roughly
+   * the time that lending saves: one round trip between two cores on a virtual machine.
    */
   private static final long LOAN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   /**
-   * If the event loop lends its CPU core and gets it back 1 ms late, it stops lending for this many
-   * milliseconds. Such delays therefore take at most 0.5 % of the loop's time.
+   * The event loop may lend its CPU core to the executor and get it back late. It then suspends
+   * lending for the delay times this factor: 200 ms after a delay of 1 ms. Such delays therefore
+   * take at most 0.5 % of the loop's time.
    */
   private static final int BACKOFF_FACTOR = 200;
 
   /**
-   * If the event loop gets its CPU core back late, at most this much of the delay counts toward the
-   * {@link Backoff}. The value is the time slice that Linux would give another process on that
-   * core.
+   * The event loop may lend its CPU core to the executor and get it back late. The delay that the
+   * {@link Backoff} counts is capped at this value, which is one Linux scheduler time slice.
    */
   private static final long LOSS_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(3);
 
   private final Environment environment;
 
   /**
-   * The number of queued commands that wakes the executor early, before the event loop has finished
-   * polling its sockets. Waking early helps only if the executor has a core of its own, so the
-   * number is much higher on machines with one or two cores.
+   * The event loop normally reads all ready sockets before it wakes the executor. It wakes the
+   * executor earlier once this many commands are queued. That helps only if the executor has its
+   * own CPU core, so the threshold is much higher on machines with one or two cores.
    */
   private final int pendingCommandsMax;
 

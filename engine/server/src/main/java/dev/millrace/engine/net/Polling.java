@@ -25,9 +25,9 @@ final class Polling {
     FOR_REPLY,
     FOR_REQUEST,
     /**
-     * The event loop has stopped busy-polling, and the executor has still not replied. The rest of
-     * the wait also counts as time lost, because polling may be the cause: a polling executor
-     * yields its core, and may have to wait to get it back.
+     * Busy-polling timed out before the executor replied. Polling itself may have delayed the
+     * reply, because a polling executor yields its CPU core to other threads. So the remaining wait
+     * for the reply also counts toward the {@link Backoff} that suspends polling.
      */
     REPLY_LATE
   }

@@ -42,8 +42,8 @@ final class RequestRate {
 
   /**
    * Whether busy-polling is worthwhile: few clients are active, and the next request is likely to
-   * arrive within {@code nanos}. Busy-polling roughly halves the interval between requests, so a
-   * measured interval of up to twice that time qualifies.
+   * arrive within {@code nanos}. Requests arrive about twice as fast once the loop busy-polls. So
+   * the measured interval between requests may be up to {@code 2 * nanos}.
    */
   boolean isWorthPolling(long nanos) {
     return arrivalIntervalNanos < 2 * nanos

@@ -88,9 +88,9 @@ final class TlsRecords {
   boolean step(Buffer scratch) throws SSLException {
     boolean progressed = false;
     while (true) {
-      // BoringSSL reports the end of the handshake one unwrap() call late. If that later call had
-      // input, it would also decrypt the client's first request, which must not happen during a
-      // handshake step. So after each call that made progress, make one call without input.
+      // BoringSSL needs one extra unwrap() call to report that the handshake has finished. So
+      // follow each call that made progress with an extra call. Pass no input to the extra call,
+      // because a handshake step must not decrypt the client's first request.
       SSLEngineResult result = unwrap(progressed ? 0 : stepEnd, scratch);
       if (result.getStatus() == Status.CLOSED) {
         throw new SSLException(HandshakeFailures.HUNG_UP);

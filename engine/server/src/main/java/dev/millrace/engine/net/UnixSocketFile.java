@@ -80,8 +80,8 @@ final class UnixSocketFile {
   }
 
   /**
-   * Deletes the socket file, unless its inode shows that it has been replaced. Call this before
-   * closing the socket, because another file could then get the same inode number.
+   * Deletes the socket file if it still has its original inode number. Call this while the socket
+   * is open. Once the socket is closed, another file could reuse that number.
    */
   void deleteIfOurs() throws IOException {
     if (Objects.equals(inode, inodeAt(path))) {

@@ -31,15 +31,14 @@ public final class CopiedLog {
   private CopiedLog() {}
 
   /**
-   * Returns the manifest with up to two additions.
+   * Returns the manifest of a copied AOF, adjusted so that the copy is safe to load.
    *
    * <p>If Redis would load the AOF incorrectly, this method adds the {@link StockBarrier}, which
    * makes Redis refuse the manifest.
    *
-   * <p>If the last segment contains a run of zeros that looks like corruption, this method adds an
-   * empty segment after it. A copied AOF has no checksum metadata, so a starting server could not
-   * verify those zeros. But it trusts a segment that has a successor, because such a segment has
-   * been fsynced.
+   * <p>The last segment may contain valid zero bytes that look like corruption. A starting server
+   * could not verify them, because the copy has no checksums. In that case this method appends an
+   * empty segment. The server trusts all segments except the last, because they have been fsynced.
    */
   public static Manifest completed(SegmentStore store, Manifest listed) throws IOException {
     CopiedLog log = new CopiedLog();

@@ -61,8 +61,9 @@ public final class KeyPrefixes {
     boolean folded;
 
     /**
-     * True if this node's children are the last parts of key names, such as {@code cart} in {@code
-     * user:7:cart}. The node itself then counts the keys whose last part is replaced by {@code *}.
+     * True if this node groups the last parts of key names. A literal last part, as in {@code
+     * user:*:cart}, is counted in a child node. A wildcard last part, as in {@code user:*:*}, is
+     * counted in this node.
      */
     final boolean holdsEnds;
 
@@ -93,9 +94,9 @@ public final class KeyPrefixes {
       node.visits++;
       int end = find(weak ? WEAK_SEPARATORS : SEPARATORS, from, kept);
       if (end == kept) {
-        // This is the last part of the name. Store it under a separate node, so that it does not
-        // count toward this node's limit on children. Otherwise keys such as user:ada and user:bob
-        // would use up the limit of "user:", and the pattern user:stats:* would become user:*:*.
+        // This is the last part of the key name, such as "ada" in user:ada. Last parts go under a
+        // separate node, because each node has a limited number of children. Otherwise many user
+        // names would fill the "user:" node, leaving no room for "stats:" in user:stats:7.
         Node ends = ends(node);
         Node last = kept == length ? word(ends, from, end, end) : null;
         return sumsOf(last != null ? last : ends);
@@ -192,10 +193,10 @@ public final class KeyPrefixes {
   }
 
   /**
-   * Merges a node's children into the wildcard {@code *}. A child is spared if it is a common
-   * prefix of IDs, such as {@code stats} in {@code user:stats:7}.
+   * Merges a node's children into the wildcard {@code *}. A child keeps its name if it occurs often
+   * and is followed by an ID, like {@code stats} in {@code user:stats:7}.
    *
-   * @param minVisits how many keys must have passed through a child for it to be spared
+   * @param minVisits how often a child must have occurred to keep its name
    */
   private void fold(Node node, long minVisits) {
     node.folded = true;
@@ -239,9 +240,8 @@ public final class KeyPrefixes {
       add(from, sumsOf(into));
     }
     from.children.forEach((label, child) -> adopt(into, label, child));
-    // One subtree may have counted "cart" by name, while the other has already merged it into *.
-    // The combined count for "cart" would then be too low. So merge the named parts into * here
-    // too.
+    // The two merged nodes may count the same name differently: one under "cart", the other under
+    // the wildcard *. The total for "cart" would then be too low, so count all names under *.
     if (from.folded || into.folded || into.children.size() > WORDS_MAX) {
       fold(into, Long.MAX_VALUE);
     }

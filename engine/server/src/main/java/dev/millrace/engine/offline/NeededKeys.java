@@ -175,8 +175,7 @@ final class NeededKeys {
 
   private boolean isNeeded(Request request, long offset) {
     if (request.command() instanceof Command command) {
-      // The result is false for MULTI and EXEC. They can be skipped, because the replay never stops
-      // in the middle of a transaction.
+      // MULTI and EXEC are never needed, because the replay never stops inside a transaction.
       return ALWAYS_NEEDED.contains(command.fullName())
           || usesUndeclaredKeys(command, request)
           || KeyFinder.find(command.resolveSubcommand(request), request, 0).stream()

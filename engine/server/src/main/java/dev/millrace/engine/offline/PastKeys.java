@@ -180,8 +180,8 @@ public final class PastKeys implements AutoCloseable {
   }
 
   /**
-   * The names of the unknown commands that were skipped. An unknown command is skipped if it
-   * mentions neither a selected key nor a key that one depends on.
+   * The names of the unknown commands that the replay skipped. An unknown command is skipped if
+   * none of its arguments names a key that is being rebuilt.
    */
   public Set<String> skippedCommands() {
     return skippedCommands;

@@ -57,7 +57,7 @@ public final class StreamKeys implements AutoCloseable {
     }
   }
 
-  /** The commands that an AOF can hold. */
+  /** The command table that is used to decode the AOF. */
   public CommandTable commands() {
     return commands.commands();
   }

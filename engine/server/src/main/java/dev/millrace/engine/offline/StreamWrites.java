@@ -34,9 +34,9 @@ public final class StreamWrites implements AutoCloseable {
   private long offset;
   private int database = UNKNOWN_DATABASE;
 
-  // The latest key found in the current command. The bytes up to the next key count toward its
-  // write size, such as its value in MSET. So it is reported only at the next key, or at the end of
-  // the command.
+  // The argument index of the key that has not been passed to the visitor yet. A key's byte count
+  // includes the arguments after it: in MSET a 1 b 2, the "1" counts toward "a". So the count is
+  // known only at the next key, or at the end of the command.
   private int pendingKey;
   private long pendingAddress;
 

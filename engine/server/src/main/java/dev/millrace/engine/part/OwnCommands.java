@@ -21,8 +21,8 @@ public interface OwnCommands {
   void run(int database, List<byte[]> command);
 
   /**
-   * Runs a command that deletes keys now owned by another shard. The deletion is labelled as part
-   * of a slot migration.
+   * Runs a command that deletes keys after they have migrated to another shard. The replication
+   * stream labels the deletion as a slot migration, to distinguish it from a client's write.
    */
   void removeMigrated(List<byte[]> command);
 

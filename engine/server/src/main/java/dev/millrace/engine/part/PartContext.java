@@ -55,7 +55,7 @@ public record PartContext(
     LongSupplier progress,
     Supplier<OwnDataset> datasets) {
   /**
-   * The socket layers, plain or TLS, between cluster nodes.
+   * Wraps the sockets of the cluster bus in TLS, or leaves them as plain TCP.
    *
    * @param to for outgoing connections
    * @param from for accepted connections

@@ -155,8 +155,8 @@ public final class ServerParts implements PluginCommands {
   }
 
   /**
-   * Returns the server's own periodic jobs, followed by the plugins' jobs. The plugins' jobs end at
-   * {@link #stop}.
+   * Returns the server's own periodic jobs, followed by the plugins' jobs. The plugins' jobs no
+   * longer run after {@link #stop} is called.
    */
   public List<Periodic> jobs(List<Periodic> own) {
     jobs = collect(List.of(), ServerPart::jobs);

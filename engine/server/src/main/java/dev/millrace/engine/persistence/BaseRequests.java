@@ -50,8 +50,9 @@ public final class BaseRequests implements Slice {
   private static final Set<Cause> FOR_BASE = EnumSet.range(Cause.FIRST_BASE, Cause.FULL_SYNC);
 
   /**
-   * The causes that the server detects by itself. After a failed attempt, they are retried only
-   * after a delay. A request with any other cause cancels that delay.
+   * The causes for which the server rewrites the AOF on its own initiative. If a rewrite fails,
+   * these requests wait {@link #RETRY_MILLIS} before the next attempt. Any other request, such as
+   * BGREWRITEAOF, ends that wait.
    */
   private static final Set<Cause> AUTOMATIC = EnumSet.range(Cause.FAILURE, Cause.GROWTH);
 
@@ -113,8 +114,8 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Creates an AOF that is used only to serve replicas. It starts immediately if possible, so that
-   * it captures all later writes.
+   * Requests an AOF that is used only to serve replicas. If possible, its creation starts within
+   * this call, so that the AOF captures all later writes.
    */
   public void startForReplicas() {
     add(Cause.FIRST_REPLICA);
@@ -285,8 +286,8 @@ public final class BaseRequests implements Slice {
   }
 
   /**
-   * Called after an attempt to recreate a failed AOF. Delays the next attempt even if this one
-   * succeeded. The new AOF may fail at once, and would otherwise be recreated in a tight loop.
+   * Called after an attempt to recreate a failed AOF. The new AOF may fail again at once. To avoid
+   * a tight loop, the retry delay starts even after a successful attempt.
    */
   private void recoveryEnded(Result result) {
     ended(result != Result.FAILED && has(Cause.PROMOTION));

@@ -11,8 +11,8 @@ package dev.millrace.engine.persistence;
  */
 record BaseRule(long percentage, long minBytes) {
   /**
-   * When disk space is low, the AOF is rewritten early only if that frees enough space: the
-   * segments must exceed 1/{@value} of the expected size of the new snapshot.
+   * Prevents AOF rewrites that would free little space on a nearly full disk. Low disk space
+   * triggers a rewrite only if the segments are larger than 1/{@value} of the expected snapshot.
    */
   private static final int MIN_GAIN_DIVISOR = 8;
 
@@ -37,8 +37,8 @@ record BaseRule(long percentage, long minBytes) {
       return true;
     }
     // If disk space is running low, rewrite early, while a new snapshot still fits next to the old
-    // one. Clients keep writing during the rewrite, so leave a margin: start once the free space
-    // after the new snapshot would be less than twice the size of the current segments.
+    // one. Clients keep writing during the rewrite, so start with some space to spare. That margin
+    // is twice the size of the current segments.
     long nextBaseBytes = Math.min(totalBytes, datasetBytes);
     long leftBytes = freeBytes - nextBaseBytes;
     return leftBytes > 0 && leftBytes < 2 * logBytes && logBytes > nextBaseBytes / MIN_GAIN_DIVISOR;

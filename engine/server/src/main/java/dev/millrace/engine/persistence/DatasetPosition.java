@@ -91,9 +91,9 @@ public final class DatasetPosition {
   }
 
   /**
-   * Whether a base snapshot may be taken now. The dataset must not have diverged from the
-   * replication stream, and a new AOF segment must be able to start here. On a delayed replica,
-   * that is possible only when it has applied a segment to its end.
+   * Whether a base snapshot may be taken now. The dataset must match its replication offset. A
+   * delayed replica must also have reached the end of an AOF segment, because a segment has to
+   * start at the snapshot's offset.
    */
   public boolean mayTakeBase() {
     return mayBeSaved() && (delayed == null || delayed.isAtSegmentEnd());

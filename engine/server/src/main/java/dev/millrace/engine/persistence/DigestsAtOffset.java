@@ -23,11 +23,12 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes a digest of the dataset when it reaches a requested replication offset. A master and its
- * replicas return the same digest for the same offset, unless their data differs.
+ * Computes a digest of the dataset at a requested replication offset. A master and its replicas
+ * return the same digest for the same offset, unless their data differs.
  *
- * <p>A normal snapshot starts right after the command or transaction that reaches the offset. The
- * snapshot thread reads it back and computes the digest, so the executor never waits (law L6).
+ * <p>As soon as a command or transaction reaches the offset, this class starts a snapshot to a
+ * temporary RDB file. The snapshot thread then computes the digest from that file, so the executor
+ * never waits (law L6).
  *
  * <p>Owned by: executor thread.
  */
@@ -89,11 +90,11 @@ public final class DigestsAtOffset {
   }
 
   /**
-   * Requests a digest of the dataset at a replication offset.
+   * Requests a digest of the dataset at a replication offset. {@link RdbDigest} hashes the keys
+   * into partitions, and can also list the keys of a partition.
    *
    * @param offset must not be below the dataset's current offset
-   * @param part a digest divides the keys into parts; this is the part whose keys should also be
-   *     listed, or -1 for none
+   * @param part the partition whose keys to list, or -1 for none
    */
   public void request(long offset, int part, Listener listener) {
     // First drop the requests that no client is waiting for any more. The queue then holds at most

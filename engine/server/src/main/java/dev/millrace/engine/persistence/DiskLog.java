@@ -66,8 +66,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Sets whether the {@link DurableListener} is notified after each write as well as each fsync.
-   * Needed while a client waits for an AOF write.
+   * Sets whether the {@link DurableListener} is also notified after each AOF write. Normally it is
+   * notified only after an fsync. Enable this while a client is waiting for an AOF write.
    */
   void notifyOfWrites(boolean wanted) {
     writesAwaited = wanted;
@@ -103,11 +103,11 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Starts appending the replication stream to the given AOF, from the offset at which that AOF
-   * ends. The in-memory backlog must still hold the stream from that offset on. Any previous AOF
-   * must have ended at the same offset.
+   * Starts appending the replication stream to the given AOF. Writing begins at that AOF's end
+   * offset, which must still be in the in-memory backlog. If the AOF replaces an earlier one, both
+   * must end at the same offset.
    *
-   * @throws IOException if the segment cannot be opened
+   * @throws IOException if the AOF's segment file cannot be opened
    */
   public void open(SegmentedLog opened) throws IOException {
     if (!state().isTerminal()) {
@@ -122,9 +122,9 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Stores new replication IDs for the next AOF writer ({@link Journal}), which records them when
-   * it starts. A running writer learns of new IDs from an event in the ring buffer, but a writer
-   * that starts later would miss that event.
+   * Saves new replication IDs for an AOF writer ({@link Journal}) that has not started yet. New IDs
+   * normally reach the writer as a ring buffer event. A writer that starts after the event would
+   * miss them, so it records the saved IDs instead.
    */
   void historyOfNextJournal(@Nullable ReplicationHistory history) {
     historyOfNextJournal = history;
@@ -246,9 +246,8 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   }
 
   /**
-   * Returns the current AOF writer. Before that, hands the AOF any state that it still has to
-   * persist: the offset from {@link #misreadAt}, and the replication IDs from {@link
-   * #historyOfNextJournal(ReplicationHistory)}. Journal thread only.
+   * Passes pending metadata to the AOF, and returns the current AOF writer. The metadata is set by
+   * {@link #misreadAt} and {@link #historyOfNextJournal(ReplicationHistory)}. Journal thread only.
    */
   private @Nullable Journal preparedJournal() {
     Journal writer = journal;

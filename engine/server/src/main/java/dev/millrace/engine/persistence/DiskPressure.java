@@ -17,9 +17,9 @@ import java.util.function.LongSupplier;
  */
 final class DiskPressure implements BackPressure {
   /**
-   * Client writes stall once an earlier write has waited this long to be written to the AOF. The
-   * goal is that a process crash loses at most 10 ms of writes. The other 2 ms allow for one more
-   * executor loop iteration.
+   * Client writes stall once the AOF is this many milliseconds behind. A process crash should lose
+   * at most 10 ms of writes. The limit is 2 ms lower, to allow for one more executor loop
+   * iteration.
    */
   static final long UNWRITTEN_MILLIS_MAX = 8;
 
@@ -33,9 +33,9 @@ final class DiskPressure implements BackPressure {
     long appendedOffset();
 
     /**
-     * The offset up to which the AOF has been written, so that the data survives a process crash.
-     * Returns {@code Long.MAX_VALUE} if a restart would not load the AOF, because there is then
-     * nothing to wait for.
+     * The offset up to which writes are in the AOF, and thus survive a process crash. Returns
+     * {@code Long.MAX_VALUE} if there is no AOF to recover from, for example with {@code appendonly
+     * no}. Clients then have no reason to wait for AOF writes.
      */
     long writtenOffset();
 

@@ -61,7 +61,7 @@ abstract sealed class NativeDriver<L extends NativeLink> extends Driver
     return link;
   }
 
-  @SuppressWarnings("unchecked") // only newLink fills the array
+  @SuppressWarnings("unchecked") // every element comes from newLink(), so it is an L
   final @Nullable L linkOf(int descriptor) {
     return descriptor < links.length ? (L) links[descriptor] : null;
   }

@@ -59,7 +59,7 @@ abstract class NativeLink extends SocketLink {
 
   final void closeDescriptor() {
     if (duplicated) {
-      // Shut down explicitly, because the duplicate descriptor would keep the connection open.
+      // The descriptor was duplicated, so closing it would not end the connection. shutdown() does.
       shutdown(Linux.SHUT_RDWR);
     }
     driver.closeDescriptor(this);

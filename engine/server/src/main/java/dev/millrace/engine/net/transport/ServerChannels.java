@@ -29,7 +29,7 @@ public final class ServerChannels {
     } else {
       channel = ServerSocketChannel.open();
       if (inet.getAddress().isAnyLocalAddress() && !ipv6Only) {
-        // Java's own wildcard also works on a machine without IPv6.
+        // Let Java choose the wildcard address, so that binding also works without IPv6.
         local = new InetSocketAddress(inet.getPort());
       }
     }

@@ -18,8 +18,8 @@ public final class Spans {
   private static final int BYTES_MAX = 1 << 20;
 
   /**
-   * Unchecked access to the whole address space, because a range may lie outside the server's own
-   * allocations.
+   * A segment that covers the whole address space, so that any address can be accessed. The bytes
+   * to send may lie in memory that the server's allocator does not manage.
    */
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 

@@ -94,7 +94,12 @@ public record Transport(TransportChoice kind, List<Driver> drivers, Binder binde
     return listen(address, false, backlog);
   }
 
-  /** Binds and listens. With {@code ipv6Only}, the IPv6 wildcard excludes IPv4. */
+  /**
+   * Binds an address and listens on it.
+   *
+   * @param ipv6Only whether a socket bound to {@code ::} accepts only IPv6 clients, instead of both
+   *     IPv4 and IPv6 clients
+   */
   public Listener listen(SocketAddress address, boolean ipv6Only, int backlog) throws IOException {
     return binder.bind(address, ipv6Only, backlog);
   }

@@ -60,11 +60,11 @@ final class UringDriver extends NativeDriver<UringLink> {
 
   /**
    * The sockets that are waiting to submit their next receive, in FIFO order. A socket waits here
-   * after its receive has reached the byte limit or found no free buffer.
+   * after its receive has reached its byte limit or found no free buffer.
    *
-   * <p>The queue keeps one busy socket from starving the others. The kernel checks the other
-   * sockets only in {@link #enter}, which we call only when no completions are left. If the busy
-   * socket resubmitted at once, there would always be another completion.
+   * <p>Without this queue, a busy socket could starve the others. It would resubmit at once, so
+   * io_uring would always have another completion to process. We would then never reach {@link
+   * #enter}, which is the only place where the kernel checks the other sockets.
    */
   private final ArrayDeque<UringLink> receiveQueue = new ArrayDeque<>();
 
@@ -115,7 +115,7 @@ final class UringDriver extends NativeDriver<UringLink> {
   @Override
   void pollSockets(Wait wait) {
     if (ring.hasCompletion()) {
-      // Process the pending completions before receiving more.
+      // Some completions are still unprocessed. Only submit; do not ask the kernel for more data.
       ring.submit();
     } else {
       enter(wait);
@@ -135,8 +135,8 @@ final class UringDriver extends NativeDriver<UringLink> {
   }
 
   private void enter(Wait wait) {
-    // All completions have been processed, so every receive buffer is free. Let the waiting sockets
-    // submit their receives.
+    // Sockets in receiveQueue may now submit their next receive. Every receive buffer is free,
+    // because all completions have been processed.
     int left = RECEIVES_PER_POLL;
     while (left > 0 && !receiveQueue.isEmpty()) {
       left -= receiveQueue.remove().takeTurn();

@@ -18,9 +18,9 @@ final class UringLink extends NativeLink {
   static final int RECEIVE_QUOTA_BYTES = Driver.OVERRUN_BYTES - ProvidedBuffers.BYTES;
 
   /**
-   * A busy socket counts as this many sockets toward {@link Driver#RECEIVES_PER_POLL}. A socket is
-   * busy if its last receive reached the byte limit. It will probably fill several buffers again,
-   * and enough must remain for the other sockets.
+   * The weight of a busy socket in the limit {@link Driver#RECEIVES_PER_POLL}; other sockets weigh
+   * 1. A socket is busy if its last receive reached {@link #RECEIVE_QUOTA_BYTES}. Such a socket
+   * tends to fill several buffers, so the higher weight leaves enough buffers for the others.
    */
   private static final int BULK_TURN_COST = 4;
 
@@ -144,9 +144,9 @@ final class UringLink extends NativeLink {
   /** Handles the completion of any request other than a receive. */
   void completed(Request request, int result, int flags) {
     if ((flags & UringDriver.CQE_F_MORE) != 0) {
-      // This event comes from the multishot poll that waits for a half-closed socket to become
-      // writable (see below). Once the socket is writable, cancel the poll. The cancelled poll
-      // posts one last completion, and we resume sending when we handle that.
+      // The peer has half-closed the socket, and a multishot poll is waiting for it to become
+      // writable (see below). Ignore a bare RDHUP. Any other event ends the wait, so cancel the
+      // poll. Sending resumes when the kernel reports that the poll has ended.
       if (result != Linux.RDHUP || isClosing()) {
         driver.cancel(request, descriptor);
       }
