@@ -162,9 +162,8 @@ final class ConsensusNode
     clients.update(
         reportedLeader(current.group()),
         current.availability().isServing() || current.availability().hearsLeader());
-    // Refresh the commit offset even if no reply is waiting for it. Redis and Valkey replicas are
-    // sent the stream only up to that offset. If it stood still, they would not receive the
-    // leader's PINGs.
+    // Redis and Valkey replicas receive the replication stream only up to the commit offset.
+    // Refresh that offset even if no client is waiting, so that they get the leader's PINGs.
     long _ = server.replication().commit().refresh();
     Group group = current.group();
     if (group != null && current.state() == Member.State.LEADING) {
@@ -274,8 +273,8 @@ final class ConsensusNode
   }
 
   /**
-   * Rejects a PUBLISH from a client that may mistake this node for the leader, because the message
-   * might never reach its subscribers. Other clients may publish on any node.
+   * Rejects a PUBLISH if the client may wrongly believe that this node is the leader. Its message
+   * might never reach the subscribers. All other clients may publish on any node.
    */
   void checkPublishAllowed(Client client) {
     Member current = member;

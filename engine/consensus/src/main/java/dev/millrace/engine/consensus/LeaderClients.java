@@ -34,7 +34,10 @@ final class LeaderClients {
   private ReportedLeader reportedLeader = ReportedLeader.UNKNOWN;
   private long nextSweep = Long.MAX_VALUE;
 
-  /** Until this time, the voters may have told clients that this node is the leader. */
+  /**
+   * A client that connected at or before this time may believe that this node is the leader,
+   * because a voter may have told it so.
+   */
   private long reportedUntil = Long.MAX_VALUE;
 
   LeaderClients(

@@ -33,10 +33,10 @@ final class NodeIdentityFile {
   }
 
   /**
-   * Starts a new incarnation and returns its identity once that is on disk.
+   * Creates this node's identity for the current run of the process, saves it, and returns it.
    *
-   * @param isAofComplete whether the AOF has everything that was ever fsynced to this disk
-   * @param leaseMillis the lease that this incarnation will grant
+   * @param isAofComplete false if the AOF may have lost fsynced data; the node then gets a new name
+   * @param leaseMillis the length of the leases that this node will grant to leaders
    */
   NodeIdentity begin(boolean isAofComplete, long leaseMillis) throws IOException {
     NodeIdentity before = isAofComplete ? read() : null;

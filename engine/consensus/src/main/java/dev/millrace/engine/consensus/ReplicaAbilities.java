@@ -16,12 +16,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes the leader refuse writes that an in-sync replica on an older release cannot apply. Such a
- * write would stop that replica and, with {@code min-replicas-to-write}, block all writes.
+ * Makes the leader refuse a write if an in-sync replica runs a release that is too old to apply it.
+ * Such a write would stop the replica. With {@code min-replicas-to-write}, that would block all
+ * writes.
  *
- * <p>Each node announces its "abilities": the names of its write commands and module types. New
- * commands and types are thus detected automatically. Extensions of an existing command are not, so
- * a release that adds one propagates the command in its older form.
+ * <p>Each node announces its "abilities": the names of its write commands and module types.
+ * Comparing these names detects new commands and types, but not a new option of an existing
+ * command. So a release that extends a command must propagate it in the old form.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,8 +38,10 @@ final class ReplicaAbilities {
   private final Map<String, String> errors = new HashMap<>();
 
   /**
-   * Takes a supplier of this server's own abilities. It is called once, on first use, when all
-   * commands have been declared.
+   * Starts with no replicas.
+   *
+   * @param findOwn lists this server's write commands and module types; called lazily and only
+   *     once, after all commands are declared
    */
   ReplicaAbilities(Supplier<Set<String>> findOwn) {
     this.findOwn = findOwn;
@@ -104,8 +107,9 @@ final class ReplicaAbilities {
   }
 
   /**
-   * Returns the error for a command that some replica does not support, or null. Takes the full
-   * name.
+   * Returns an error message if any replica does not support the command, otherwise null.
+   *
+   * @param command the full command name, including any subcommand
    */
   @Nullable String refusal(String command) {
     return errors.get(command);

@@ -42,12 +42,12 @@ final class VoterTrust {
   }
 
   /**
-   * Whether a majority of the voters is in the same deployment as the given voter. This is the
-   * fallback if there is no group ID to compare: the node is new, or all voters have lost their
-   * disks.
+   * Whether the given voter can be trusted because most voters belong to its deployment.
    *
-   * @param replies the replies received so far from the configured voters, including the given
-   *     voter
+   * <p>Normally a voter earns trust by knowing this node's group ID. This method is the fallback
+   * for when the node is new, or all voters have lost their disks.
+   *
+   * @param replies the configured voters' replies so far, including that of the given voter
    * @param isComplete whether no further reply will come
    */
   boolean isBacked(VoterIdentity voter, List<VoterIdentity> replies, boolean isComplete) {
@@ -61,9 +61,9 @@ final class VoterTrust {
     if (2 * backing > configured.size()) {
       return true;
     }
-    // This voter lacks a majority among the configured voters. But consensus-voters may list voters
-    // that were removed or are not added yet. So also accept a majority among the actual Raft
-    // members, as this voter reports them.
+    // At most half of the configured voters share this voter's deployment. But the configuration
+    // may include voters that were removed or are not added yet. So check for a majority again,
+    // this time against the voter's own list of Raft members.
     return isComplete
         && !voter.voters().isEmpty()
         && configured.containsAll(voter.voters())

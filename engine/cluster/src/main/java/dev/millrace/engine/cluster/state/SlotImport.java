@@ -28,7 +28,8 @@ final class SlotImport {
   private final List<Node> successors;
 
   /**
-   * The replicas of the source and target. Each must know the new owner, in case it is promoted.
+   * The replicas of both masters in this slot migration. Any of them could be promoted, so each
+   * must learn who owns the slots now.
    */
   private final List<Node> replicas;
 
@@ -36,11 +37,11 @@ final class SlotImport {
   private final Set<Node> informed = new HashSet<>();
 
   /**
-   * A round of PINGs that checks whether a third master owns the slots; usually null.
+   * Pings the other masters to check whether one of them owns the migrated slots; usually null.
    *
-   * <p>The check starts if the source no longer claims the slots, but has a greater epoch than this
-   * node's claim. Such a source may have aborted this handoff and then given the slots to another
-   * master.
+   * <p>The source node may have aborted this slot migration and given the slots to a third master.
+   * This node suspects that if the source releases the slots with a config epoch above {@link
+   * #epoch}.
    */
   private @Nullable RollCall rivals;
 
@@ -63,9 +64,10 @@ final class SlotImport {
   }
 
   /**
-   * Records whether a packet's sender has accepted this node as the new owner. A header lists the
-   * slots of the sender's shard. So a replica of this node has accepted once it lists all the
-   * migrated slots, and any other node once it lists none of them.
+   * Records whether a packet's sender knows that this node now owns the migrated slots.
+   *
+   * <p>The packet header lists the slots of the sender's shard. If the sender is this node's
+   * replica, the list must contain all migrated slots. Otherwise it must contain none of them.
    */
   void onPacket(Node from, Header header) {
     boolean isOwnReplica = header.master().equals(known.self().id());

@@ -27,9 +27,9 @@ final class Votes {
   /** Handles a vote request. */
   void onRequest(Node candidate, Header request) {
     Node self = known.self();
-    // Normally only masters with slots vote. The exception is a master that runs as a replica
-    // because it restarted with an old nodes.conf. The other nodes still count it in the quorum, so
-    // it votes if the candidate is one of its own replicas.
+    // Normally only masters with slots vote. But a master can restart with an old nodes.conf and
+    // wrongly run as a replica. The other nodes still count it in the quorum. So it still votes
+    // when one of its own replicas asks.
     boolean isSuccessor = known.ownPromotion.isReportedBy(candidate);
     if (!isSuccessor && (!self.isMaster() || !self.hasSlots())) {
       return;

@@ -6,15 +6,15 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Checks whether a shard would keep its slots if its master crashed now. A node waits for this
- * before it deletes its leftover keys of those slots, because they could otherwise be needed again.
+ * Tells this node when it can safely delete leftover keys in slots that another master now owns.
+ * The keys may be needed again as long as a crash of that owner could undo the ownership change.
  *
- * <p>The check passes when a majority of the masters knows who owns the slots. The shard's replicas
- * must know it too, and must have the data.
+ * <p>Deleting is safe when a majority of the masters knows the new owner. The owner's replicas must
+ * know it too, and must have the data.
  *
- * <p>To find out, this class sends each node an UPDATE that names the owner, followed by a PING.
- * The PONG proves that the node has processed the UPDATE. This works with any peer, whether or not
- * it already knew the owner.
+ * <p>This class sends each of these nodes an UPDATE that names the owner, and then a PING. The PONG
+ * proves that the node has processed the UPDATE. This works with any peer, even one that already
+ * knew the owner.
  */
 final class Witnesses {
   /** The state of one pending check. */
@@ -76,7 +76,7 @@ final class Witnesses {
     return node.master() == owner || (node.isMaster() && node.hasSlots());
   }
 
-  /** Completes the checks that are confirmed or outdated. */
+  /** Runs the {@link #whenConfirmed} callbacks that are due. */
   void advance() {
     List<Check> finished =
         checks.stream()

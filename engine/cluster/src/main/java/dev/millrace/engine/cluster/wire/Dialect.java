@@ -9,9 +9,10 @@ public enum Dialect {
   /** Understands the extensions for the host name, node name, shard ID and forgotten nodes. */
   REDIS_7_2,
   /**
-   * Understands all Redis 7.2 extensions, plus those for client addresses. Redis 8 is treated as
-   * {@link #REDIS_7_2} instead. It would misread the client IPv4 extension, because it uses the
-   * same type code for its internal secret.
+   * Understands all Redis 7.2 extensions, plus those for client addresses.
+   *
+   * <p>Redis 8 does not belong here, and counts as {@link #REDIS_7_2}. It would mistake a client
+   * IPv4 address for its internal secret, because both extensions have the same type code.
    */
   VALKEY
 }

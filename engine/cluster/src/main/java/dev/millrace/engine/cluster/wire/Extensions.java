@@ -42,9 +42,9 @@ public record Extensions(
   /** Returns only the extensions that the peer understands. */
   public Extensions limitedTo(Dialect peer) {
     return switch (peer) {
-      // Send nothing to a peer of unknown version, not even the host name. Sending only a host name
-      // would make this node look like Redis 7.0. Two newer nodes would then treat each other as
-      // that version forever.
+      // Send no extensions until the peer's version is known. Even the host name is unsafe, because
+      // a node that sends only its host name looks like Redis 7.0. Two newer nodes would then treat
+      // each other as Redis 7.0 forever.
       case UNKNOWN -> new Extensions(supported, Profile.NONE, "", Map.of());
       case REDIS_7_0 -> new Extensions(supported, Profile.of(profile.hostname(), ""), "", Map.of());
       case REDIS_7_2 ->

@@ -48,9 +48,8 @@ public record Group(
   public static final long UNREPORTED = -1;
 
   /**
-   * The name prefix that marks an entry of {@code candidates} as a {@link Proposal.Bypass}. A
-   * restarted node normally waits for the other members to report their offsets. Such an entry says
-   * that the node has given up that wait.
+   * Prefixed to a node's name in {@code candidates} to record a {@link Proposal.Bypass}. It means
+   * that the node has restarted, and has timed out waiting for the other members' offsets.
    */
   static final String BYPASSING = "@bypassing:";
 

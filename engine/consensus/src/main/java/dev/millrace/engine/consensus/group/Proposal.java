@@ -36,8 +36,8 @@ public sealed interface Proposal {
   record Bypass(String group, String id, long epoch, String node, long offset) implements Proposal {
     @Override
     public List<String> tokens() {
-      // Voters of older releases do not know Bypass, so encode it as a Stand with a prefixed node
-      // name. They can parse that, and refuse it because no member has such a name.
+      // Voters on older releases cannot parse a Bypass proposal. So send a Stand proposal, and mark
+      // it with a prefix on the node name. An older voter sees an unknown node and simply refuses.
       return new Stand(group, id, epoch, Group.BYPASSING + node, offset).tokens();
     }
   }

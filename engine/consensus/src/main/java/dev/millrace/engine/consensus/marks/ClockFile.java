@@ -8,9 +8,11 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 
 /**
- * Reads and writes {@code consensus.clock}. The {@link GroupClock} can be behind this node's wall
- * clock, and the file stores the difference in milliseconds. A restarted node needs that value if
- * it is elected before it can read the old leader's clock again.
+ * The file {@code consensus.clock}. It stores how many milliseconds the clock for key expiry
+ * ({@link GroupClock}) is behind the local wall clock.
+ *
+ * <p>A restarted node normally gets the time from the leader. It needs this file if it becomes the
+ * leader itself before that happens.
  */
 record ClockFile(Path path) {
   static ClockFile in(Path directory) {

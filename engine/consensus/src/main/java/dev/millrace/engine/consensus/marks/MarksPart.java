@@ -97,9 +97,8 @@ public final class MarksPart implements ServerPart {
           .executor()
           .execute(() -> {
             current.marks().received(mark);
-            // Refresh the server's cached clock now, so that the very next read uses the mark's
-            // time. This cannot wait, because the leader may already have this follower's ACK for
-            // the mark.
+            // The leader may already have this follower's ACK for the timestamp just received. So
+            // refresh the cached clock now: the very next read must use the new time.
             long _ = current.server().clock().refresh();
           });
     }

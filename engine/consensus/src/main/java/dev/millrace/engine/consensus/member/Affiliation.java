@@ -45,8 +45,8 @@ final class Affiliation {
   }
 
   /**
-   * Returns the ID to use when this node creates a group. If the node already had a group, which
-   * the voters have lost, the old ID is reused.
+   * Returns the ID for a group that this node creates. A node that already belongs to a group
+   * reuses that ID, to recreate the group after the voters have lost their state.
    */
   String groupId() {
     return identity.group().isEmpty() ? node() + "." + identity.incarnation() : identity.group();

@@ -72,8 +72,9 @@ final class Candidacy {
   }
 
   /**
-   * Lets this node lead at once, because the leader has resigned and given up its lease. No older
-   * lease can still be valid, because those expired before the resigning leader began to serve.
+   * Called when the leader has resigned and given up its lease. This node may then lead without
+   * waiting. Leases of earlier leaders do not matter: they expired before the resigning leader
+   * began to serve.
    */
   void released(long now) {
     mayLeadFrom = now;
@@ -111,9 +112,10 @@ final class Candidacy {
   }
 
   /**
-   * Returns the proposal that reports this node's offset if a restarted peer has asked for it in a
-   * {@link RollCall}, else null. Only non-candidates need this method, because a candidate reports
-   * its offset anyway.
+   * Answers a restarted node that has asked for this node's offset ({@link RollCall}). Returns the
+   * proposal that reports the offset, or null if there is nothing to report.
+   *
+   * <p>A candidate need not call this, because it reports its offset anyway.
    */
   @Nullable Proposal answerRollCall(Group known) {
     boolean isCalled =
@@ -127,9 +129,9 @@ final class Candidacy {
   }
 
   /**
-   * Whether {@code replica-priority} lets this node be a candidate. Priority 0 allows it in only
-   * two cases: this node was the last leader, or a {@link RollCall} shows that it has more data
-   * than every electable member.
+   * Whether {@code replica-priority} lets this node be a candidate. A node with priority 0 normally
+   * cannot be one. There are two exceptions: it was the last leader, or it has more data than every
+   * electable member (see {@link RollCall}).
    */
   boolean isEligible(Group known) {
     return host.profile().isElectable()
@@ -175,16 +177,16 @@ final class Candidacy {
   }
 
   /**
-   * Returns how many turns ({@link #turnNanos}) this node waits so that another member can ask to
-   * be elected first. Returns 0 unless that member is the better candidate. Candidates are ranked
-   * by priority, then offset, then name.
+   * Returns the head start that this node gives another member in an election, in units of {@link
+   * #turnNanos}. Only a better candidate gets a head start. Candidates are ranked by priority, then
+   * offset, then name.
    */
   private long turnsOf(String other, Group known) {
     Long theirs = known.candidates().get(other);
     int byRank = Long.compare(profiles.of(other).rank(), host.profile().rank());
     if (byRank != 0) {
-      // Wait two turns instead of one for a follower with a better priority, because it may notice
-      // the leader's failure later than this node did.
+      // A follower with a better priority gets a double head start in the election, because it may
+      // notice the leader's failure later than this node did.
       boolean mayStand = theirs != null || !other.equals(known.leader().node());
       return byRank < 0 && mayStand ? 2 : 0;
     }

@@ -5,8 +5,8 @@ import java.util.concurrent.TimeUnit;
 /** Detects a disk that cannot be written: it is full, it has failed, or an fsync hangs. */
 class DiskWatch {
   /**
-   * The most stall time that one check can add. A longer gap between two checks means that the
-   * process was paused, which is not the disk's fault.
+   * At most this much of the time between two disk checks counts as an fsync stall. A longer gap
+   * means that the process was paused, which is not the disk's fault.
    */
   private static final long GAP_MAX_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

@@ -21,10 +21,11 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FollowerReads implements CommitOffset.Reads {
   /**
-   * The length of a read lease. The leader promises to keep the follower in the in-sync set for
-   * this long. A new leader does not know about that promise, but waits for {@code
-   * consensus-timeout} before it serves. The timeout is at least twice this value, so the read
-   * lease has expired by then.
+   * The length of a read lease: the leader promises to keep the follower in the in-sync set for
+   * this long.
+   *
+   * <p>A read lease always expires before a new leader starts serving. The new leader first waits
+   * for {@code consensus-timeout}, which is at least twice this value.
    */
   static final long LEASE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
@@ -63,9 +64,8 @@ public final class FollowerReads implements CommitOffset.Reads {
   private long askedAt;
   private long leaseEnd;
 
-  // The batch of reads that the next request will ask the leader to confirm. 'ticket' is its ID,
-  // 'waiting' counts its reads, and 'from' and 'to' are the lowest and highest offsets at which
-  // they ran.
+  // The next batch of reads for the leader to confirm: its ID, its number of reads, and the range
+  // of replication offsets at which they ran.
   private long ticket = 1;
   private int waiting;
   private long from = NO_READ;
@@ -93,7 +93,10 @@ public final class FollowerReads implements CommitOffset.Reads {
     return "MASTERDOWN This follower cannot confirm that its data is current: " + reason + ".";
   }
 
-  /** Registers a read and returns null, or returns the error with which to refuse it. */
+  /**
+   * Called before a read runs on this follower. Returns an error message if the follower is not in
+   * sync. Otherwise records the current offset and returns null.
+   */
   @Nullable String admit() {
     if (followed.get() == null) {
       return NOT_IN_SYNC_ERROR;
@@ -111,8 +114,8 @@ public final class FollowerReads implements CommitOffset.Reads {
     if (isInSync && offset <= confirmedOffset && host.nanos() < leaseEnd) {
       return NO_TICKET;
     }
-    // Make the batch fail if this node is not in sync. admit() checks that too, but it is not
-    // called again when a blocked read resumes.
+    // A blocked read resumes without passing through admit() again, so this node may have fallen
+    // out of sync. In that case, make the whole batch of reads fail.
     from = !isInSync ? UNCONFIRMABLE : Math.min(from, offset);
     to = Math.max(to, offset);
     waiting++;
@@ -207,7 +210,8 @@ public final class FollowerReads implements CommitOffset.Reads {
     if (step == Step.ASKING && now >= deadline) {
       fail("the leader does not reply");
     } else if (waiting == 0) {
-      // Clear state left by health checks, which call admit() but never wait for a confirmation.
+      // No read is waiting, so forget the recorded offset and slots. They can be left over from a
+      // health check, which calls admit() but never waits for the leader's confirmation.
       from = NO_READ;
       String _ = host.takeSlotsRead();
     }

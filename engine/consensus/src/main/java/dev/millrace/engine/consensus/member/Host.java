@@ -5,7 +5,7 @@ import java.util.function.Consumer;
 
 /** The server that a {@link Member} controls. No method blocks. */
 public interface Host {
-  /** A monotonic time, in nanoseconds from about 0. */
+  /** Reads a monotonic clock, in nanoseconds. The clock starts near 0. */
   long nanos();
 
   /** Calls {@link Member#tick} within a few milliseconds, besides the regular calls. */
@@ -17,7 +17,10 @@ public interface Host {
   /** The end offset of the replication stream. */
   long end();
 
-  /** The offset up to which the AOF is fsynced; -1 while a restart would not load the AOF. */
+  /**
+   * The offset up to which the AOF is fsynced. Returns -1 if there is no usable AOF, for example
+   * while the AOF is still being created.
+   */
   long durable();
 
   /** The replication ID that was in effect when the newest bytes of the stream were written. */
@@ -52,7 +55,7 @@ public interface Host {
   /** This node's address for clients and other nodes. */
   String address();
 
-  /** Stops leading or following, so that nothing is appended to the stream. */
+  /** Stops acting as a leader or follower. The replication stream then stops growing. */
   void awaitLeader();
 
   /** When data last arrived from a leader; 0 if never. */
@@ -82,7 +85,10 @@ public interface Host {
   /** Whether {@code cluster-enabled} is set. */
   boolean isInCluster();
 
-  /** Whether a follower could serve this leader's slots; always true outside a cluster. */
+  /**
+   * Whether the cluster topology shows the follower as this leader's replica, so that it could take
+   * over the slots. Always true outside cluster mode.
+   */
   boolean isInShard(Follower follower);
 
   /**

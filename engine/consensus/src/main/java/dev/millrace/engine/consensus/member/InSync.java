@@ -38,8 +38,9 @@ class InSync {
   private static final int RENEWALS_PER_LEASE = 4;
 
   /**
-   * How long an in-sync replica may take to appear as this leader's replica in the cluster
-   * topology. The topology needs this time after an election or the creation of the cluster.
+   * A follower is removed from the in-sync set if the cluster topology has not shown it as this
+   * leader's replica for this long. The delay lets the topology settle after an election, or in a
+   * new cluster.
    */
   private static final long JOIN_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -59,8 +60,8 @@ class InSync {
     String address;
 
     /**
-     * The start of the latest lease that the peer has granted. Before the first lease, this is the
-     * time at which the leader began to require the peer's ACKs.
+     * When this follower's latest lease to the leader began. The initial value is the time when the
+     * leader started waiting for this follower's ACKs.
      */
     long since;
 
@@ -75,8 +76,8 @@ class InSync {
     boolean isMember;
 
     /**
-     * The offset that the peer must reach before it is known to have every acknowledged write. This
-     * is the commit offset from when the peer joined or restarted.
+     * The commit offset at the time this follower joined or restarted. After reaching this offset,
+     * the follower is known to have every acknowledged write.
      */
     long floor;
 
@@ -230,7 +231,11 @@ class InSync {
     return followers.size() > needed() && pace.isProbeDue(now);
   }
 
-  /** Records a latency probe: an ACK request that ends at {@code offset}. */
+  /**
+   * Starts measuring how long each follower takes to answer an ACK request.
+   *
+   * @param offset where the request ends in the replication stream
+   */
   void probed(List<Follower> followers, long offset, long now) {
     pace.probe(followers, this::isMember, needed(), offset, now);
   }

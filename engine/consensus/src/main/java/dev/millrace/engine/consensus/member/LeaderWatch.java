@@ -73,8 +73,8 @@ final class LeaderWatch {
   }
 
   /**
-   * Forces the replication link to be reopened when the voters next reply. Until then, {@link
-   * #follows} returns false.
+   * Makes this follower reconnect to the leader after the next reply from the voters. Until then,
+   * {@link #follows} returns false.
    */
   void forgetLink() {
     address = "";

@@ -29,8 +29,9 @@ final class Leadership {
     final long since;
 
     /**
-     * The offset that must be committed before the leader hands over. It is set at the next tick,
-     * because the handover request arrives while the executor is still running a round of commands.
+     * The offset that must be committed before the leader hands over. It is not set until the tick
+     * after the handover request, because the executor must first finish its current batch of
+     * commands.
      */
     long drainTo = Long.MAX_VALUE;
 
@@ -52,9 +53,9 @@ final class Leadership {
   private boolean quorumLost;
   private long nextCheckpoint;
 
-  // These offsets must never fall inside a transaction. They are compared with other nodes' AOFs,
-  // and a restart cuts an incomplete transaction off the AOF. So they are sampled between executor
-  // loop iterations. The fsynced offset would not do, because it can lie inside a transaction.
+  // These offsets are sampled between executor loop iterations, so they never fall inside a
+  // transaction (the fsynced offset can). This matters because they are compared with other nodes'
+  // AOFs, and a restart removes an incomplete transaction from the AOF.
   private long seenEnd;
   private long lastWrite;
   private long awaited;
@@ -191,10 +192,9 @@ final class Leadership {
       host.failHeldReplies();
     }
     if (reported.version() != group.version()) {
-      // The membership has changed, so send the commit offset to the voters now. A restarted node
-      // checks for missing writes by comparing its offset with those of the other members (see
-      // RollCall). A removed replica is no longer part of that comparison, so the offset stored by
-      // the voters must take its place.
+      // The membership has changed, so send the commit offset to the voters now. After a restart, a
+      // node detects lost writes by asking the other members for their offsets (see RollCall). It
+      // does not ask a removed replica, so the voters' offset may be the only evidence left.
       nextCheckpoint = 0;
       host.tickSoon();
     }

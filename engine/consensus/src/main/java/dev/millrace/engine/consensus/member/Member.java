@@ -19,20 +19,25 @@ import org.jspecify.annotations.Nullable;
  *   SEARCHING ──► FOLLOWING ◄──► STANDING ──► LEADING ──► SEARCHING (deposed, or resigned)
  * </pre>
  *
+ * <p>The leader and its in-sync replicas are called members. These rules always hold:
+ *
  * <ol>
- *   <li>A reply is sent once all members have fsynced its data ({@link InSync#committed}).
- *   <li>Commits wait for a node from before its admission until after its dismissal.
- *   <li>Only a member that has the commit offset recorded by the voters leads next.
+ *   <li>A reply is sent only after all members have fsynced its data ({@link InSync#committed}).
+ *   <li>The leader starts requiring a node's ACKs before the node becomes a member. It stops only
+ *       after the node is removed.
+ *   <li>To be elected, a member must have reached the commit offset stored by the voters.
  *   <li>A new leader acknowledges nothing until all members have reached its starting offset.
  *   <li>A deposed leader fails every held reply with UNCOMMITTED.
- *   <li>A member replaces a leader only after the lease it granted has expired or was released.
+ *   <li>A member grants the leader a lease, and does not replace the leader until that lease
+ *       expires or is released.
  *   <li>A node that has restarted or resigned leads only when it is elected again.
- *   <li>A node that has lost its AOF, or is a copy of a running one, takes another name.
+ *   <li>A node takes a new name if it has lost its AOF or is a copy of a running node.
  *   <li>A node syncs only with an elected leader that has all of the node's committed writes.
  *   <li>A restarted node does not lead while another member may have more data ({@link RollCall}).
  * </ol>
  *
- * <p>Owned by: executor thread. Roles change only between two rounds, never inside a command.
+ * <p>Owned by: executor thread. Roles change only between executor loop iterations, never inside a
+ * command.
  */
 public class Member implements CommitOffset.Source {
   /** The node's current role. */
@@ -91,7 +96,8 @@ public class Member implements CommitOffset.Source {
     requests = new VoterRequests(voters, host, timeout / POLLS_PER_TIMEOUT, this::onAnswer);
     self = new Affiliation(name, identity, host);
     disk = new DiskWatch(host, 2 * timeout);
-    // A lease from before the restart may still be valid, and longer than today's timeout.
+    // A lease that this node granted before its restart may still be valid. That lease may be
+    // longer than the current consensus-timeout.
     long longest = TimeUnit.MILLISECONDS.toNanos(Math.max(timeoutMillis, identity.leaseMillis()));
     rollCall = new RollCall(name, self, host, timeout);
 
@@ -271,7 +277,8 @@ public class Member implements CommitOffset.Source {
       return isElected(known) ? null : candidacy.answerRollCall(known);
     }
     if (state != State.STANDING) {
-      // Report this node's offset now, so that candidates are ranked when the lease expires.
+      // If the leader is unreachable, report this node's offset to the voters right away. The best
+      // candidate is then already known when the leader's lease expires.
       return watch.isLost() ? candidacy.reportOffset(known) : null;
     }
     boolean isUnanswered = now - Math.max(requests.lastReply(), candidacy.since()) >= 2 * timeout;
@@ -292,7 +299,7 @@ public class Member implements CommitOffset.Source {
         name,
         () -> {
           if (state == State.STANDING) {
-            // The candidate could not send its next proposal during this poll, so let it send now.
+            // Proposals had to wait while this poll was in flight. Send the next one now.
             host.tickSoon();
           }
         });
@@ -343,7 +350,8 @@ public class Member implements CommitOffset.Source {
   }
 
   private void learn(Group view, String formerLeader) {
-    // Skip this for a deposed leader: its successor detects missing writes in the handshake.
+    // Leave the group if its leader lacks writes that this node has. A deposed leader skips this
+    // check, because the new leader detects the missing writes in the replication handshake.
     if (leadership == null && holdsBypassedWrites(view)) {
       if (state != State.SEARCHING) {
         host.awaitLeader();
@@ -443,7 +451,10 @@ public class Member implements CommitOffset.Source {
     }
   }
 
-  /** Becomes a candidate at once if eligible, without waiting for better candidates. */
+  /**
+   * Starts an election to replace the given epoch's leader, without letting better candidates try
+   * first. Returns false if this node cannot be a candidate.
+   */
   boolean standAtOnce(long epoch) {
     Group known = group;
     if (known == null || known.epoch() != epoch || leadership != null || !mayLead(known)) {
@@ -456,7 +467,12 @@ public class Member implements CommitOffset.Source {
     return true;
   }
 
-  /** Asks to lead as the only member, even if data is lost. The group is null if unknown. */
+  /**
+   * Starts a forced takeover, which may lose data. Asks the voters to make this node the leader and
+   * the group's only member.
+   *
+   * @param view the group's current state; null if it is unknown
+   */
   void force(@Nullable Group view) {
     if (leadership != null) {
       stepDown(leadership, "Stepping down for a forced takeover");
@@ -465,7 +481,8 @@ public class Member implements CommitOffset.Source {
     group = null;
     String id = view == null ? self.groupId() : view.id();
     long epoch = view == null ? self.identity().epoch() : view.epoch();
-    // After losing their state, the voters may elect this node for an epoch it resigned from.
+    // If the voters have lost their state, they may reuse an epoch in which this node once
+    // resigned. That old resignation must not stop it from leading now.
     resignedEpoch = Math.min(resignedEpoch, epoch);
     requests.propose(new Proposal.Lead(name, id, epoch + 1, self.asLeader(), true), _ -> {});
   }

@@ -16,14 +16,15 @@ public sealed interface Message {
   String text();
 
   /**
-   * The handshake of every replication link. Identifies the follower and the expected leader.
+   * The handshake that a follower sends when it connects to the leader. It also sends a copy to the
+   * other followers, because they need its profile.
    *
    * @param leader the name of the expected leader
-   * @param leaseMillis the lease length: after each contact, the follower will not replace the
-   *     leader for this long
-   * @param committed the commit offset when the follower last stepped down as leader
-   * @param profile the follower's properties; the other followers need them too, so they also
-   *     receive this message
+   * @param leaseMillis the follower promises not to replace the leader for this long after each
+   *     contact
+   * @param committed if the follower is a former leader, its commit offset when it last stepped
+   *     down
+   * @param profile the follower's properties, such as its priority
    */
   record Hello(
       String groupId,

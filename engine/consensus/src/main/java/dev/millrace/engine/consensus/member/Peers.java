@@ -82,8 +82,8 @@ public final class Peers {
   }
 
   /**
-   * Returns the BUSY notices to send, keyed by address. A leader notifies its in-sync replicas, and
-   * a replica notifies its leader.
+   * Returns the "still alive" messages to send while this node runs a long command, keyed by
+   * recipient address. A leader sends them to its in-sync replicas, and a replica to its leader.
    */
   public Map<String, Message> busyNotices() {
     Group known = member.group();

@@ -28,8 +28,8 @@ final class RollCall {
   private enum Step {
     CALLING,
     /**
-     * The roll call has timed out. This node has told the voters that it stands for election
-     * anyway.
+     * This node has timed out waiting for the other members' offsets. It has told the voters that
+     * it stands for election anyway.
      */
     BYPASSING,
     /** This node's disk is known to be up to date. */
@@ -67,9 +67,10 @@ final class RollCall {
   }
 
   /**
-   * Marks the roll call as unnecessary. Call this if the node is known to have every acknowledged
-   * write. Also call it if the node is outside the in-sync set, because it must then catch up
-   * before it can be elected anyway.
+   * Records that this node need not ask for the other members' offsets before an election.
+   *
+   * <p>Call this if the node is known to have every acknowledged write. Also call it if the node is
+   * outside the in-sync set, because it must then catch up before it can be elected.
    */
   void confirm() {
     step = Step.CONFIRMED;
@@ -100,9 +101,8 @@ final class RollCall {
   /**
    * Returns the offset to report to the voters, normally the end of the replication stream.
    *
-   * <p>If this node restarted with data from an earlier epoch, the result is capped at the commit
-   * offset. Its data beyond that offset must not count, because the other nodes may have rolled
-   * those writes back.
+   * <p>A restarted node that has missed an election reports no more than the commit offset. The
+   * other nodes may have rolled back the writes after that offset.
    */
   long offset(Group known) {
     boolean isOld = isNeeded(known) && epochAtStart < known.epoch();
@@ -143,8 +143,8 @@ final class RollCall {
   private boolean hasTimedOut(Group known, long now) {
     List<String> awaited = awaited(known);
     List<String> addresses = awaited.stream().map(node -> known.members().get(node)).toList();
-    // Wait twice as long if another member has more data. That member then times out first and
-    // stands for election before this node.
+    // If another member has more data, double this node's timeout, so that the other member stands
+    // for election first.
     boolean isBehind = awaited.stream().anyMatch(other -> known.reported(other) > offset(known));
     long waitNanos = Math.min(WAIT_TIMEOUTS * timeout, WAIT_MAX_NANOS) * (isBehind ? 2 : 1);
     if (now - since >= waitNanos) {

@@ -42,9 +42,11 @@ final class CatchUp {
   }
 
   /**
-   * Decides which candidates this voter may vote for although it has not caught up. If all voters
-   * are reachable and there is no leader, it may vote for the one with the most up-to-date log.
-   * That candidate has every surviving entry, so electing it loses nothing.
+   * Updates the candidates that this voter may vote for while it is still catching up.
+   *
+   * <p>Normally there are none. The exception is when all voters are reachable but there is no
+   * leader. Electing the voter with the most up-to-date Raft log is then safe, because it has every
+   * surviving entry.
    */
   void updateElectable(List<VoterReport> all) {
     boolean isDecidable =

@@ -10,13 +10,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Distinguishes this deployment's voters from those of other deployments, which may use the same
- * names, addresses and password. The voters commit a random deployment ID to their Raft log and
- * send it with every call.
+ * Recognizes voters that belong to another deployment, even if they use the same names, addresses
+ * and password. Each deployment commits a random ID to its Raft log, and its voters send that ID
+ * with every call.
  *
- * <p>A voter has no ID while its directory is new, or until all voters are upgraded. If the caller
- * or the receiver has no ID, the two cannot be compared. The receiver then calls back the address
- * that the caller gave, and checks that the reply carries the same ID as the original call.
+ * <p>A voter has no ID while its directory is new, or until all voters are upgraded. Suppose voter
+ * A calls voter B, and either has no ID. B then verifies A by calling the address that A claims to
+ * have. The ID in the reply must match the ID in A's call.
  *
  * <p>Threads: any.
  */
@@ -72,9 +72,9 @@ final class Deployment {
       return own.equals(id) ? Membership.OURS : Membership.FOREIGN;
     }
     String reported = caller == null ? null : reportedIds.get(caller);
-    // If neither side has an ID, accept a known voter even before it has been called back. The call
-    // back fails if the voter's host name does not resolve on this machine. Rejecting the voter for
-    // that could cost the quorum during an upgrade.
+    // If neither this voter nor the caller has a deployment ID, accept a known caller without
+    // verifying it. Verification connects to the caller, so it fails if the caller's host name does
+    // not resolve here. During an upgrade, that could cost the quorum.
     boolean isOurs =
         reported == null
             ? own.equals(id) && (caller == null || listed.contains(caller))

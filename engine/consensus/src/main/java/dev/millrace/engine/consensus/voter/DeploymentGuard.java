@@ -24,8 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Rejects Raft calls that come from another {@link Deployment} or reach the wrong voter. Ratis
- * detects neither case. All deployments share one Raft group ID, which is built into existing voter
- * directories and the calls of earlier releases.
+ * detects neither case.
+ *
+ * <p>The Raft group ID does not help, because it is the same in all deployments. It cannot be
+ * changed, because existing voter directories and earlier releases depend on it.
  *
  * <p>Threads: gRPC's.
  */
@@ -43,9 +45,9 @@ final class DeploymentGuard implements ServerInterceptor, ClientInterceptor {
   private static final Set<String> QUERIES = Set.of(GROUP_INFO, "groupList");
 
   /**
-   * The first gRPC method that a new voter receives when it is added. The new voter may not know
-   * the caller yet. So until it has a deployment ID of its own, it accepts this method from
-   * unverified callers.
+   * The gRPC method that creates the Raft group on a newly added voter. That voter may not know the
+   * caller yet. So a voter without a deployment ID accepts this method even from unverified
+   * callers.
    */
   private static final String GROUP_MANAGEMENT = "groupManagement";
 

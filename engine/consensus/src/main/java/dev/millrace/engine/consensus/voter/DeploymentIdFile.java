@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeploymentIdFile {
   /**
-   * Prefix of the deployment ID entry. The entry is a single token, so earlier releases skip it in
-   * Raft logs and snapshots.
+   * The prefix that marks the deployment ID in Raft logs and snapshots. No space follows it,
+   * because earlier releases skip an entry that is a single word.
    */
   private static final String PREFIX = "@deployment=";
 

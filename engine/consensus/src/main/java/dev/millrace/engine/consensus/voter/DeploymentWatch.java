@@ -9,10 +9,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The periodic work for a {@link Deployment}. It replaces connections that reach the wrong voter,
- * and verifies callers. On the Raft leader, it also proposes the deployment ID.
+ * Periodically checks that this voter talks only to its own {@link Deployment}. It reopens
+ * connections that reach the wrong voter, and asks other voters for their deployment IDs. The Raft
+ * leader also proposes the ID if it is missing.
  *
- * <p>Owned by: one health thread at a time.
+ * <p>Owned by: one of {@link VoterHealth}'s threads at a time.
  */
 final class DeploymentWatch {
   private static final Logger LOG = LoggerFactory.getLogger(DeploymentWatch.class);

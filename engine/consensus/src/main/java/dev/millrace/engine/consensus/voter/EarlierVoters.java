@@ -27,7 +27,11 @@ final class EarlierVoters {
   private volatile Set<InetAddress> addresses = Set.of();
   private volatile boolean refreshRequested;
 
-  /** Creates the tracker. {@code isEarlier} queries one voter's release, and may block. */
+  /**
+   * Starts with no known addresses.
+   *
+   * @param isEarlier asks a voter whether it runs an old release; may block
+   */
   EarlierVoters(
       List<ReplicaOf> others, Predicate<ReplicaOf> isEarlier, OwnAddress.Resolver resolver) {
     this.others = others;

@@ -20,9 +20,8 @@ final class OtherVoters {
       return false;
     }
     try (VoterConnection open = VoterConnection.to(other, context)) {
-      // An earlier release rejects VOTER STATUS as an unknown subcommand. A current release would
-      // start collecting the status, so add an invalid argument that makes it fail at once with a
-      // different error.
+      // Only an old release rejects VOTER STATUS as an unknown subcommand. The "?" is invalid on
+      // purpose: a current release then fails fast with another error instead of collecting status.
       return open.askForLine("VOTER", "STATUS", "?").startsWith("-ERR unknown subcommand");
     } catch (IOException unreachable) {
       return false;
@@ -37,9 +36,8 @@ final class OtherVoters {
   /**
    * Asks each configured voter for its voter list and returns the most trustworthy list.
    *
-   * <p>If a voter is missing from its own list, the reply comes from another deployment and is
-   * ignored. A list without the local voter is suspect too, and is used only if there is no better
-   * one.
+   * <p>A list must contain the address that was asked. Otherwise it comes from another deployment
+   * and is ignored. Lists that also contain {@code self} are preferred.
    */
   static List<ReplicaOf> known(
       List<ReplicaOf> configured, ReplicaOf self, Function<ReplicaOf, List<ReplicaOf>> ask) {

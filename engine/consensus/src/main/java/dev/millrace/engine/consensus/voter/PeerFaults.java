@@ -52,8 +52,9 @@ final class PeerFaults {
   }
 
   /**
-   * Counts a call that a voter rejected as unverified. Repeated rejections suggest that another
-   * deployment now has that address.
+   * Records that another voter rejected a call because it could not verify this voter's identity.
+   * If that keeps happening, the connection may lead to another deployment, so it is marked for
+   * reconnection.
    */
   synchronized void unverified(ReplicaOf voter) {
     if (unverifiedCalls.merge(voter, 1, Integer::sum) % UNVERIFIED_CALLS_MAX == 0) {

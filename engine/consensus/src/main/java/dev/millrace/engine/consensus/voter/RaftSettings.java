@@ -78,8 +78,9 @@ final class RaftSettings {
   }
 
   /**
-   * Installs client interceptors through gRPC's process-wide hook, because Ratis offers none. The
-   * hook can be set only once, before the first channel is built.
+   * Installs interceptors for outgoing calls. Ratis has no API for that, so this uses a
+   * process-wide gRPC hook. The hook can be set only once, and must be set before the first channel
+   * is built.
    */
   private static void interceptOutgoingCalls(List<ClientInterceptor> guards) {
     if (OUTGOING.getAndSet(guards) == null) {

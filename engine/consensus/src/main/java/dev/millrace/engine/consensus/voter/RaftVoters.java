@@ -249,8 +249,8 @@ final class RaftVoters implements AutoCloseable {
         throw new IOException(voter.text() + " failed to join: " + reply.getException());
       }
     } else if (couldVoteWithout(current, voter, api.info(GROUP).getGroup())) {
-      // Refuse a voter with an unrelated Raft log: entries with the same term and index would be
-      // mistaken for ours.
+      // The new voter already has an unrelated Raft log, so refuse it. Raft compares entries only
+      // by term and index, and would mistake that voter's entries for ours.
       throw new IOException(
           voter.text()
               + " has Raft state of its own: start it on an empty directory while the current"

@@ -103,7 +103,10 @@ final class RegisterMachine extends BaseStateMachine {
     getLifeCycle().startAndTransition(this::load, IOException.class);
   }
 
-  /** Ratis calls this, possibly more than once, before it installs the leader's snapshot. */
+  /**
+   * Pauses the state machine so that Ratis can install the leader's snapshot. Ratis may call this
+   * repeatedly.
+   */
   @Override
   public synchronized void pause() {
     if (getLifeCycle().compareAndTransition(LifeCycle.State.RUNNING, LifeCycle.State.PAUSING)) {
