@@ -33,7 +33,8 @@ final class Question implements Client.Blocker {
    *
    * @param arguments the command name and arguments
    * @param changesGroups whether the command modifies consumer groups
-   * @param replication supplies the history and the offset, which may be ahead of the AOF's
+   * @param replication supplies the current replication history and offset; the AOF may not have
+   *     recorded them yet
    */
   Question(
       Clients clients,

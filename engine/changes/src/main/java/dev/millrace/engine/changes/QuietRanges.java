@@ -91,9 +91,9 @@ final class QuietRanges {
         continue;
       }
       until = finished.contains(from) ? until : advance(from, until);
-      // Keep a range if it can still grow, or if it contains a consumer group's position. Also keep
-      // it if it extends into a later segment: a consumer needs that range to continue once the
-      // earlier segment is deleted.
+      // Keep this change-free range if it can still grow, crosses an AOF segment boundary, or
+      // contains a consumer group's position. The boundary matters because the earlier segment may
+      // be deleted. The range then proves that a consumer in that segment has missed nothing.
       boolean needed =
           !finished.contains(from)
               || !starts.subSet(from, false, until, true).isEmpty()

@@ -42,15 +42,15 @@ final class Reader implements AutoCloseable {
   private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Consumers normally see a change only once it is fsynced, so a blocked consumer triggers an
-   * early fsync. The early fsync is skipped under heavy writes, meaning that more than this many
-   * bytes are not fsynced yet. The consumer then waits for the regular fsync.
+   * A blocked consumer triggers an early fsync of the AOF, because it normally sees only fsynced
+   * changes. If more than this many bytes await an fsync, the write load is heavy, and the consumer
+   * waits for the regular fsync instead.
    */
   private static final long EARLY_FSYNC_BYTES_MAX = 1 << 20;
 
   /**
-   * Limits the time spent on saving or refreshing the consumer groups. The pause before the next
-   * run is at least the last run's duration multiplied by this factor.
+   * Limits the time spent on saving or refreshing the consumer groups. For example, after a save
+   * that took 1 s, the next save waits at least 10 s.
    */
   private static final int PAUSE_FACTOR = 10;
 
@@ -80,9 +80,8 @@ final class Reader implements AutoCloseable {
   private @Nullable ReplicationHistory formerHistory;
 
   /**
-   * Consumer group state that was received from the master but is not applied yet. Its offsets are
-   * valid only under one replication ID, so the state is applied once the local AOF has recorded
-   * that ID.
+   * Consumer group state from the master, waiting to be applied. Its offsets refer to a specific
+   * replication ID, so it must wait until the local AOF has recorded that ID.
    */
   private @Nullable StreamState fromMaster;
 
@@ -93,9 +92,9 @@ final class Reader implements AutoCloseable {
   private boolean unsaved;
 
   /**
-   * The time spent reading since the last throttling pause. {@link WritersFirst} computes the next
-   * pause from this time and from {@link #retainedBytes}, the AOF retention limit of the consumer
-   * served last.
+   * The time spent reading since this thread last slept for throttling. {@link WritersFirst} uses
+   * it to compute the next sleep. Another input is {@link #retainedBytes}: how much of the AOF may
+   * be kept for the most recently served consumer.
    */
   private long readNanos;
 
@@ -188,8 +187,8 @@ final class Reader implements AutoCloseable {
           () -> closed);
       readNanos = 0;
     }
-    // Check for work before parking. If ask() or close() unparked this thread during the sleep
-    // above, that wake-up is already used up.
+    // Check for work before parking, because the sleep above may have consumed an unpark from
+    // submit() or close().
     if (requests.isEmpty() && !closed) {
       long idle = session != null && session.hasGroups() ? REFRESH_NANOS : IDLE_NANOS;
       LockSupport.parkNanos(this, waiting.isEmpty() ? idle : POLL_NANOS);
@@ -268,9 +267,9 @@ final class Reader implements AutoCloseable {
   }
 
   /**
-   * Fsyncs the AOF's metadata, so that the current replication ID survives a crash. Startup does
-   * not do that right away. Entry IDs contain part of the replication ID, so losing it would
-   * invalidate the IDs that consumers hold.
+   * Fsyncs the AOF's metadata, which may still be unsynced shortly after startup. The metadata
+   * holds the replication ID, and change stream entry IDs contain part of that ID. If a crash lost
+   * it, consumers could not resume from their entry IDs.
    */
   private static void syncHistory(SegmentedLog log) {
     try {

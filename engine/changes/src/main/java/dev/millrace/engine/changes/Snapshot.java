@@ -13,9 +13,10 @@ import java.util.concurrent.ThreadLocalRandom;
 /**
  * The dataset at one offset, as a temporary file of commands written by {@link SnapshotWriter}.
  *
- * <p>Each command is one entry. The entry's sequence number combines its file position with a
- * random identifier of this snapshot. The identifier keeps a consumer from resuming in a rebuilt
- * snapshot, which may order its elements differently even if it comes from the same RDB.
+ * <p>Each command is one change stream entry. Its sequence number consists of a random snapshot ID
+ * and the command's file position. The snapshot ID stops a consumer from starting in one snapshot
+ * and resuming in another. That would be unsafe, because even two snapshots of the same RDB may
+ * order their elements differently.
  *
  * <p>Owned by: the thread {@code changes}.
  */

@@ -45,8 +45,8 @@ final class Snapshots implements AutoCloseable {
   private static final int NICE = 10;
 
   /**
-   * To find out whether a base RDB is empty, it is read only if it has at most this size. A larger
-   * file is assumed to contain keys.
+   * A base RDB larger than this is assumed to contain keys. A smaller one is read to check whether
+   * it is empty.
    */
   private static final long EMPTY_BASE_BYTES_MAX = 1024;
 
@@ -80,9 +80,9 @@ final class Snapshots implements AutoCloseable {
   }
 
   /**
-   * Determines whether the dataset was empty at offset 0. If so, a consumer can rebuild the dataset
-   * from the changes alone, and needs no snapshot. The result is stored, because it comes from the
-   * AOF's first base RDB, which is replaced later.
+   * Records whether the dataset was empty at offset 0. If so, a consumer can rebuild the dataset
+   * from the changes alone, and needs no snapshot. The answer must be remembered: only the AOF's
+   * first base RDB shows it, and that file is eventually replaced.
    */
   void inspectOrigin() throws IOException {
     List<BaseInfo> bases = log.bases();
@@ -171,7 +171,8 @@ final class Snapshots implements AutoCloseable {
   /**
    * Converts a base RDB into a snapshot file. Any thread.
    *
-   * @return the hash slots whose keys belong to another shard; see {@link SnapshotWriter#copies}
+   * @return the hash slots that another shard owns, whose keys are in the RDB only because of a
+   *     slot migration; see {@link SnapshotWriter#copies}
    */
   private BitSet convert(BaseInfo base, FileChannel file) throws IOException {
     try (FileChannel source = FileChannel.open(base.path());

@@ -12,9 +12,8 @@ import java.util.function.DoubleSupplier;
  */
 final class WritersFirst {
   /**
-   * While throttled, the change stream gets 1/N of the CPU time of all cores, where N is this
-   * value. The share is this small because the consumers also need CPU time to process what they
-   * read.
+   * A throttled change stream gets 1/128 of the total CPU time of all cores. The share is small
+   * because the consumers also need CPU time to process what they read.
    */
   private static final int CPU_SHARE_DIVISOR = 128;
 

@@ -29,8 +29,8 @@ final class ElectedRole implements ShardRole {
   private static final Logger LOG = LoggerFactory.getLogger(ElectedRole.class);
 
   /**
-   * How many periodic checks (about ten seconds) a consensus leader or follower may remain unknown
-   * to the cluster before a warning is logged.
+   * Log a warning if a consensus leader or follower is still not a known cluster node after this
+   * many checks (about ten seconds).
    */
   private static final int CALLS_BEFORE_WARNING = 100;
 
@@ -80,9 +80,9 @@ final class ElectedRole implements ShardRole {
         return;
       }
     }
-    // The leader is not among the known cluster nodes. Do not warn if this node knows no other node
-    // yet. It is then still waiting for a MEET, which the leader sends only after joining a cluster
-    // itself.
+    // The consensus leader is not a known cluster node. That is normal while this node knows no
+    // other nodes, so do not warn then. The leader will send this node a MEET after the leader has
+    // joined a cluster.
     if (self.isMaster() && !isAlone() && ++callsWithoutLeader == CALLS_BEFORE_WARNING) {
       LOG.warn(
           "The cluster does not know this node as a replica of its leader {}: run CLUSTER MEET for"

@@ -39,9 +39,11 @@ record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
       String masterId, boolean hasSlots, ReplicationHistory history, long offset, long keys) {
     /**
      * Determines whether the master has lost data. If the master and this replica share a
-     * replication history, their offsets are compared. They may share none, because stock Redis
-     * starts a new history after loading its AOF. The key counts are then compared instead: the
-     * master counts as emptied if it has fewer than half as many keys as this replica.
+     * replication history, compares their offsets.
+     *
+     * <p>Otherwise compares key counts: the result is EMPTIED if the master has fewer than half as
+     * many keys as this replica. An unrelated history alone does not prove a loss, because stock
+     * Redis starts a new history after loading its AOF.
      */
     Finding compare(MasterHistory master, long masterKeys) {
       if (master.isReplica()) {

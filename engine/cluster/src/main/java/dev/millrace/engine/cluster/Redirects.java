@@ -121,9 +121,9 @@ final class Redirects implements SlotCheck {
   }
 
   /**
-   * Whether this node serves a request without redirecting it, because it asks for node-local data
-   * such as the change stream. Such a request is never redirected to another shard, but a replica
-   * may redirect it to its own master.
+   * Whether to skip the redirect for a request that reads node-local data, such as the change
+   * stream. Such a request is redirected in only one case: this node is a replica, and its own
+   * master owns the key's slot.
    */
   private boolean isAnsweredHere(Client client, Request request, Command command) {
     if (!nodeLocal.test(request, command)) {

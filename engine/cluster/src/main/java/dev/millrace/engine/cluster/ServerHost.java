@@ -137,8 +137,9 @@ final class ServerHost implements Host {
 
   @Override
   public long keys() {
-    // Report 0 on a consensus follower, because its keys are only replicated from its leader. A
-    // follower can have such keys while the cluster still regards it as a master.
+    // A consensus follower reports zero keys, because its keys belong to its leader. The cluster
+    // may still list the follower as a master, and a master with keys is not allowed to become a
+    // replica.
     boolean hasOwn = !isLedByVoters() || server().role().link() == null;
     return hasOwn ? server().keyspace().slots().keys() : 0;
   }
@@ -159,9 +160,9 @@ final class ServerHost implements Host {
   }
 
   /**
-   * Handles the slots that this node no longer owns: marks their keys as {@link Copies}, to be
-   * deleted later. The marks are themselves stored as keys, so whole slot ranges are marked to keep
-   * their number small.
+   * Marks the slots that this node has lost, so that their keys are deleted later (see {@link
+   * Copies}). Each mark is stored as an extra key, so this marks whole slot ranges instead of
+   * single slots.
    */
   private void markLost() {
     BitSet copied = new BitSet();

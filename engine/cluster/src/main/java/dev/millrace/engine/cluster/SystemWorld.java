@@ -27,7 +27,7 @@ final class SystemWorld implements World {
     this.file = file;
   }
 
-  /** Completes the wiring once the server exists. */
+  /** Supplies the cluster bus and the background writer for nodes.conf, once the server exists. */
   void attach(Bus sockets, OffExecutor writer) {
     bus = sockets;
     files = writer;

@@ -1,10 +1,13 @@
 /**
  * The plugin that makes the server a Redis Cluster node.
  *
- * <p>Start with the package {@code state}, which makes all decisions. {@code Bus} runs the sockets
- * on virtual threads, but decisions are made on the executor, so a slot's owner never changes while
- * a command runs. {@code Redirects} checks before each command that its keys are local. A key's
- * hash includes its slot, so this is one table lookup for a single key.
+ * <p>Start with the package {@code state}, which holds the cluster state machine. It runs on the
+ * executor thread, so a slot's owner never changes during a command. {@code Bus} does the socket
+ * I/O on virtual threads.
+ *
+ * <p>Before each command, {@code Redirects} checks that this node serves the command's keys. For a
+ * single key, the check is one table lookup, because the key's hash already contains its slot
+ * number.
  */
 @NullMarked
 package dev.millrace.engine.cluster;

@@ -36,7 +36,7 @@ public final class Copies implements AutoCloseable {
   private final BitSet slots = new BitSet();
   private IntConsumer beforeForget = _ -> {};
 
-  /** Starts with no slots marked. */
+  /** Creates an empty tracker; {@link #loadMarkers} restores its state from the dataset. */
   public Copies(Keyspace keyspace, OwnCommands commands) {
     this.keyspace = keyspace;
     this.commands = commands;
@@ -54,8 +54,9 @@ public final class Copies implements AutoCloseable {
   }
 
   /**
-   * Records that another master owns these slots, by writing one marker key per slot range. All
-   * local keys in the slots then count as copies, including keys that arrive later.
+   * Records that the local keys in these slots are only copies of another master's keys. This also
+   * covers keys that arrive later. The record is stored in the dataset, as one marker key per slot
+   * range.
    */
   public void mark(BitSet copied) {
     List<byte[]> command = new ArrayList<>(List.of(MSET));
@@ -91,8 +92,8 @@ public final class Copies implements AutoCloseable {
   }
 
   /**
-   * Whether the marker keys of these slots still exist. A FLUSHALL or FLUSHDB would have deleted
-   * them.
+   * Whether the marker keys that {@link #mark} wrote for these slots still exist. FLUSHALL and
+   * FLUSHDB delete them.
    */
   boolean areMarked(BitSet copied) {
     return SlotRange.of(copied).stream().allMatch(range -> markerEntry(range.first()) != 0);
@@ -127,9 +128,9 @@ public final class Copies implements AutoCloseable {
   /**
    * Deletes a batch of a slot's keys.
    *
-   * <p>Callers must work from the highest slot down. The lowest slot of each range contains the
-   * range's marker key, which must be deleted last. Without the marker, the remaining keys would no
-   * longer be recognized as copies.
+   * <p>A marker key in the lowest slot of a range records that the range belongs to another master.
+   * That key must be deleted last, or the remaining keys would look like this node's own data. So
+   * callers must work from the highest slot down.
    *
    * @return true if keys were deleted and the caller should call again
    */

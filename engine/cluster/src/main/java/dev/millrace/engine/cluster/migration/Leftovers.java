@@ -22,8 +22,9 @@ final class Leftovers {
   private final Executor executor;
 
   /**
-   * The slots for which this node has asked for confirmation that the owner will keep them. Once
-   * confirmed, a slot is also added to {@link #confirmed}, and its leftover keys may be deleted.
+   * Before deleting a slot's leftover keys, this node checks that the owning shard will keep the
+   * slot. This set holds the slots whose check has started; {@link #confirmed} holds those that
+   * have passed.
    */
   private final BitSet asked = new BitSet();
 
@@ -38,7 +39,7 @@ final class Leftovers {
     this.executor = executor;
   }
 
-  /** Sets the slots being imported, which are exempt from cleanup. */
+  /** Sets the slots that are being imported, so that their keys are not deleted as leftovers. */
   void moving(BitSet slots) {
     moving = slots;
   }
@@ -62,8 +63,8 @@ final class Leftovers {
   }
 
   /**
-   * Keeps the keys of any slots that this node has come to own. Deletes only their marker keys, so
-   * that the data no longer counts as {@link Copies}.
+   * If this node has become the owner of a slot with leftover keys, those keys are live data.
+   * Removes such slots from {@link Copies}, so that their keys are not deleted.
    */
   private void unmarkOwnedSlots(BitSet left) {
     BitSet ours = cluster.slots().of(cluster.nodes().self());
@@ -93,8 +94,8 @@ final class Leftovers {
     requested.stream()
         .filter(slot -> cluster.slots().owner(slot) == owner && asked.get(slot))
         .forEach(confirmed::set);
-    // Any slot that is still unconfirmed has changed owner since the request. Forget that request,
-    // so that a later tick asks about the new owner.
+    // Some slots may have changed owner while this node waited for the confirmation. Mark them as
+    // not yet asked, so that a later tick checks their new owner.
     requested.andNot(confirmed);
     asked.andNot(requested);
   }

@@ -34,8 +34,8 @@ final class Move implements Runnable {
   private static final long CLAIM_MILLIS = PAUSE_MILLIS / 2;
 
   /**
-   * This node requests the write pause only if it can reach the source's current offset within this
-   * time, so that the pause will be short.
+   * This node must catch up with the migration source within this time before it may ask the source
+   * to pause writes. That keeps the pause short.
    */
   private static final long CATCH_UP_MILLIS = 20;
 
@@ -223,7 +223,8 @@ final class Move implements Runnable {
   }
 
   /**
-   * Whether this node and its replicas lag the source so little that the write pause will be short.
+   * Whether this node and its replicas have nearly caught up with the migration source. If so, the
+   * source needs to pause writes only briefly to hand over the slots.
    */
   private boolean isCaughtUp(SourceControl connection) throws IOException, InterruptedException {
     long end = connection.offset();
@@ -301,8 +302,8 @@ final class Move implements Runnable {
     long pausedUntil = keepPaused(decided, connection, startMillis + PAUSE_MILLIS);
     long decidedMillis = nowMillis();
     if (decided.join() == Outcome.LOST) {
-      // The takeover failed. This node stopped applying the source's writes when the takeover
-      // began, so it may have missed some and must copy the slots again.
+      // This node failed to take ownership of the slots. It did not apply the source's writes
+      // during the attempt, so its data may be stale. Copy the slots again.
       throw copyAgain("the source kept the slots under a greater epoch");
     }
     task.writesHeld(decidedMillis - startMillis);
@@ -321,11 +322,11 @@ final class Move implements Runnable {
   }
 
   /**
-   * Keeps extending the source's write pause until it is decided which node owns the slots.
+   * Keeps writes paused on the migration source until it is decided which node owns the slots.
    *
-   * <p>Returns the time until which the pause is certain to last without a gap. An extension counts
-   * only if the source confirms it before the previous pause ends. Otherwise the source may have
-   * accepted writes in between.
+   * <p>Returns the time until which the source is guaranteed to accept no writes to them. If the
+   * source confirms an extension too late, the pause may have had a gap, so the returned time stops
+   * advancing.
    */
   private long keepPaused(CompletableFuture<Outcome> decided, SourceControl connection, long until)
       throws InterruptedException {

@@ -112,12 +112,11 @@ public final class OpenSlotsFeed {
   }
 
   /**
-   * Handles a PING that carries a slot state ({@link #MESSAGES}). On a replica, this applies the
-   * state.
+   * Handles the special PING that replicates a slot's migration state ({@link #MESSAGES}). A
+   * replica applies the state.
    *
-   * <p>A master sends a state by running such a PING locally, and this method then propagates the
-   * PING like a write. As a result, the state stays in order with the other writes of a
-   * transaction.
+   * <p>The master runs this PING on itself, and this method adds it to the replication stream like
+   * a write. That keeps it in order with the other writes of a transaction.
    */
   public void ping(Call call) {
     if (sending) {
@@ -146,8 +145,8 @@ public final class OpenSlotsFeed {
         IntStream.range(2, call.argc()).mapToObj(call::text).collect(Collectors.joining(" "));
     LinkStatus link = server.role().link();
     if (link == null) {
-      // The command is being replayed from the AOF, so it may come from an earlier master. If it
-      // reports the end of an import, stop tracking that import. Ignore the start of an import.
+      // This command is being replayed from the AOF, so it may come from an earlier master. Apply
+      // it only if it ends a slot import, not if it starts one.
       cluster.masterImports().removeIfEnded(arguments);
     } else {
       noteFullSync(link);

@@ -58,8 +58,8 @@ final class SourceControl implements AutoCloseable {
   }
 
   /**
-   * Asks for the source's replication offset. Do not call this during the write pause: the query is
-   * a HOLD for 0 ms, which also ends the pause.
+   * Asks the migration source for its replication offset. Do not call this while the source has
+   * paused writes: it sends CLUSTER MIGRATION HOLD 0, which also resumes them.
    */
   long offset() throws IOException {
     OptionalLong offset = askMillrace(hold(0));
@@ -134,8 +134,8 @@ final class SourceControl implements AutoCloseable {
   }
 
   /**
-   * Whether the source supports fencing, which makes a slot takeover fail once the write pause has
-   * expired.
+   * Whether the migration source supports fencing: after its write pause expires, it prevents this
+   * node from taking over the slots.
    */
   boolean isFenced() {
     return kind == Kind.MILLRACE;

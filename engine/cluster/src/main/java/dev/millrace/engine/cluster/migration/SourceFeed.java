@@ -55,8 +55,8 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
                   "The migration source was flushed, so the slots imported from it are emptied too");
               delivery.finish();
               target.begin(slots);
-              // The slots are now empty on both nodes, so the local copy is complete without
-              // another RDB.
+              // The migration source was flushed, and this node has emptied the imported slots too.
+              // The two nodes match, so no new RDB is needed.
               target.markBaseLoaded();
             });
   }

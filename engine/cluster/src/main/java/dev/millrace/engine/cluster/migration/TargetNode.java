@@ -39,8 +39,9 @@ final class TargetNode {
   private final Copies copies;
   private volatile JsonDialect sourceDialect = JsonDialect.UNKNOWN;
 
-  // Executor thread only. In order: the source's RDB and all later writes were applied; this node
-  // has announced that it owns the slots; the migration has ended.
+  // These flags are for the executor thread only. "complete" means that the source's RDB and all
+  // later writes were applied. "claimed" means that this node has announced that it owns the slots.
+  // "ended" means that the migration is over.
   private boolean complete;
   private boolean claimed;
   private boolean ended;
@@ -225,8 +226,9 @@ final class TargetNode {
   }
 
   /**
-   * Runs a short task on the executor once writes are allowed. Then sleeps for as long as the task
-   * took, so that clients get equal time.
+   * Waits until this node can accept writes, and runs a short task on the executor. The calling
+   * thread then sleeps for as long as the task took, which leaves half of the executor's time to
+   * clients.
    */
   private void runSlice(Runnable work) {
     long nanos = ask(() -> timed(work));
@@ -303,10 +305,10 @@ final class TargetNode {
   }
 
   /**
-   * Tries to take ownership of the slots, if they are fully copied and {@code from} still owns
-   * them.
+   * Tries to take ownership of the imported slots. Does nothing unless they are fully copied and
+   * the migration source still owns them.
    *
-   * @return the future outcome; null if no attempt was made
+   * @return a future for the outcome; null if no attempt was made
    */
   @Nullable CompletableFuture<Outcome> claim(BitSet slots, Source from, long copiedOffset) {
     return ask(() -> {

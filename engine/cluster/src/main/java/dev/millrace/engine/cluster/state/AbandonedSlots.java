@@ -15,7 +15,7 @@ final class AbandonedSlots {
   private final BitSet abandoned = new BitSet();
 
   /**
-   * The slots that are suspected of being abandoned: their owners have not claimed them since
+   * The slots that may be abandoned: their owners have not listed them in cluster bus packets since
    * {@link #suspectedMillis}.
    */
   private final BitSet suspected = new BitSet();
@@ -49,9 +49,9 @@ final class AbandonedSlots {
   BitSet disowned() {
     BitSet disowned = slots.unclaimed();
     for (int slot = disowned.nextSetBit(0); slot >= 0; slot = disowned.nextSetBit(slot + 1)) {
-      // Leave out slots in the IMPORTING state, which can look abandoned when they are not. For
-      // such a slot, this node accepts claims only from the migration source, so it would not
-      // notice a new owner.
+      // Skip IMPORTING slots. While this node imports a slot, it ignores ownership claims from
+      // every node but the migration source. If a third node took the slot, the slot would wrongly
+      // look abandoned.
       disowned.set(slot, slots.importingFrom(slot) == null);
     }
     for (Node node : nodes.all()) {

@@ -117,9 +117,10 @@ final class Candidacy {
   }
 
   /**
-   * Makes this node the master again if it has forgotten its promotion ({@link OwnPromotion}) and
-   * has the newest data in its shard. There is no election, because the other masters still
-   * consider this node a master and would not vote for it.
+   * Handles a master that restarted as a replica because of an old nodes.conf ({@link
+   * OwnPromotion}). This node becomes the master again if it has the newest data in its shard. It
+   * skips the election, because the other masters still consider it a master and would not vote for
+   * it.
    */
   private void resumeIfNewest() {
     OwnPromotion.Role role = known.ownPromotion.toResume(host.offset(), world.now());
@@ -134,8 +135,8 @@ final class Candidacy {
    */
   private void pauseMasterThatLostData(Node master) {
     Link link = master.outbound();
-    // Wait for the master's first reply, because the check for lost data needs the master's current
-    // config epoch.
+    // Wait for the master's first PONG, which carries its current config epoch. That epoch is
+    // needed to decide whether the master has lost data.
     if (link != null && link.pongsReceived > 0 && known.masterData.shouldPauseMaster()) {
       sender.askForHandover(master);
     }
@@ -148,8 +149,8 @@ final class Candidacy {
 
   private boolean isFreshEnough() {
     long factor = settings.replicaValidityFactor();
-    // Detecting the master's failure takes one node timeout. That time does not count towards the
-    // limit, so it is subtracted from the age below.
+    // A replica may fail over only if its data is recent enough. Subtract one node timeout from the
+    // data's age, because detecting the master's failure takes that long.
     long age = Math.max(host.masterIdleMillis(), host.ageOfData());
     long limit = settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
     if (factor == 0 || age - settings.nodeTimeout() <= limit) {

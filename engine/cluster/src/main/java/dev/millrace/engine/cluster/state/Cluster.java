@@ -290,11 +290,11 @@ public final class Cluster {
   }
 
   /**
-   * Runs a callback once it is certain that the given master's shard will keep its slots, even if
-   * that master crashes.
+   * Runs a callback once the given master's shard is certain to keep its slots, even if that master
+   * crashes.
    *
-   * <p>The callback also runs if the master loses its role or changes its config epoch. So the
-   * callback must check who owns the slots now.
+   * <p>If the master is demoted or changes its config epoch first, the callback runs without that
+   * guarantee. The callback must therefore check which node owns the slots now.
    */
   public void whenOwnershipConfirmed(Node owner, Runnable then) {
     witnesses.whenConfirmed(owner, then);

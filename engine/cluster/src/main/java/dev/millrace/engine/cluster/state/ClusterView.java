@@ -18,9 +18,9 @@ final class ClusterView {
   final MasterImports masterImports = new MasterImports();
 
   /**
-   * True while this node has claimed imported slots with a reserved epoch and awaits the outcome.
-   * It must not raise its epoch meanwhile, or the source could no longer overrule a late claim (see
-   * {@link Handoffs}).
+   * True while this node has announced ownership of imported slots and awaits the outcome. This
+   * node must not raise its config epoch meanwhile. If the announcement arrives too late, the
+   * migration source must be able to win with a greater epoch (see {@link Handoffs}).
    */
   boolean hasReservedEpoch;
 
@@ -75,7 +75,7 @@ final class ClusterView {
     self().configEpoch = currentEpoch;
   }
 
-  /** Raises this node's config epoch to at least the given reserved epoch. */
+  /** Raises this node's config epoch to at least the given value. */
   void raiseEpochTo(long epoch) {
     observeEpoch(epoch);
     self().configEpoch = Math.max(self().configEpoch, epoch);

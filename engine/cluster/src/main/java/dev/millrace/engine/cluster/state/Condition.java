@@ -19,7 +19,7 @@ final class Condition {
   private static final long NEVER = Long.MIN_VALUE / 2;
 
   private enum State {
-    /** The state has never been ok since startup. */
+    /** This node has not yet reported {@code cluster_state:ok} since startup. */
     STARTING,
     OK,
     DOWN
@@ -80,7 +80,10 @@ final class Condition {
     return known.abandonedSlots.fault();
   }
 
-  /** Applies the startup delay again. */
+  /**
+   * Returns to the STARTING state, in which a master waits briefly before it reports {@code
+   * cluster_state:ok}.
+   */
   void restart() {
     firstCheckMillis = NEVER;
     enter(State.STARTING);
@@ -128,9 +131,9 @@ final class Condition {
         return false;
       }
     }
-    // At startup, do not report ok while any slot is unclaimed by its recorded owner. This node's
-    // slot table may have been restored from a backup, so it is possible that no master serves that
-    // slot.
+    // At startup, the slot table may come from a backup and name outdated owners. If a listed owner
+    // does not announce its slot, possibly no master serves that slot. So do not count the slot as
+    // covered yet.
     return state != State.STARTING || known.abandonedSlots.disowned().isEmpty();
   }
 }

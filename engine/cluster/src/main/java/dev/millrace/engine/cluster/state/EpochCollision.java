@@ -8,11 +8,12 @@ import org.slf4j.LoggerFactory;
  * Resolves config epoch collisions. If two masters have the same epoch, the one with the smaller
  * node ID takes a new epoch. Otherwise a slot claimed by both would have no clear owner.
  *
- * <p>This master may have been replaced by a replica without knowing it. With a new epoch it would
- * win its slots back, and the successor's writes would be lost. So a master with replicas first
- * checks for a successor, by pinging a majority of the masters twice. A master that knows of a
- * successor sends an UPDATE after its first PONG. Once the second PONG arrives, any such UPDATE has
- * arrived too.
+ * <p>A new epoch is dangerous if a failover has replaced this master without its knowledge. It
+ * would win its slots back, and the promoted replica's writes would be lost.
+ *
+ * <p>So a master with replicas first pings a majority of the masters twice. A peer that knows of a
+ * failover sends an UPDATE right after its first PONG. If the second PONG arrives with no UPDATE
+ * before it, that peer knows of no failover.
  */
 final class EpochCollision {
   private static final Logger LOG = LoggerFactory.getLogger(EpochCollision.class);
@@ -56,8 +57,9 @@ final class EpochCollision {
     if (!mustResolveWith(current.other) || current.other.configEpoch != known.self().configEpoch) {
       attempt = null;
     } else if (world.now() - current.startMillis > settings.nodeTimeout()) {
-      // The check for a successor has taken too long: a failover may have happened since the first
-      // replies. Give up, and start over when the colliding master sends its next packet.
+      // This node is pinging the other masters to learn whether a failover has replaced it. That
+      // has taken so long that the first replies may be stale. Give up; the next packet from the
+      // master with the same epoch starts a new attempt.
       attempt = null;
     } else if (isConfirmed(current)) {
       resolve(current.other);

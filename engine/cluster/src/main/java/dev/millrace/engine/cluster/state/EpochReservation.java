@@ -1,11 +1,13 @@
 package dev.millrace.engine.cluster.state;
 
 /**
- * Reserves three consecutive config epochs for one slot handoff. The epochs are used only after a
- * majority of the masters has seen them, so every later election gets a greater epoch.
+ * Reserves three consecutive config epochs for the ownership transfer that ends a slot migration. A
+ * majority of the masters must see these epochs before they are used. Every later failover
+ * therefore gets a greater epoch.
  *
- * <p>Without this, a master that is partitioned during a handoff could return with a greater epoch
- * than its promoted replica. It would then take back all its slots with stale data.
+ * <p>This matters if a master is partitioned during the transfer and its replica is promoted.
+ * Without the reservation, the old master could return with the greater epoch, and take back all
+ * its slots with stale data.
  */
 final class EpochReservation {
   /** The epoch with which the migration target claims the slots. */
@@ -22,16 +24,17 @@ final class EpochReservation {
   }
 
   /**
-   * Returns the second reserved epoch, which the source adopts if its write pause expires. This
-   * epoch is greater than the one in the target's claim, so the source keeps the slots.
+   * Returns the config epoch that the source of a slot migration takes if its write pause expires.
+   * It is greater than the target's epoch, so the source keeps the slots.
    */
   static long fence(long claim) {
     return claim + 1;
   }
 
   /**
-   * Returns the third reserved epoch, which the target adopts if the source has failed. This epoch
-   * is greater than {@link #fence}, so the target keeps the slots even if the source comes back.
+   * Returns the config epoch that the target of a slot migration takes if the source has failed. It
+   * is greater than the source's {@link #fence} epoch, so the target keeps the slots even if the
+   * source comes back.
    */
   static long override(long claim) {
     return claim + 2;

@@ -42,12 +42,12 @@ final class Failures {
   }
 
   /**
-   * Handles a node whose address now belongs to another node. The missing node is first marked
-   * PFAIL. After the node timeout it is marked FAIL without waiting for failure reports, because
+   * Handles a node that is missing because a different node now replies at its address. Marks the
+   * missing node PFAIL, and one node timeout later FAIL. No failure reports are required, because
    * Redis peers send none in this case.
    *
-   * <p>The delay is deliberate. Valkey marks the node FAIL at once, which lets a single outdated
-   * nodes.conf cause the failover of a healthy master.
+   * <p>Valkey marks the node FAIL at once. Millrace waits, because a single outdated nodes.conf
+   * could otherwise cause the failover of a healthy master.
    *
    * @param millis how long the node has been missing
    */

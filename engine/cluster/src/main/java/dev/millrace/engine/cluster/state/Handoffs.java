@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
  *   accepts writes                  ◄─── any packet that no longer lists them
  * </pre>
  *
- * <p>The {@linkplain EpochReservation reserved epoch} is a fencing token. If the write pause
- * expires, the source takes a greater epoch before accepting writes again. A late claim by the
- * target then loses, before the target has acknowledged any write.
+ * <p>The target claims the slots with a {@linkplain EpochReservation reserved config epoch}, which
+ * acts as a fencing token. If the source's write pause expires first, the source takes a greater
+ * epoch, keeps the slots and resumes writes. No write is lost, because the target has not
+ * acknowledged any yet.
  *
  * <p>A node takes part in only one handoff or manual failover at a time, because both operations
  * change its epoch.
@@ -110,7 +111,10 @@ public final class Handoffs {
     }
   }
 
-  /** Extends the write pause, and allows the importing node to claim the slots with this epoch. */
+  /**
+   * Runs on the source of a slot migration. Keeps writes to the slots paused for longer, and allows
+   * the target to take ownership with the given config epoch.
+   */
   public void reserve(long importer, long epoch, long millis) {
     SlotExport export = exportTo(importer);
     if (export == null) {

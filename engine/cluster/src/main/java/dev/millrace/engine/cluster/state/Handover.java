@@ -26,15 +26,15 @@ final class Handover {
   private static final long LIMIT_MILLIS = 5_000;
 
   /**
-   * Extra time for which the master stays paused, to allow for clock drift and for news of the
-   * promotion to arrive.
+   * The master keeps writes paused this long beyond the manual failover's timeout. The margin
+   * covers clock drift, and the time until the master hears that its replica was promoted.
    */
   private static final long GRACE_MILLIS = 1_000;
 
   /**
-   * After the master confirms its write pause, the replica relies on the pause for this long. A
-   * restart of the master would end the pause, but a restarted master refuses writes for two
-   * seconds. So this value must stay below two seconds.
+   * In a manual failover, the master repeatedly confirms that its writes are paused. The replica
+   * trusts each confirmation for this long. The value must stay below two seconds, because a master
+   * that restarts forgets the pause and accepts writes two seconds later.
    */
   private static final long FRESH_MILLIS = 1_800;
 

@@ -42,7 +42,7 @@ public interface Host {
   /** The number of keys on the server. */
   long keys();
 
-  /** The number of keys in a slot, excluding copies from an unfinished import. */
+  /** The number of keys in a slot; 0 if they belong to another master, as during a slot import. */
   long keys(int slot);
 
   /**

@@ -9,10 +9,10 @@ import org.slf4j.LoggerFactory;
  * Tracks whether this replica has synced with its master, and whether the master has since lost
  * data.
  *
- * <p>A replica can be ahead of its master for two reasons. If the master lost data in a restart,
- * the replica must keep its data. If a failover discarded writes, the replica must roll back. The
- * two cases differ in that a failover raises the master's config epoch. To tell them apart, the
- * replica stores in nodes.conf which epoch the master had at the last sync.
+ * <p>At each sync, the replica stores the master's config epoch in nodes.conf. If the replica later
+ * finds itself ahead of the master, that epoch shows why. If the master's epoch has grown, a
+ * failover discarded the extra writes, and the replica must roll back. Otherwise the master lost
+ * them in a restart, and the replica must keep them.
  *
  * <p>Owned by: executor thread.
  */
@@ -37,8 +37,8 @@ public final class MasterData {
   }
 
   /**
-   * Whether this replica's master knows that it is a master. If it restarts with a nodes.conf from
-   * before its promotion, it believes that it is still a replica.
+   * Whether this replica's master remembers being promoted. A master forgets its promotion if it
+   * restarts with an old nodes.conf that still lists it as a replica.
    */
   private enum Promotion {
     REMEMBERED,
@@ -117,11 +117,11 @@ public final class MasterData {
   }
 
   /**
-   * Whether this replica has the newest data in its shard. This decides who takes over after the
-   * whole shard was restored from backups, when no replica has synced yet.
+   * Whether this replica has the newest data in its shard. Used to choose the new master after the
+   * whole shard was restored from backups and before any replica has synced.
    *
    * <p>Returns false until every node of the shard has reported its offset. A node that is down may
-   * have newer data, and electing this replica would discard that data.
+   * have newer data, which electing this replica would discard.
    */
   private boolean hasNewestData() {
     Node self = nodes.self();
@@ -134,8 +134,8 @@ public final class MasterData {
   }
 
   /**
-   * Whether a node belongs to this shard. This includes a restored node that still names this node
-   * as its master.
+   * Whether the given node is in our shard. A node that names us as its master also counts, because
+   * it may have been restored with an old nodes.conf.
    */
   private boolean isInOwnShard(Node node) {
     return node.master() == nodes.self() || node.shardId().equals(nodes.self().shardId());
@@ -151,9 +151,8 @@ public final class MasterData {
   /**
    * Whether the master has lost data that this replica must keep.
    *
-   * <p>If this replica has missed a failover, the result can wrongly be true until the replica
-   * learns the new epoch. The mistake is harmless, because the replica cannot win an election with
-   * its old epoch.
+   * <p>A false positive is possible while this replica has not yet heard of a recent failover. That
+   * is harmless: the replica's config epoch is then outdated, so it cannot win an election.
    */
   boolean isLostByMaster() {
     Node master = nodes.self().master();
@@ -182,8 +181,8 @@ public final class MasterData {
   public boolean checked(String masterId, Finding found) {
     Node master = nodes.self().master();
     boolean wasLost = isLostByMaster();
-    // Once the finding is EMPTIED, keep it. Clients may fill the master with new keys so that it no
-    // longer looks empty, but its old data is still lost.
+    // If an earlier check found that the master restarted without its data, keep that result.
+    // Clients may have written new keys to the master since, but the old data is still lost.
     if (syncedEpoch.isPresent()
         && finding != Finding.EMPTIED
         && master != null
@@ -208,12 +207,11 @@ public final class MasterData {
   }
 
   /**
-   * Whether the master may have moved to another shard. If so, an unrelated replication history on
-   * the master does not prove that it has lost data.
+   * Whether this replica's master may have moved to another shard. Such a master has an unrelated
+   * replication history, which must not be mistaken for data loss.
    *
-   * <p>This node learns of a move only through the cluster bus, and the replication link may
-   * connect before the bus does. So the result is also true until the master's first bus packet
-   * arrives.
+   * <p>Also true until the first cluster bus packet from the master arrives. Only the bus reports a
+   * move, and the replication link may connect first.
    */
   public boolean mayHaveLeftShard() {
     return hasOrphanedKeys()
@@ -221,12 +219,12 @@ public final class MasterData {
   }
 
   /**
-   * Whether this replica has keys in slots that its master has abandoned. Those keys may exist
+   * Whether this replica has keys in slots that its master no longer serves. Those keys may exist
    * nowhere else.
    *
-   * <p>A master abandons its slots by becoming a replica or by serving other slots instead. For
-   * example, it restarts with a nodes.conf from before its promotion, and so follows its former
-   * master, which has since moved to another shard.
+   * <p>This happens if the master has become a replica, or now serves other slots. For example,
+   * master B restarts with an old nodes.conf that lists it as a replica of A. If A has since moved
+   * to another shard, B follows A there.
    */
   boolean hasOrphanedKeys() {
     Node master = nodes.self().master();

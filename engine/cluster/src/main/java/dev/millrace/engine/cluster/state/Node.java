@@ -46,7 +46,7 @@ public final class Node {
   /** When the node lost its last working replica. */
   long orphanedMillis;
 
-  /** When a different node replied at this node's address. */
+  /** The time at which this node's address was found to belong to a different node. */
   long displacedMillis;
 
   long offset;

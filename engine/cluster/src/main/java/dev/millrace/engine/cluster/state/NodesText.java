@@ -32,11 +32,11 @@ public final class NodesText {
 
   /**
    * The prefix of the nodes.conf variables that list unclaimed slots. A slot is unclaimed if its
-   * recorded owner has stopped announcing it.
+   * last known owner has stopped announcing it.
    *
-   * <p>The list must survive a restart. Otherwise this node would assume that the old owner still
-   * claims the slot, with whatever epoch that owner has now. It could then send an UPDATE that
-   * wrongly takes the slot from the real owner.
+   * <p>Without this list, a restarted node would assume that the old owner still has the slot. It
+   * could spread that mistake in an UPDATE packet. The packet would carry the old owner's latest
+   * config epoch, and so could take the slot from the real owner.
    */
   private static final String UNCLAIMED = "unclaimed:";
 
@@ -278,8 +278,8 @@ public final class NodesText {
     if (field.startsWith("shard-id=") && NodeText.isId(value)) {
       node.shardId(value);
     } else if (field.startsWith("tls-port=") || field.startsWith("tcp-port=")) {
-      // A node can have a TLS port and a plain port. This field gives one of them, and the address
-      // at the start of the line gave the other.
+      // A node can have two client ports, TLS and plain. One was already parsed from the line's
+      // ip:port. This tls-port or tcp-port field supplies the other.
       Address read = node.address();
       int port = Integer.parseInt(value);
       boolean matchesBusTls = field.startsWith("tls") == busUsesTls && port != 0;

@@ -17,9 +17,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class OwnPromotion {
   /**
-   * How long this node waits before it resumes the master role. It does not act on the first packet
-   * that names it as the master, because that packet may have been sent before a role change and
-   * delayed.
+   * When a peer reports that this replica is really the master, this node waits this long before it
+   * becomes the master again. The report could be a delayed packet from before a role change.
    */
   private static final long RESUME_DELAY_MILLIS = 3_000;
 
@@ -72,9 +71,9 @@ final class OwnPromotion {
   }
 
   /**
-   * Returns the config epoch and slots with which this node may become the master again, or null if
-   * that is not safe yet. It is safe once all other nodes of the shard follow this node and none
-   * has a greater offset.
+   * Returns the config epoch and slots that this node needs to become the master again. Returns
+   * null until that is safe: every other node of the shard must name this node as its master, and
+   * none may have a greater replication offset.
    */
   @Nullable Role toResume(long ownOffset, long nowMillis) {
     Node self = nodes.self();

@@ -125,13 +125,13 @@ final class PacketHandler {
   private void noteProgress(Node from, Link link, Packet packet) {
     Header header = packet.header();
     known.observeEpoch(header.currentEpoch());
-    // Record the sender's newer config epoch. Skip this if the sender is telling this node about a
-    // promotion that this node has forgotten (see OwnPromotion). The local slot table must then
-    // keep the former master as the owner until the roles are resolved.
+    // Record the sender's newer config epoch, with one exception. This node may be a master that
+    // restarted as a replica with an old nodes.conf (see OwnPromotion). If the sender reports that,
+    // the slot table must keep its old owner until the shard has a master again.
     if (header.configEpoch() > from.configEpoch && !known.ownPromotion.isReportedBy(from)) {
-      // Record the sender's role before its epoch. If the sender has just become a replica, the
-      // epoch in the header is its master's. That epoch must not apply to the slots that the sender
-      // used to own.
+      // Update the sender's role first, in case it has just become a replica. A replica sends its
+      // master's config epoch. If the sender were still listed as a master, its old slots would
+      // wrongly get that epoch.
       if (!header.master().isEmpty()) {
         followSuccessor(from, header);
         updateRole(from, header);
@@ -148,11 +148,11 @@ final class PacketHandler {
   }
 
   /**
-   * Detects a failover from a packet of the old master: this node's master says that it now follows
-   * one of its own replicas. That successor is recorded as the new master at once.
+   * Detects a failover in this shard. If our master A reports that it now replicates from its
+   * former replica B, records B as the new master at once.
    *
-   * <p>Waiting for the successor's own announcement could take forever, because it may have
-   * restarted with a nodes.conf from before its promotion.
+   * <p>B itself might never announce the failover, because it may have restarted with a nodes.conf
+   * from before its promotion.
    */
   private void followSuccessor(Node from, Header header) {
     Node successor = known.nodes.find(header.master());
@@ -257,9 +257,8 @@ final class PacketHandler {
       from.shardId(shardId);
       durable.changed();
     }
-    // If the packet has no extensions, keep the names and addresses that the peer announced
-    // earlier. After a restart, a peer newer than Redis 7.0 omits its extensions until it hears
-    // from this node.
+    // Servers newer than Redis 7.0 send no packet extensions after a restart, until they hear from
+    // this node. In that case, keep the names and addresses that the peer announced earlier.
     boolean isWithheld = shardId.isEmpty() && extensions.dialect() != Dialect.REDIS_7_0;
     if (!isWithheld && !from.profile().equals(extensions.profile())) {
       from.profile(extensions.profile());
@@ -337,15 +336,16 @@ final class PacketHandler {
       }
       handlers.claims.sendUpdates(from, header.configEpoch(), header.slots());
     } else if (owner == from) {
-      // Ignore a claim whose epoch is older than the sender's recorded epoch, because the packet
-      // may have been delayed. But accept it if the sender's slots count as abandoned. The sender
-      // may have been restored from a backup, and would then never send a newer epoch.
+      // Record that the sender still serves its slots. Skip a packet with an outdated config epoch,
+      // because it may have been delayed. The exception is a sender whose slots are marked as
+      // abandoned: it may have been restored from a backup, and would then send the outdated epoch
+      // forever.
       if (header.configEpoch() == from.configEpoch || known.abandonedSlots.hasAnyOf(from)) {
         known.slots.claimedAll(from);
       }
     } else if (owner.hasSlots() && header.configEpoch() < owner.configEpoch) {
-      // The sender is a replica with an outdated config epoch, which it got from a master that was
-      // restored from old data. It could not win an election with that epoch, so send it an UPDATE.
+      // The sender is a replica whose master was restored from old data, so its config epoch is
+      // outdated. Send it the current epoch in an UPDATE, or it could not win an election.
       sender.sendUpdate(from, owner);
     }
     if (header.configEpoch() == self.configEpoch) {

@@ -17,11 +17,11 @@ final class RestoredPeers {
 
   /**
    * Whether a master describes itself as a replica, although no failover has replaced it. The
-   * caller must then keep it recorded as a master. Otherwise its slots would have no owner, and no
-   * replica could be elected to serve them.
+   * caller must then keep treating that node as a master. Otherwise its slots would have no owner,
+   * and no replica could be elected to serve them.
    *
-   * <p>A real failover does not trigger this check. In that case the sender has a greater config
-   * epoch, and is already recorded as a replica without slots.
+   * <p>Returns false after a real failover. The old master then sends a greater config epoch, so
+   * this node has already recorded it as a replica without slots.
    *
    * @param followed the node that the sender names as its master; null if unknown
    */
@@ -32,8 +32,8 @@ final class RestoredPeers {
     if (followed != null && followed.master() == from) {
       return true;
     }
-    // It is normal for a master to become a replica in another shard after giving away its last
-    // slots. So only a role change within the same shard is suspect.
+    // A master may give away its last slots and become a replica in another shard, which is normal.
+    // Suspect an old nodes.conf only if it has become a replica in its own shard.
     boolean isSameShard = followed == null || followed.shardId().equals(from.shardId());
     return isSameShard && forgottenSlots(from, header) > 0;
   }
@@ -68,8 +68,9 @@ final class RestoredPeers {
   }
 
   /**
-   * Counts the slots that the sender has forgotten: it is their recorded owner, but does not claim
-   * them. Returns 0 unless the packet's config epoch is older than the one recorded for the sender.
+   * Counts the slots that a peer has forgotten by restarting with an old nodes.conf. Our slot table
+   * assigns these slots to the peer, but its packet does not. Returns 0 unless the peer's config
+   * epoch has gone backwards.
    */
   static int forgottenSlots(Node from, Header header) {
     if (header.configEpoch() >= from.configEpoch) {
@@ -79,10 +80,9 @@ final class RestoredPeers {
     if (header.master().isEmpty()) {
       forgotten.andNot(header.slots());
     } else {
-      // The sender describes itself as a replica, so the header lists its master's slots. Any of
-      // those that are recorded here as the sender's own count as forgotten. Without such an
-      // overlap nothing need be wrong: the sender may have given its slots away and followed a
-      // master with a lower epoch.
+      // The sender says that it is a replica, so the header lists its master's slots. Count only
+      // the listed slots that our slot table assigns to the sender. The sender may have given its
+      // other slots away on purpose, before following a master with a lower epoch.
       forgotten.and(header.slots());
     }
     return forgotten.cardinality();

@@ -128,8 +128,8 @@ final class Roles {
     givenAway.andNot(role.slots());
     givenAway.stream().forEach(known.slots::free);
     known.raiseEpochTo(role.configEpoch());
-    // The old nodes.conf may also lack this node's latest votes. Assume that it has voted in the
-    // current epoch, so that it cannot vote twice.
+    // This node restarted with an old nodes.conf, which may lack its latest failover votes. Assume
+    // that it has voted in the current epoch, so that it cannot vote twice.
     known.lastVoteEpoch = known.currentEpoch;
     condition.restart();
     replaceMaster();
@@ -145,8 +145,7 @@ final class Roles {
     LOG.info("Promoted to master in place of {}, with configEpoch {}", old, self.configEpoch);
     BitSet inherited = known.slots.of(old);
     if (known.masterData.hasOrphanedKeys()) {
-      // The old master has moved to another shard, so do not inherit the slots that it claims
-      // there.
+      // The old master now serves a different shard. Do not take over that shard's slots.
       inherited.andNot(known.slots.claimedBy(old));
     }
     markMaster(self);

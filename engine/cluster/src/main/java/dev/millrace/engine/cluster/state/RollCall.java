@@ -4,9 +4,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * One round of PINGs, which tracks the nodes that have replied. Replies to earlier PINGs do not
- * count. A reply therefore proves that the node was up after the round began, and has seen the
- * epoch that was current then.
+ * Sends one round of PINGs and tracks which nodes have replied. Replies to earlier PINGs do not
+ * count. So a node that replies was up after the round began, and has seen the sender's epoch as of
+ * the start of the round.
  */
 final class RollCall {
   private record Ping(Link link, long number) {}
