@@ -102,7 +102,10 @@ final class DatasetTakeover {
     return isCurrent;
   }
 
-  /** Whether the AOF is idle, apart from the journal thread that writes it. */
+  /**
+   * Whether snapshots and delayed replication have stopped using the AOF. The journal thread may
+   * still be writing to it.
+   */
   boolean isLogFree() {
     return !isLogInUse.getAsBoolean();
   }
@@ -176,11 +179,12 @@ final class DatasetTakeover {
   }
 
   /**
-   * Marks the dataset as diverged, because its AOF is about to be replaced. Normally {@link
-   * #switchTo} soon installs the new dataset and removes the mark.
+   * Records that the dataset no longer matches the replication stream. Call this just before
+   * replacing the AOF. Normally, {@link #switchTo} then installs the new dataset, which matches
+   * again.
    *
-   * <p>If the switch is interrupted, the mark stays. The server then starts a new AOF if it is
-   * promoted, and asks for a full sync if it gets another master.
+   * <p>If the switch is interrupted, the dataset stays marked as diverged. In that state, a
+   * promotion starts a new AOF, and a new master is asked for a full sync.
    *
    * @return false if the link is no longer current
    */

@@ -36,15 +36,15 @@ final class Delay implements AutoCloseable {
   private final BooleanSupplier isBasePending;
 
   private @Nullable DelayedApply delayedApply;
-  private @Nullable DelayedApply previous; // the previous applier; may still be reading the AOF
+  private @Nullable DelayedApply previous; // closed, but may still be reading the AOF
 
   /**
-   * Creates the instance with no delay active.
+   * Creates the instance with delayed replication turned off.
    *
-   * @param applier applies commands, either on arrival or when they are due
-   * @param rereadFrom starts rereading our AOF at an offset
-   * @param isBasePending whether a base snapshot is waiting for the dataset to reach a segment
-   *     boundary
+   * @param applier applies commands, either on arrival or after their delay
+   * @param rereadFrom starts reading our AOF at an offset
+   * @param isBasePending whether a base snapshot is waiting to start. It can start only between two
+   *     AOF segments
    */
   Delay(
       Config config,
@@ -107,11 +107,11 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Starts delayed replication at server startup. The dataset may be at an offset before the end of
-   * the AOF.
+   * Starts delayed replication at server startup.
    *
-   * @param arrivals the arrival times of the commands after that offset
-   * @param saved the apply limit from before the restart
+   * @param offset how far startup has replayed the AOF; more commands may follow
+   * @param arrivals when those remaining commands arrived from the master
+   * @param saved the MILLRACE APPLY UNTIL limit from before the restart
    */
   void beginAt(long offset, int database, ArrivalTimes arrivals, ApplyLimit saved) {
     begin(-1, offset, database, arrivals, saved);
@@ -155,8 +155,9 @@ final class Delay implements AutoCloseable {
     ApplySchedule schedule = new ApplySchedule(config.replication, arrivals);
     schedule.restore(saved);
     if (schedule.until() < offset) {
-      // The dataset is already past repl-apply-until. That limit was set before the dataset was
-      // replaced or the server was promoted. Clear it, or the replica would never apply anything.
+      // The dataset is already past the repl-apply-until offset, so the replica would never apply
+      // anything. Clear the setting. It is outdated, because the dataset has since been replaced or
+      // the server promoted.
       LOG.warn(
           "repl-apply-until {} is lower than the offset of the dataset and has been cleared",
           schedule.until());
@@ -172,7 +173,10 @@ final class Delay implements AutoCloseable {
     position.setDelayed(delayedApply);
   }
 
-  /** Stops the delay at the dataset's current offset. New commands are applied on arrival. */
+  /**
+   * Turns delayed replication off, without applying the commands that are still waiting. New
+   * commands are applied on arrival.
+   */
   void end() {
     DelayedApply ended = delayedApply;
     if (ended != null) {
@@ -204,7 +208,7 @@ final class Delay implements AutoCloseable {
     intake.restart();
   }
 
-  /** Applies the commands that are due; returns whether more remain. */
+  /** Applies commands whose delay has elapsed. Returns true if more may be ready to apply. */
   boolean run(long nowMillis) {
     return delayedApply != null && delayedApply.run(nowMillis);
   }

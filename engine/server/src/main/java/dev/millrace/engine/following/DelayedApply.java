@@ -48,8 +48,8 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
    * boundary.
    *
    * @param reread the AOF reader; it must start at the same offset
-   * @param isBasePending whether a base snapshot is waiting for the dataset to reach a segment
-   *     boundary
+   * @param isBasePending whether a base snapshot is waiting to start. It can start only between two
+   *     AOF segments
    */
   DelayedApply(
       MasterStream applier,
@@ -74,15 +74,15 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
     schedule.arrived(stream.offset(), clock.getAsLong());
   }
 
-  /** Applies the commands that have been read and are due; returns whether more remain. */
+  /** Applies commands whose delay has elapsed. Returns true if more may be ready to apply. */
   boolean run(long nowMillis) {
     long due = schedule.dueOffset(stream.offset(), nowMillis);
     reread.readUpTo(due);
     for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
       applyNext(due);
       if (isBasePending.getAsBoolean() && isAtSegmentEnd()) {
-        // A base snapshot has been requested. It can start only while the dataset is at the end of
-        // an AOF segment, as it is now. So stop applying, to let the snapshot start.
+        // A base snapshot is waiting, and it can start only between two AOF segments. We have just
+        // finished applying a segment, so pause here to let the snapshot start.
         return true;
       }
     }

@@ -111,8 +111,9 @@ public final class Following implements AutoCloseable {
             config.persistence::directory,
             new BackgroundThread(core.environment(), executor::submit));
     if (config.persistence.appendonly.value()) {
-      // Use the .stuck and .differs files only if the AOF is enabled. Servers without an AOF may
-      // share a directory, and would overwrite each other's files.
+      // These two files remind a restarted replica that it lacks some of the master's writes. Use
+      // them only if the AOF is enabled. Servers without an AOF may share a directory, and would
+      // overwrite each other's files.
       core.condition().persistIn(stuckFile, differsFile);
     }
 
@@ -274,9 +275,9 @@ public final class Following implements AutoCloseable {
     partialBase.restore();
     if (isReplica && log != null && DelayAtStart.isEnabled(core.config())) {
       if (offset < log.writtenOffset()) {
-        // We have not replayed all segments, so we do not know which database is selected at the
-        // start of each. Redis assumes database 0 at the start of every AOF file. So mark all
-        // segments that do not begin with SELECT as unsafe for Redis to load.
+        // Redis starts every AOF file in database 0, so it could load a segment into the wrong
+        // database. We cannot rule that out, because we have not replayed all segments. So mark
+        // every segment that does not begin with SELECT as unsafe for Redis to load.
         log.stockBarrier().flagIfSelectMissing();
       }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
@@ -352,9 +353,9 @@ public final class Following implements AutoCloseable {
     stuckFile.writeIfDue();
     differsFile.writeIfDue();
     partialBase.discardIfUnusable(role.master().isSet());
-    // After a promotion, do not delete the saved MILLRACE APPLY UNTIL limit until the new base
-    // snapshot is written. Until then, a restart would load the old AOF, which still holds the
-    // writes beyond the limit.
+    // A promoted replica may still have writes in its AOF that MILLRACE APPLY UNTIL held back. A
+    // restart must not apply them. So keep the limit on disk until a new base snapshot has replaced
+    // that AOF.
     if (!storage.baseRequests().has(BaseRequests.Cause.PROMOTION)) {
       delay.updateSavedLimit();
     }

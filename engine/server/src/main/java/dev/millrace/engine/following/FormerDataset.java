@@ -35,8 +35,8 @@ final class FormerDataset {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
-   * The pause after a failed save, as a multiple of the time that the save took. The pause is long
-   * because each attempt may fill the disk.
+   * If a save fails after t seconds, the next attempt waits for t times this factor. The wait is
+   * long because each attempt may fill the disk.
    */
   private static final int PAUSE_FACTOR = 30;
 
@@ -98,8 +98,8 @@ final class FormerDataset {
   }
 
   /**
-   * Postpones a full sync from a master that has no replication ID in common with us. That gives a
-   * Sentinel time to replace the master. This method does not block.
+   * Refuses a full sync if a Sentinel is expected to replace the master. Called when the master has
+   * no replication ID in common with us. This method does not wait for the failover.
    *
    * @throws IOException if a failover is still expected, so the sync must be retried later
    */

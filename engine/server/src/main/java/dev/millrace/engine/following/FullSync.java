@@ -116,8 +116,8 @@ final class FullSync implements MasterLink.Copy {
             && log.isResumed()
             && !hasDataset()
             && terms.loadsAlongside(offer.bytes(), room)) {
-          // Clients got -LOADING before this transfer was interrupted. Enter the loading state now,
-          // so that they get the same error while the rest of the RDB arrives.
+          // We are resuming an interrupted full sync, and have no old dataset to serve. Reply with
+          // -LOADING while the rest of the RDB arrives, as we did before the interruption.
           beginLoadingAlongside();
         }
         loadStored(log.store(rdb));
@@ -243,8 +243,8 @@ final class FullSync implements MasterLink.Copy {
               "unexpected bytes after the end of the RDB", reader.offset());
         }
       } catch (IOException | RuntimeException | Error e) {
-        // The read-ahead thread may be blocked, waiting for data from the master. Close the
-        // connection to unblock it. The failed load would end the connection anyway.
+        // The load has failed, so the connection is of no further use. Close it now, because the
+        // read-ahead thread may be blocked reading from it.
         link.disconnect();
         throw e;
       }
@@ -260,8 +260,8 @@ final class FullSync implements MasterLink.Copy {
     long keys = next.keyspace.size();
     String refusal = flushed ? null : executor.call(() -> lostMaster.refusal(link, keys));
     if (refusal != null) {
-      // Delete the refused RDB. Otherwise the next attempt could resume it, instead of fetching the
-      // master's current data.
+      // The master seems to have lost its data, so delete the RDB that it sent. The next full sync
+      // must fetch the master's current data instead of resuming this transfer.
       log.reject();
       throw new IOException(refusal);
     }
@@ -285,7 +285,8 @@ final class FullSync implements MasterLink.Copy {
     try (log) {
       executor.submit(() -> takeover.endLoading(link));
       if (incoming != null) {
-        // Frees either the partially loaded dataset or, after the swap, the old one.
+        // After a successful sync, "incoming" holds the old dataset. After a failed sync, it holds
+        // the keys loaded so far. Free it in both cases.
         incoming.close();
       }
     }

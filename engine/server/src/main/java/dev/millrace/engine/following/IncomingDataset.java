@@ -41,7 +41,7 @@ final class IncomingDataset implements AutoCloseable {
     keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 
-  /** Releases ownership to the executor. */
+  /** Lets the executor thread take over this dataset's allocator. */
   void handOver() {
     memory.handOver();
   }

@@ -89,8 +89,9 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
       MasterLink from, MasterLink.Position local, MasterHistory master)
       throws InterruptedException {
     MasterLink.Position wanted = rejoin.choosePosition(from, local, master);
-    // An unchanged position can mean that a rollback failed. The rollback may have flushed the
-    // dataset first, and we would then need a full sync. So compute the position again.
+    // If Rejoin returned our own position, it may have tried a rollback and failed. A failed
+    // rollback can leave the dataset empty, which requires a full sync. So ask for our position
+    // again.
     return local.equals(wanted) ? position(from) : wanted;
   }
 

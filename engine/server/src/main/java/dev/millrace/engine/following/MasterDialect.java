@@ -45,9 +45,9 @@ public final class MasterDialect {
   /** Determines from a master's HELLO reply which JSON dialect its replication stream uses. */
   public static JsonDialect ofStream(Reply hello, JsonDialect configured) {
     JsonDialect dialect = detect(hello, configured);
-    // The master may have no JSON module now, but load one later. On Redis that can only be
-    // RedisJSON, so assume Millrace's own dialect. On Valkey it could be RedisJSON or valkey-json,
-    // so the dialect stays unknown.
+    // A master without a JSON module may load one later. Redis can load only RedisJSON, so use the
+    // MILLRACE dialect, which is nearly the same. Valkey can load RedisJSON or valkey-json, so its
+    // dialect stays unknown.
     return dialect == JsonDialect.UNKNOWN && isText(field(hello, "server"), "redis")
         ? JsonDialect.MILLRACE
         : dialect;
@@ -71,8 +71,8 @@ public final class MasterDialect {
   }
 
   /**
-   * Whether the master uses the dialect of a known JSON module, according to its HELLO reply or our
-   * configuration. If so, that dialect still has to be compared with our dataset's.
+   * Whether we know which JSON module the master runs, from its HELLO reply or from our
+   * configuration. This method does not check whether our dataset uses that module's dialect.
    */
   boolean isForeign(MasterConnection connection) throws IOException {
     return detect(connection.requestHello(), configured.get()) != JsonDialect.UNKNOWN;

@@ -126,11 +126,12 @@ final class MasterFacts {
   }
 
   /**
-   * Returns the age of this replica's data in seconds, or -1 if it should not be reported.
+   * Returns how many seconds this replica's data is out of date. Returns -1 if that is unknown, or
+   * if there is no lag or outage to report.
    *
-   * <p>Sentinels do not promote a replica whose {@code master_link_down_since_seconds} is too high.
-   * So INFO reports the age in that field, even while the link is up. A replica with stale data is
-   * then not promoted.
+   * <p>INFO reports the result as {@code master_link_down_since_seconds}, even while the link is
+   * up. That keeps Sentinels from promoting a stale replica, because they skip replicas with a high
+   * value in that field.
    */
   private long staleSeconds(MasterLink link) {
     long millis = condition.age().stalenessMillis();
@@ -138,9 +139,9 @@ final class MasterFacts {
     if (millis == DataAge.UNKNOWN || (isCurrent && downSeconds(link) < 0)) {
       return -1;
     }
-    // The master's offset is sampled once a second, so even a caught-up replica can appear a second
-    // behind. Subtract that second. Also cap the age at the time since 1970, because it may be
-    // DataAge.UNBOUNDED.
+    // We poll the master's offset once a second, so even a caught-up replica can appear a second
+    // behind. Subtract that second. The age may also be infinite (DataAge.UNBOUNDED); report the
+    // time since 1970 in that case.
     return Math.clamp(millis - PositionProbe.PERIOD_MILLIS, 0, clockMillis.getAsLong()) / 1000;
   }
 }

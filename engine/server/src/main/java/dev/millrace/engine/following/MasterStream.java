@@ -158,9 +158,9 @@ final class MasterStream implements AutoCloseable {
     if (errors > 0) {
       failures.report(request, client.reply(), errors);
       String failed = dispatcher.failedWrite();
-      // Record that this replica has lost a write, unless its data is expected to differ from the
-      // master's anyway. That is expected if clients have written to the replica, or if it has
-      // skipped keys of unsupported types.
+      // If a write from the master has failed, record it as lost. There are two exceptions, in
+      // which our data is expected to differ from the master's: clients have written to this
+      // replica, or it has skipped keys of unsupported types.
       if (failed != null
           && !keyspace.hasLocalWrites()
           && keyspace.skipped().total(SkippedData.Kind.KEYS) == 0) {

@@ -162,7 +162,10 @@ final class MasterStreamQueue implements Slice {
     }
   }
 
-  /** Prepares for a new connection at our offset, discarding any partial command or transaction. */
+  /**
+   * Prepares for a new connection to the master. Discards any partly received command or
+   * transaction, which the master will resend.
+   */
   void restart() {
     disconnected = false;
     if (delay.isOn()) {

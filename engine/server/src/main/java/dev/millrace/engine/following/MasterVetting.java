@@ -59,8 +59,8 @@ final class MasterVetting {
     DataAge.Sample sample = query.sample(ownOffset);
     JsonDialect baseDialect =
         query.isAnsweredByMillrace() ? JsonDialect.MILLRACE : dialect.beforePsync(link, connection);
-    // Do not treat a master as unrelated while it is loading. Its replication IDs may still change,
-    // and it will refuse PSYNC anyway.
+    // Check whether the master's replication ID is unknown to us. Ignore a master that is still
+    // loading: its IDs may yet change, and it will refuse PSYNC anyway.
     boolean mayBeUnrelated =
         sample != null
             && former.isAtRiskFrom(sample.position().id(), null)
@@ -72,10 +72,10 @@ final class MasterVetting {
       latest = findings;
     }
     if (history != null && former.isAtRiskFrom(history.history().id(), history)) {
-      // The master has no replication ID in common with us. For Redis and Valkey that is normal,
-      // because they lose their IDs even when they restart from an AOF. For Millrace it suggests
-      // data loss. So wait for a failover only if both this master and the previous one are
-      // Millrace.
+      // The master has no replication ID in common with us. If it is Millrace, and was Millrace at
+      // our last sync too, it has probably lost its data. Give a Sentinel time to fail over. Do not
+      // wait in other cases, because Redis and Valkey lose their IDs even when they restart from an
+      // AOF.
       Findings before = accepted;
       if (findings.isMillrace && before != null && before.isMillrace) {
         former.refuseIfFailoverExpected(link);
@@ -99,7 +99,10 @@ final class MasterVetting {
     accepted(link);
   }
 
-  /** The JSON dialect to record in the RDB received over this link. */
+  /**
+   * Returns the master's JSON dialect, which says how to interpret its JSON commands. A full sync
+   * stores the dialect in the received RDB.
+   */
   JsonDialect dialectOf(MasterLink link) {
     Findings findings = latest;
     return findings != null && findings.link == link ? findings.dialect : JsonDialect.MILLRACE;
@@ -110,9 +113,9 @@ final class MasterVetting {
   }
 
   /**
-   * Called when the master accepts PSYNC. Gives {@link AgeWatch} the master offset that we sampled
-   * during the handshake. We can trust that offset only now, because the master might still have
-   * been loading its dataset.
+   * Called when the master accepts PSYNC. Tells {@link AgeWatch} the offset that the master
+   * reported during the handshake. That has to wait until now, because a master that is still
+   * loading reports an unreliable offset.
    */
   void accepted(MasterLink link) {
     Findings findings = latest;

@@ -176,7 +176,7 @@ final class PartialBaseKeeper implements AutoCloseable {
   void discardFor(MasterLink link) throws InterruptedException {
     fileLock.acquire();
     try {
-      // A closed link must not delete the file, which may now belong to a newer link.
+      // If this master link is closed, keep the partial snapshot. A newer link may need it.
       if (!link.isClosed()) {
         discard();
       }

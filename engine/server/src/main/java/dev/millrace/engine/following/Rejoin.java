@@ -27,8 +27,8 @@ final class Rejoin {
   private final ExecutorCalls executor;
   private final Supplier<ReplicationHistory> history;
   private final Rollback rollback;
-  // The replication history that the master reported last, and the target of the last rollback if
-  // that rollback failed.
+  // "master" holds the replication IDs that the master last reported. "failedTarget" is the point
+  // that the last rollback failed to reach, if any.
   private volatile @Nullable MasterHistory master;
   private volatile @Nullable DivergencePoint failedTarget;
 
@@ -99,8 +99,9 @@ final class Rejoin {
    */
   private static @Nullable Position onMasterBehind(Position local, MasterHistory masterHistory) {
     if (!masterHistory.isReplica()) {
-      // The master has lost its latest writes but kept its replication ID. Send PSYNC now. If we
-      // waited, the master would reach our offset with writes that differ from ours.
+      // The master has lost its latest writes but kept its replication ID. Send PSYNC now, while
+      // the master can still see that we are ahead. Later, new writes would raise its offset to
+      // ours and hide the difference.
       return local;
     }
     LOG.info(

@@ -3,9 +3,9 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.core.ReplicaCondition;
 
 /**
- * Keeps delayed replication ({@code repl-apply-delay}) consistent with the {@link
- * ReplicaCondition}. A delay never starts on a diverged dataset. Stopping a delay before all
- * commands are applied marks the dataset as diverged.
+ * Turns delayed replication ({@code repl-apply-delay}) on and off. It is turned on only if the
+ * dataset matches the replication stream. If it is turned off while commands are still waiting, the
+ * dataset no longer matches. This class records that in the {@link ReplicaCondition}.
  *
  * <p>Owned by: executor thread.
  */
@@ -22,7 +22,10 @@ final class ReplicaPosition {
     return condition;
   }
 
-  /** Starts or stops the delay as configured. Called when a master link starts. */
+  /**
+   * Turns delayed replication on or off to match {@code repl-apply-delay}. Called when a master
+   * link starts.
+   */
   void reconfigureDelay() {
     delay.reconfigure(!condition.isDiverged());
   }
@@ -42,10 +45,7 @@ final class ReplicaPosition {
     delay.requireEndReached();
   }
 
-  /**
-   * Stops the delay at the dataset's current offset. Commands that are still waiting will never be
-   * applied.
-   */
+  /** Turns delayed replication off. Commands that are still waiting will never be applied. */
   void endDelay() {
     if (!delay.isCaughtUp()) {
       condition.diverged();

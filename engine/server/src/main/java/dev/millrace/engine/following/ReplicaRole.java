@@ -68,9 +68,9 @@ final class ReplicaRole implements Role {
   }
 
   /**
-   * Called when startup finds an AOF. A replica with {@code repl-sync-less} may have skipped its
-   * full sync, but the AOF does not record that. So if the option is on, assume that the dataset
-   * lacks the master's earlier keys.
+   * Called when startup finds an AOF. If this replica has {@code repl-sync-less} on, marks its
+   * dataset as incomplete. That option lets a replica skip the master's existing keys, and the AOF
+   * does not record whether it did.
    */
   void recovered() {
     boolean skipsSync = settings.replSyncLess.value() && !master().equals(ReplicaOf.NO_ONE);
@@ -90,8 +90,8 @@ final class ReplicaRole implements Role {
 
   @Override
   public void handOver(ReplicaOf replica, Consumer<Boolean> answered) {
-    // Disconnect our replicas only after the failover target has replied, because the target is one
-    // of them. If it has "replica-serve-stale-data no" and loses its link to us, it rejects our
+    // Keep our replicas connected until the failover target has replied. The target is one of those
+    // replicas. With "replica-serve-stale-data no", a disconnected target would reject our
     // handshake.
     follow(replica, links.toSuccessor(replica, answered.andThen(_ -> stream.disconnectReplicas())));
   }

@@ -66,7 +66,8 @@ final class ResumableFullSyncLog implements FullSyncStore {
   public long store(ReadableByteChannel rdb) throws IOException {
     ChannelCopy.drain(rdb, partial);
     if (isResumed()) {
-      // Only a resumed transfer needs this check. An uninterrupted one is verified as it arrives.
+      // The file was received in several parts, so read it back to verify its length and checksum.
+      // An uninterrupted transfer is verified as it arrives.
       partial.verify(() -> FullSync.requireCurrentLink(!link.isClosed()));
     }
     return start.base().bytes();

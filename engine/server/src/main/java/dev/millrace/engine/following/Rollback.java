@@ -28,16 +28,18 @@ import org.slf4j.LoggerFactory;
  *
  * <ol>
  *   <li>Load the newest base snapshot at or before the divergence point, and replay the AOF up to
- *       that point. The live dataset stays in memory meanwhile, unless there is no room for both.
+ *       that point. The live dataset stays in memory meanwhile, unless there is no room for two
+ *       datasets.
  *   <li>Move the writes after that point from the AOF to separate files.
  *   <li>Atomically switch the AOF, replication stream, history and dataset ({@link DatasetSwitch}).
  * </ol>
  *
  * <p>During the rollback, clients read the old dataset, as on a Redis replica that awaits a full
- * sync, and REPLICAOF cancels the rollback. However, clients get {@code -LOADING} if {@code
- * repl-diskless-load} is disabled, or if memory cannot hold two datasets. Our own replicas are not
- * served until the master link is up, so that they receive no writes that are about to be
- * discarded.
+ * sync. They get {@code -LOADING} instead if {@code repl-diskless-load} is disabled, or if memory
+ * cannot hold two datasets. REPLICAOF cancels the rollback.
+ *
+ * <p>Our own replicas must not receive the writes that we are about to discard. So we do not serve
+ * them until the master link is up.
  *
  * <p>If the rollback fails before it has changed the AOF, the server falls back to a full sync. The
  * old dataset is still intact then, unless it was flushed to free memory.
@@ -103,9 +105,10 @@ final class Rollback {
   }
 
   /**
-   * Enters the loading state, and waits until the AOF is fully written and idle. The loading state
-   * prevents new base snapshots. After a new snapshot, the server might delete the older one that
-   * the rollback must load.
+   * Enters the loading state, and waits until the AOF is fully written and idle.
+   *
+   * <p>The rollback needs an old base snapshot, which the server might delete after writing a new
+   * one. The loading state prevents that, because no snapshot starts while the server is loading.
    */
   private void begin(MasterLink link, RollbackStart.State state, SegmentedLog log)
       throws IOException, InterruptedException {
@@ -208,7 +211,7 @@ final class Rollback {
         millis);
   }
 
-  /** The AOF truncated at the divergence point. */
+  /** Replaces the AOF during a rollback, by truncating it at the divergence point. */
   private record TruncatedLog(SegmentedLog oldLog, LogCut cut, @Nullable BaseInfo base)
       implements DatasetSwitch.NextLog {
     @Override

@@ -79,9 +79,9 @@ final class RollbackStart {
 
   private String refusal() {
     if (!keeper.mayRollBack()) {
-      // A rollback saves the discarded writes in the AOF directory. With "appendonly no", any AOF
-      // exists only to serve replicas and is deleted at the next startup, so those writes would be
-      // lost.
+      // A rollback must keep a copy of the writes that it discards, and stores it with the AOF.
+      // With "appendonly no", that copy would be lost. The server then has at most a temporary AOF
+      // for its replicas, which the next startup deletes.
       return "there is no AOF to keep the discarded writes (appendonly is no, or the AOF has failed)";
     }
     if (!condition.matchesHistory()) {
@@ -91,8 +91,9 @@ final class RollbackStart {
   }
 
   /**
-   * Enters the loading state. The old dataset stays readable if the configuration allows it or the
-   * load is small. Returns false if the link is no longer current.
+   * Enters the loading state. Clients can still read the old dataset if {@code repl-diskless-load}
+   * is {@code swapdb}, or if there is little data to load. Returns false if the link is no longer
+   * current.
    */
   boolean begin(MasterLink from) {
     boolean mayReadOld =

@@ -59,8 +59,8 @@ final class SecondDatasetRoom {
   }
 
   /**
-   * Records that a load succeeded. This undoes {@link #onOutOfMemory()}, so the next load may again
-   * keep the current dataset if there is enough memory.
+   * Records that a dataset was loaded successfully, which undoes {@link #onOutOfMemory()}. The next
+   * load may try again to hold two datasets in memory.
    */
   void onLoadSucceeded() {
     ranOutOfMemory = false;

@@ -34,9 +34,9 @@ public final class StreamIntake implements AutoCloseable {
   private final Request unitBegin = new Request();
   private boolean inTransaction;
 
-  // "database" is the database selected at the end of our replication stream. "databaseInUnit" is
-  // the one selected after the last decoded command. They can differ inside a transaction, which is
-  // appended only at its EXEC.
+  // Both fields track SELECT commands. "database" covers the commands already appended to our
+  // replication stream. "databaseInUnit" also covers the open transaction, which is not appended
+  // until its EXEC.
   private int database = UNKNOWN;
   private int databaseInUnit = UNKNOWN;
 

@@ -75,9 +75,9 @@ final class StreamOwnership {
     requests.demoted();
     clients.roleChanged();
 
-    // The server may become a replica in the middle of a transaction. A replica cannot add its own
-    // writes to the replication stream. So if the transaction has already written something, the
-    // dataset no longer matches the stream.
+    // A transaction may write keys and then make this server a replica. Those writes can no longer
+    // be propagated, because a replica's stream comes only from its master. In that case, record
+    // that the dataset does not match the replication stream.
     Effects effects = dataset.effects;
     if (effects.count() > 0) {
       condition.diverged();
@@ -101,12 +101,12 @@ final class StreamOwnership {
     if (!condition.matchesHistory()
         || keyspace.skipped().isAllowed()
         || keyspace.hasLocalWrites()) {
-      // Our data may differ from that of the other replicas, so they must not continue with a
-      // partial resync. Forget the old replication ID, which forces them into a full sync.
+      // Our dataset may differ from that of the old master's other replicas, so they need a full
+      // sync from us. startNewHistory() below forces that by forgetting the old replication ID.
       keyspace.localWrites(false);
-      // The promotion may happen in the middle of a transaction. Do not propagate the writes that
-      // the transaction has already made, because they do not belong in the old AOF. The new base
-      // snapshot will include them.
+      // A transaction may write keys and then promote this server. Do not propagate those writes,
+      // because they do not belong in the old AOF. They are not lost: a snapshot of the dataset is
+      // about to replace that AOF.
       dataset.effects.truncate(0);
       startNewHistory();
     } else {

@@ -6,16 +6,22 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Redis's glob patterns: {@code *} matches any sequence, {@code ?} any byte, {@code [a-z]} and
- * {@code [^a-z]} are classes, and {@code \} escapes the next byte. An unclosed class extends to the
- * end of the pattern.
+ * {@code [^a-z]} are character classes, and {@code \} escapes the next byte. An unclosed class
+ * extends to the end of the pattern.
+ *
+ * <p>The static methods match bytes. They do not allocate, because the executor calls them for
+ * every key. Instances match Java strings.
+ *
+ * <p>Two Redis quirks are preserved, because clients can see them:
+ *
+ * <ul>
+ *   <li>A pattern with more than {@link #STARS_MAX} stars does not match.
+ *   <li>In the static methods only, a pattern such as {@code **} or {@code *} does not match the
+ *       empty string. Callers handle a single star separately.
+ * </ul>
  *
  * <p>On a mismatch, the matcher backtracks only to the last star. That is sufficient for globs, and
- * limits the work to pattern length times string length. Two client-visible Redis quirks are
- * preserved. A pattern of only stars does not match the empty string (callers special-case a single
- * star). A pattern with more than {@link #STARS_MAX} stars does not match.
- *
- * <p>The static methods match bytes and do not allocate, because the executor calls them for every
- * key. Instances match Java strings, and do let stars match the empty string.
+ * limits the work to pattern length times string length.
  *
  * <p>Immutable and thread-safe.
  */

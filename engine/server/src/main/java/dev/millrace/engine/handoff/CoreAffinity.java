@@ -12,14 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Pins a sleeping thread (the "follower") to the CPU core of the thread that is about to wake it
- * (the "waker"). Waking then takes only a context switch, which is faster than sending an interrupt
- * to an idle core.
+ * Speeds up wake-ups by putting two threads on the same CPU core. Before one thread (the "waker")
+ * wakes another (the "follower"), it pins the follower to the waker's core. The wake-up is then
+ * only a context switch, which is faster than sending an interrupt to an idle core.
  *
- * <p>The follower never leaves the cores that {@code taskset} or a cpuset allows, even if those
- * change. That holds because it is pinned only to a core on which the waker runs, and it gets the
- * waker's affinity mask when it is unpinned. If the waker may use only one core, it does not pin
- * the follower at all.
+ * <p>Unpinning gives the follower the waker's affinity mask. So the follower uses only cores that
+ * the waker may use, and respects {@code taskset} and cpusets even if they change. A waker that may
+ * use only one core never pins the follower.
  *
  * <p>A thread or process that the follower creates would inherit the pinning. So the follower is
  * unpinned whenever it constructs a {@link Thread}; see also {@link #releaseCurrentThread}.
@@ -40,9 +39,9 @@ public final class CoreAffinity {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * Stops new threads from inheriting the CPU pinning of the thread that creates them. Java calls
-   * {@code childValue} on the creating thread whenever a {@link Thread} is constructed, so that
-   * method unpins the creating thread. Java has no other such hook.
+   * Unpins a thread from its CPU core when it creates a {@link Thread}, so that the child does not
+   * inherit the pinning. This uses {@code childValue}, which Java calls on the parent thread. Java
+   * has no other hook for thread creation.
    */
   private static final ThreadLocal<@Nullable CoreAffinity> CURRENT =
       new InheritableThreadLocal<>() {
@@ -134,9 +133,9 @@ public final class CoreAffinity {
       return false;
     }
     int before = core;
-    // Set "core" before checking isAsleep, because the sleeping thread may wake up right after the
-    // check and call release(). With "core" set, release() waits for this lock and then undoes the
-    // pinning. Otherwise it would find nothing to undo.
+    // The thread to pin may wake up right after the isAsleep check, and call release() to unpin
+    // itself. But release() does nothing unless "core" is set. So set "core" first: release() then
+    // waits for our lock and undoes the pinning.
     core = currentCore;
     if (isAsleep.getAsBoolean()) {
       if (readMask(NO_THREAD) && coresInMask() > 1 && writeMask(singleCoreMask(currentCore))) {
@@ -149,14 +148,14 @@ public final class CoreAffinity {
     return false;
   }
 
-  /** Whether the registered thread is pinned to one core. */
+  /** Whether the thread that called {@link #join} is pinned to one core. */
   public boolean isBound() {
     return core != ANY_CORE;
   }
 
   /**
-   * Unpins the registered thread, so that it can run on all permitted cores. Costs nothing if it is
-   * not pinned.
+   * Unpins the thread that called {@link #join}, so that it can run on all permitted cores. Costs
+   * nothing if it is not pinned.
    */
   public void release() {
     if (isBound()) {
@@ -165,8 +164,8 @@ public final class CoreAffinity {
   }
 
   private synchronized void unbind() {
-    // Give the pinned thread the affinity mask of the thread that pinned it. At shutdown that
-    // thread may have exited, so fall back to the process's mask.
+    // Unpin the thread by giving it the same affinity mask as the thread that wakes it ("waker").
+    // At shutdown the waker may have exited; use the process's mask then.
     if (isBound() && (readMask(waker) || readMask((int) ProcessHandle.current().pid()))) {
       writeMask(restored.copyFrom(mask));
     }
@@ -174,9 +173,9 @@ public final class CoreAffinity {
   }
 
   /**
-   * Unpins the registered thread, and updates the set of cores that it may use. When cores are
-   * added to the process's cpuset, Linux does not add them to a thread whose affinity was set
-   * explicitly. So this method copies the current mask of the thread that last did the pinning.
+   * Unpins the thread that called {@link #join}, and lets it use any cores newly added to the
+   * process's cpuset. Linux does not add them for a thread whose affinity was set explicitly. So
+   * this method copies the up-to-date affinity mask from the {@link #waker} thread.
    */
   public synchronized void refresh() {
     release();

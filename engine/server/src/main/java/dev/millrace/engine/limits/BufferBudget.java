@@ -4,16 +4,17 @@ package dev.millrace.engine.limits;
  * Limits the memory that all clients together may use for unread replies and queued requests. This
  * memory does not count toward {@code maxmemory}, so that slow clients do not cause key eviction.
  *
- * @param pauseBytes if the total exceeds this, clients with unread replies are paused
- * @param closeBytes if the total without the largest client exceeds this, clients are disconnected
+ * @param pauseBytes above this total, clients with unread replies are paused
+ * @param closeBytes above this total, clients are disconnected. The client with the largest buffers
+ *     is not counted
  */
 record BufferBudget(long pauseBytes, long closeBytes) {
   private static final long PAUSE_BYTES_MIN = 64L << 20;
   private static final long CLOSE_BYTES_MIN = 256L << 20;
 
   /**
-   * The budget is capped at {@code maxmemory} or this value, whichever is larger. The machine's
-   * memory may limit it further.
+   * Client buffers may normally total at most {@code maxmemory}. If {@code maxmemory} is smaller
+   * than this value, they may use this much instead, provided that the machine has enough memory.
    */
   private static final long SMALL_SERVER_BYTES = 1L << 30;
 

@@ -58,8 +58,8 @@ final class ClientEviction implements Periodic {
   private long budgetMaxmemory;
 
   /**
-   * The clients that got a reply in the last executor loop iteration. They were measured before
-   * their request batches were released, so {@link #recount} measures them again.
+   * The clients that got a reply in the last executor loop iteration. Their recorded memory usage
+   * still includes request buffers that have since been released. {@link #recount} corrects that.
    */
   private final List<Client> replied = new ArrayList<>();
 
@@ -144,11 +144,11 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Measures the memory of the clients in {@link #replied} again. Their request batches have been
-   * released since the last measurement, and that memory should not cause key eviction.
+   * Updates the memory usage of the clients in {@link #replied}. The last measurement included
+   * request buffers that have since been released, and could cause needless key eviction.
    *
-   * @param running the client whose command is being executed, if any. Up to {@link
-   *     #IN_FLIGHT_BYTES_MAX} of its current request batch are not counted
+   * @param running the client whose command is being executed, if any. Its current requests are not
+   *     counted, up to {@link #IN_FLIGHT_BYTES_MAX}
    * @return the client memory that counts toward {@code maxmemory}
    */
   long recount(@Nullable Client running) {
@@ -246,9 +246,9 @@ final class ClientEviction implements Periodic {
   }
 
   /**
-   * Closes clients, largest first, until the remaining buffers fit in the {@link BufferBudget}. The
-   * largest remaining client is not counted, because its own limits may allow it more than the
-   * whole budget.
+   * Closes the client with the largest buffers if all other clients together exceed the {@link
+   * BufferBudget}, and repeats until they fit. The largest client is left out of the sum, because
+   * the per-client limits may allow one client more than the whole budget.
    */
   private void evictForBudget() {
     long closeBytes = budget().closeBytes();

@@ -35,9 +35,9 @@ final class HeapGuard implements Gatekeeper, Periodic {
       "OOM command not allowed when the server's heap is nearly full.";
 
   /**
-   * Thresholds of heap usage. At CHECK, this class triggers a GC. If usage after the GC is at least
-   * HIGH, commands that add heap state are rejected. If it is at least CRITICAL, so are new
-   * connections.
+   * When heap usage reaches CHECK_PERCENT, this class triggers a GC and measures again. If usage is
+   * still at least HIGH_PERCENT, it rejects commands that need more heap. At CRITICAL_PERCENT, it
+   * also rejects new connections.
    */
   private static final int CHECK_PERCENT = 80;
 
@@ -51,8 +51,8 @@ final class HeapGuard implements Gatekeeper, Periodic {
   private static final long RECHECK_MILLIS = 10_000;
 
   /**
-   * The commands that make the server keep more state on the Java heap, by full name. Blocking
-   * commands do that too, but are recognized by their flag.
+   * The commands that make the server keep more state on the Java heap. Blocking commands are not
+   * listed, because their BLOCKING flag identifies them.
    */
   private static final Set<String> HEAP_GROWING_COMMANDS =
       Set.of(

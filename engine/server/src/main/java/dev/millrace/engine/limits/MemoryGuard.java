@@ -102,8 +102,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Tells the keyspace how much of {@code maxmemory} it may use, so that it can postpone work that
-   * would need more.
+   * Tells the keyspace how much of {@code maxmemory} it may use. Near that limit, the keyspace
+   * postpones optional allocations, such as growing a hash table.
    */
   @Override
   public void tick(long nowMillis) {
@@ -111,9 +111,10 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
   }
 
   /**
-   * Continues an unfinished eviction in the background. This task never starts a new eviction; the
-   * next command does. That way, a client with CLIENT TRACKING gets the invalidation messages
-   * before the reply to that command.
+   * Continues an unfinished key eviction in the background.
+   *
+   * <p>This task leaves starting an eviction to the next command. That matters for CLIENT TRACKING:
+   * the client then gets the invalidation messages before its command's reply.
    */
   @Override
   public boolean run(long nowMillis) {

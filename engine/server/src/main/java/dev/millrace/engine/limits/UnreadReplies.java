@@ -25,9 +25,9 @@ final class UnreadReplies implements OutputBound {
   static final long REDUCED_LIMIT_BYTES = 1 << 20;
 
   /**
-   * The limit on unread replies for a client that also receives push messages. Above it, the
-   * client's commands are paused, but push messages keep arriving. Half of the output buffer is
-   * left for them, because an overflow would close the client.
+   * A client that receives push messages is paused when its unread replies exceed this size. This
+   * is half of the output limit at which the client would be closed. The other half is for push
+   * messages, which keep arriving during the pause.
    */
   static final long PUSH_CLIENT_LIMIT_BYTES = Outbox.NORMAL_BYTES_MAX / 2;
 

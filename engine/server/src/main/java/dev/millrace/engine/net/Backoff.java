@@ -13,11 +13,11 @@ final class Backoff {
   private long suspendedUntil;
 
   /**
-   * Starts with the optimisation enabled. After a long period without failures, one failed attempt
-   * is tolerated. So a single GC pause or slow command does not suspend the optimisation.
+   * Starts with the optimisation enabled. The first failure after a long time without failures does
+   * not suspend it, because the cause may be just one GC pause or slow command.
    *
    * @param backoffFactor how long to suspend the optimisation, as a multiple of the time lost
-   * @param lossNanosMax the most time that one attempt is charged
+   * @param lossNanosMax the cap on the lost time that is counted for one failure
    */
   Backoff(int backoffFactor, long lossNanosMax, long now) {
     this.backoffFactor = backoffFactor;

@@ -55,7 +55,10 @@ public record BindName(String text, List<String> all) {
     return all.stream().anyMatch(name -> !name.contains(":"));
   }
 
-  /** Whether this is the IPv6 wildcard in a list that also has specific IPv4 addresses. */
+  /**
+   * Whether this IPv6 wildcard must not accept IPv4 clients. That is the case if {@code bind} also
+   * lists specific IPv4 addresses, as in {@code bind 127.0.0.1 ::}.
+   */
   public boolean isIpv6Only() {
     return isIpv6Wildcard()
         && listsIpv4()

@@ -19,8 +19,8 @@ final class CloseNotify {
   private CloseNotify() {}
 
   /**
-   * Holder for the handle of Netty's private {@code receivedShutdown} field, so that it is looked
-   * up only if BoringSSL is in use.
+   * Gives access to Netty's private {@code receivedShutdown} field. This is a separate class so
+   * that the reflective lookup runs only if BoringSSL is in use.
    */
   private static final class Netty {
     static final VarHandle RECEIVED_SHUTDOWN = find();
@@ -61,8 +61,8 @@ final class CloseNotify {
   }
 
   /**
-   * Asks BoringSSL directly whether it has received a close_notify. The result of {@code unwrap}
-   * does not report that after {@link #keepOutputOpen}.
+   * Whether the client has sent a TLS close_notify. This asks BoringSSL directly, because {@link
+   * #keepOutputOpen} stops {@code SSLEngine.unwrap} from reporting it.
    */
   static boolean wasReceived(SSLEngine engine) {
     return engine instanceof ReferenceCountedOpenSslEngine netty

@@ -44,8 +44,8 @@ public final class Connection implements ReplySink {
 
     /**
      * A command is waiting for an event that may never occur, such as data for BLPOP or the end of
-     * a client pause. As in Redis, EOF from the client cancels that command and all later ones. To
-     * notice the EOF, the event loop must keep reading the requests that come before it.
+     * a client pause. The event loop must keep reading the socket meanwhile, to notice an EOF from
+     * the client. As in Redis, an EOF cancels the waiting command and all later ones.
      */
     EVENT
   }
@@ -191,7 +191,8 @@ public final class Connection implements ReplySink {
 
   /**
    * Whether requests may be piling up because the client is blocked or is not reading its replies.
-   * The result stays true until the buffered requests have been consumed. It may be stale.
+   * After the client resumes, this stays true until those requests have been consumed. The result
+   * may be stale.
    */
   public boolean isReadingAhead() {
     return wait != Wait.SERVER || intake.requests().aheadBytes() > 0;
@@ -327,9 +328,9 @@ public final class Connection implements ReplySink {
   public void waitFor(Wait reason) {
     if (wait != reason) {
       wait = reason;
-      // Notify the event loop if it must react to the change. No change can be missed: this thread
-      // writes "wait" and then reads the Intake's state, while the event loop writes that state and
-      // then reads "wait". So at least one thread sees the other's write.
+      // Notify the event loop if it needs the new value of "wait". This is safe even if the event
+      // loop changes dependsOnWait() at the same moment. Each thread writes its own state before it
+      // reads the other's, so at least one of them sees both changes.
       if (reason != Wait.SERVER && intake.dependsOnWait()) {
         mailbox.run(intake::advance);
       }

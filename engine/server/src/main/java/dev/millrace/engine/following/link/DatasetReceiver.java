@@ -62,8 +62,8 @@ final class DatasetReceiver {
   }
 
   /**
-   * Tells the master about a partially received base snapshot, so that it can resume the transfer.
-   * Called before PSYNC.
+   * If an earlier full sync was interrupted, tells the master how much of the snapshot we already
+   * have. The master can then send only the rest. Called before PSYNC.
    */
   void offerResumption(MasterConnection connection) throws IOException, InterruptedException {
     BaseResumer resumer = follower.resumer();

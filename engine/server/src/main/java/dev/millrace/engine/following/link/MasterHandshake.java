@@ -66,10 +66,11 @@ final class MasterHandshake {
   }
 
   /**
-   * Claims that this replica is Valkey 9.0, because a Valkey master does not send hashes with
-   * expiring fields to older versions. A Redis master replies with an error, which is harmless. The
-   * command also includes {@code capa millrace}, so that a Millrace master still sends its own
-   * format instead of Valkey's.
+   * Tells the master that this replica is Valkey 9.0. Otherwise a Valkey master would not send
+   * hashes with expiring fields.
+   *
+   * <p>Other masters are unaffected. Redis replies with a harmless error. Millrace sees {@code capa
+   * millrace} in the same command, and keeps sending its own format.
    */
   static void announceVersion(MasterConnection connection) throws IOException {
     String _ = connection.request("REPLCONF", "version", "9.0.0", "capa", "millrace");

@@ -82,8 +82,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     Position position(MasterLink link) throws InterruptedException;
 
     /**
-     * Whether the link must reconnect after PSYNC FAILOVER, so that {@link #vet} can check the new
-     * master. The failover handshake itself skips that check.
+     * Whether the new master must be checked with {@link #vet} after a FAILOVER. If so, the link
+     * reconnects, because only a normal handshake runs that check.
      */
     default boolean mustVetAfterFailover(MasterConnection conn) throws IOException {
       return false;
@@ -153,8 +153,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   // Set if the master agreed to send an empty dataset in a full sync (repl-sync-less).
   private volatile boolean withoutDataset;
 
-  // Forces the next sync to be a full sync. Set by requireFullSync(), or when a compressed frame
-  // turns out to be corrupt after we have applied part of it (law L5). Link thread only.
+  // Forces the next sync to be a full sync. Set by requireFullSync(). Also set if the compressed
+  // replication stream is corrupt, and we have already applied part of the corrupt frame (law L5).
+  // Link thread only.
   private boolean needsFullSync;
 
   /** Creates an unconnected link; call {@link #start} to connect. */

@@ -110,9 +110,9 @@ public final class PositionProbe implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       boolean isTimeout =
           e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
-      // Report a timeout only if the master link is still receiving data. If the link is silent
-      // too, the master may be down, and the age of our data must keep growing. Reporting a failure
-      // would stop that, by setting the age to "unknown".
+      // If the query timed out and the master link is silent too, the master may be down. Do not
+      // report that as a probe failure. A failure sets the age of our data to "unknown", but the
+      // age must keep growing while the master is down.
       if (!isTimeout
           || link.lastReceivedNanos() - sampledNanos
               > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {

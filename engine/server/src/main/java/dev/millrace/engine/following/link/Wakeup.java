@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Wakeup {
   private final Environment environment;
-  // The signal needs its own flag. LockSupport.unpark alone could be lost: if the thread parks on
-  // some lock in the meantime, that uses up the permit.
+  // Remembers a signal until the next await(). LockSupport.unpark is not enough: the thread might
+  // first block on an unrelated lock, which would consume the unpark permit.
   private final AtomicBoolean signalled = new AtomicBoolean();
   private volatile @Nullable Thread waiter;
 
