@@ -38,8 +38,8 @@ final class LastBase {
   }
 
   /**
-   * Requests the final base snapshot if it is needed. Returns true while the shutdown must wait for
-   * it.
+   * Whether the shutdown must keep waiting for a final base snapshot of the AOF. Also requests that
+   * snapshot if one is needed.
    */
   boolean isAwaited(boolean mustLoadInRedis) {
     if (!disk.isWriting() || !position.mayTakeBase()) {
@@ -47,8 +47,8 @@ final class LastBase {
     }
     boolean isMisread = mustLoadInRedis && position.isAtEnd() && disk.isMisread();
     boolean isNeeded = hasUnloggedKeys || repair.isPossible() || isMisread;
-    // Let a pending snapshot finish and then request a new one, because the pending one may miss
-    // the latest changes.
+    // A snapshot that is already pending may miss the latest changes. So let it finish before
+    // requesting the final snapshot.
     if (isNeeded && !isRequested && !requests.isBasePending()) {
       isRequested = true;
       requests.add(BaseRequests.Cause.COMMAND);

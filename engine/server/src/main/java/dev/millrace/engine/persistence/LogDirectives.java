@@ -80,8 +80,8 @@ final class LogDirectives {
     LogOptions options = keeper.options();
     SegmentedLog open = log.log();
     if (open != null) {
-      // The CONFIGURE event below is not enough, because the AOF writer handles no events while it
-      // waits for disk space. So also apply the options directly.
+      // Apply the options directly, in addition to sending the CONFIGURE event below. The AOF
+      // writer may be waiting for disk space, and handles no events during that wait.
       open.configure(options);
     }
     stream.control(StreamEvent.Kind.CONFIGURE, options);

@@ -21,10 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Locks AOF directories, so that no other server uses them. With {@code appendonly yes}, the server
- * uses the normal AOF directory. With {@code appendonly no}, it uses a separate directory for the
- * AOF that serves its replicas. The name of that directory gets a numeric suffix if several servers
- * share a {@code dir}.
+ * Locks AOF directories, so that no other server uses them.
+ *
+ * <p>With {@code appendonly yes}, the server uses the configured AOF directory. With {@code
+ * appendonly no}, the server may still write an AOF to serve its replicas, but in a separate
+ * directory. That directory's name gets a numeric suffix if several servers share a {@code dir}.
  *
  * <p>Threads: any.
  */

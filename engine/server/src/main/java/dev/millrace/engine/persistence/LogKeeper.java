@@ -69,9 +69,9 @@ public final class LogKeeper implements KeptLog {
   private LogState settled = LogState.OFF;
 
   /**
-   * While a full sync or rollback replaces the AOF, this field holds the old AOF's end offset. It
-   * caps the offsets that are reported as written or fsynced. Without the cap, a high offset in the
-   * new AOF would make writes to the old AOF look durable.
+   * The end offset of the old AOF, while a full sync or rollback is replacing that AOF. This class
+   * reports no higher offset as written or fsynced. Otherwise progress in the new AOF would make
+   * writes to the old AOF look durable.
    */
   private long switchedAt = Long.MAX_VALUE;
 
@@ -370,7 +370,10 @@ public final class LogKeeper implements KeptLog {
       return before.hasJournal() && disk.state() == JournalState.STOPPED;
     }
 
-    /** Whether the journal and feeder threads have processed the whole replication stream. */
+    /**
+     * Whether the threads that write the AOF and feed the replicas have processed the whole
+     * replication stream.
+     */
     public boolean isDrained() {
       return stream.isDrained();
     }
@@ -412,7 +415,9 @@ public final class LogKeeper implements KeptLog {
       settle(purpose, LogState.FAILED, "the next AOF is in place");
     }
 
-    /** Cancels the change: the new AOF is no longer needed, or is superseded. */
+    /**
+     * Cancels this AOF replacement, because it is no longer needed or another one supersedes it.
+     */
     public void cancel(String reason) {
       settle(purposeBefore, hasFailed() ? LogState.FAILED : LogState.DETACHED, reason);
     }

@@ -116,7 +116,7 @@ final class LogRepair implements Periodic {
 
   private void report(@Nullable Exception failure) {
     if (failure instanceof RejectedExecutionException) {
-      return; // The thread is busy or stopped; the next tick retries.
+      return; // The file-checking thread is busy or stopped. Retry at the next tick.
     }
     String cause = failure == null ? "" : String.valueOf(failure.getMessage());
     if (failure != null && !cause.equals(lastFailure)) {
@@ -126,8 +126,9 @@ final class LogRepair implements Periodic {
   }
 
   /**
-   * Whether a base snapshot taken now would repair the AOF. False on a delayed replica that has not
-   * yet applied the writes in the bad file.
+   * Whether a base snapshot taken now would repair the AOF. The snapshot must include the writes of
+   * the missing or corrupt file. So a delayed replica returns false until it has applied those
+   * writes.
    */
   boolean isPossible() {
     SegmentedLog log = runningLog();
@@ -145,8 +146,8 @@ final class LogRepair implements Periodic {
    * Rechecks the segments and returns {@link #isNeeded}. Does I/O; call after the executor stops.
    */
   boolean isNeededAfterStop() throws IOException {
-    // Check the segments again. The check during shutdown could not verify the newest bytes,
-    // because their checksum was written only when the server stopped.
+    // The shutdown has already checked the segments, but the newest bytes had no checksum yet. That
+    // checksum was written when the server stopped, so check again.
     disk.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }

@@ -8,8 +8,8 @@ public enum LogState {
   /** There is no AOF. */
   OFF,
   /**
-   * A background thread is creating an AOF without a base snapshot. If an AOF was kept only to
-   * serve replicas, the new AOF replaces it.
+   * A background thread is creating a new AOF, which has no base snapshot yet. The server may
+   * already have an AOF that only serves replicas; the new AOF then replaces that one.
    */
   STARTING,
   /** The AOF is being written, but has no base snapshot yet, so a restart would not load it. */

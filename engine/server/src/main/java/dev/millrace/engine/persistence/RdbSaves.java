@@ -100,7 +100,8 @@ public final class RdbSaves {
     startedMillis = nowMillis;
     changesAtStart = changes;
     Path file = target.get();
-    // Include the target's name: containers that share this directory may have the same PID.
+    // Containers that share this directory may have the same PID. So the temporary file's name also
+    // includes the RDB file's name.
     Path temporary =
         file.resolveSibling("temp-" + ProcessHandle.current().pid() + "-" + file.getFileName());
     snapshots.start(

@@ -75,9 +75,9 @@ final class ServerPersistence implements Persistence, Slice {
   @Nullable BooleanSupplier flushingAll() {
     BooleanSupplier isUnsaved = saveRequests.flushingAll();
     if (isUnsaved != null && bases.isJoinable()) {
-      // Cancel the running snapshot, so that the RDB save for this FLUSHALL need not wait for it.
-      // With appendonly off, that snapshot is for a full sync, and its keys are about to be
-      // deleted. As in Redis, the replicas then sync the empty dataset.
+      // FLUSHALL needs an RDB save, but a snapshot for a full sync is running. Cancel that
+      // snapshot: it would delay the save, and its keys are about to be deleted. As in Redis, the
+      // replicas then sync the empty dataset.
       snapshots.cancel();
     }
     return isUnsaved;

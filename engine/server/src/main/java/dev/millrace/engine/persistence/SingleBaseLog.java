@@ -18,7 +18,7 @@ public final class SingleBaseLog implements SnapshotStore {
   /** Opens the AOF to replace, or creates one. */
   @FunctionalInterface
   public interface Opener {
-    /** Runs on the snapshot thread. */
+    /** Opens or creates the AOF. Called on the snapshot thread. */
     SegmentedLog open() throws IOException;
 
     /** Called after the AOF is closed, even if the replacement failed. May be called twice. */

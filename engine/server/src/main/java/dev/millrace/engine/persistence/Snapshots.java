@@ -42,8 +42,8 @@ public final class Snapshots implements Slice {
   private final RequestRing ring;
   private final Supplier<SnapshotFile.Options> options;
   private @Nullable SnapshotChannel channel;
-  // Once the last entry is queued, the channel to the snapshot thread moves to this field. It stays
-  // here until the file is complete.
+  // The channel to the snapshot thread, after the keyspace scan has queued its last entry. Null
+  // during the scan, and again after the snapshot ends.
   private @Nullable SnapshotChannel finished;
   private @Nullable SnapshotWalk walk;
   private @Nullable SnapshotEntries entries;
@@ -93,15 +93,16 @@ public final class Snapshots implements Slice {
   }
 
   /**
-   * Whether expiry and lazy freeing should pause, because too many entries are queued for the
-   * snapshot thread. Deleting a key that is not saved yet would add it to that queue.
+   * Whether the snapshot thread's queue is so long that expiry and lazy freeing should pause. Both
+   * can grow the queue: if the snapshot has not saved a key yet, the key is queued before it is
+   * deleted.
    */
   public boolean isAboveSoftLimit() {
     SnapshotChannel open = channel;
     return open != null && open.isCrowded();
   }
 
-  /** Whether the snapshot's write queue is so long that even write commands should wait. */
+  /** Whether so much data is queued for the snapshot thread that write commands should wait. */
   public boolean isCongested() {
     SnapshotChannel open = channel;
     return open != null && open.isCongested();
@@ -189,7 +190,7 @@ public final class Snapshots implements Slice {
   /** Post-processing of a finished snapshot file. */
   @FunctionalInterface
   public interface Completion {
-    /** Runs on the snapshot thread. */
+    /** Post-processes the finished snapshot file. Called on the snapshot thread. */
     void run() throws java.io.IOException;
   }
 

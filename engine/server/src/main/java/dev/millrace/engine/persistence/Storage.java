@@ -200,7 +200,7 @@ public final class Storage implements StorageAtShutdown {
     return persistence;
   }
 
-  /** Whether {@code appendonly} was turned on and its AOF has not started yet. */
+  /** Whether {@code appendonly} was turned on, but the persistent AOF has not been created yet. */
   public boolean isStartingLog() {
     return baseRequests.isStartingForRestart();
   }
@@ -294,7 +294,8 @@ public final class Storage implements StorageAtShutdown {
   }
 
   /**
-   * The executor jobs that advance a running snapshot and the creation or replacement of an AOF.
+   * Returns two background jobs for the executor. One advances the running snapshot. The other
+   * advances the creation or replacement of an AOF.
    */
   public List<Slice> runningWork() {
     return List.of(snapshots, baseRequests);
@@ -390,8 +391,8 @@ public final class Storage implements StorageAtShutdown {
    * of the stream. Any thread except the executor, which must still be running.
    */
   public void stop() throws InterruptedException {
-    // Note now whether the AOF has failed. If the disk is full, the steps below mark the AOF as
-    // failed even if no data was lost.
+    // Record whether the AOF had already failed before this call. Checking later would not work: on
+    // a full disk, the steps below mark the AOF as failed even if no data was lost.
     failedBeforeStop = hasLogFailed();
     ExecutorCalls executor = new ExecutorCalls(core.requests());
     executor.run(baseRequests::close);

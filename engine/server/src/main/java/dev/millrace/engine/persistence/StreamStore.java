@@ -32,12 +32,12 @@ public final class StreamStore {
   private static final int WARN_EVERY_SECONDS = 5;
 
   /**
-   * How long the journal thread may delay an AOF write if no client is waiting for it. The delay
-   * combines many commands into one write, because waking the thread and writing cost as much as
-   * dozens of commands.
+   * How long the journal thread may delay an AOF write that no client is waiting for. The delay
+   * batches many commands into one write. Each write, including the thread's wake-up, costs as much
+   * as dozens of commands.
    *
-   * <p>Do not make the delay much longer. Together with scheduling latency, it would look like a
-   * slow disk to {@link DiskPressure}, which stalls writing clients.
+   * <p>Do not make the delay much longer. {@link DiskPressure} would mistake the delay plus
+   * scheduling latency for a slow disk, and would stall writing clients.
    */
   private static final long JOURNAL_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -120,7 +120,10 @@ public final class StreamStore {
     backlog.handOver();
   }
 
-  /** Starts the journal and the other consumers. The next thread that appends owns the stream. */
+  /**
+   * Starts the threads that consume the replication stream, including the AOF writer. The caller
+   * gives up ownership of the stream: the next thread to append becomes the owner.
+   */
   public void start() {
     ring.start();
     backlog.handOver();
@@ -136,7 +139,10 @@ public final class StreamStore {
     awaitWrites(false);
   }
 
-  /** Limits the journal's write delay, because replicas only receive data after it is written. */
+  /**
+   * Limits how long the journal thread may delay an AOF write. Replicas receive data only after it
+   * is in the AOF, so the delay adds to their lag.
+   */
   public void limitLinger(long lingerNanos) {
     if (lingerNanos != replicasLingerNanos) {
       replicasLingerNanos = lingerNanos;
@@ -154,7 +160,10 @@ public final class StreamStore {
     log.pacedBy(journalPace, Math.min(lingerNanos, replicasLingerNanos));
   }
 
-  /** Sets whether writers wait for the journal to catch up. */
+  /**
+   * Tells the journal thread whether clients are stalled until the AOF catches up. If they are, the
+   * thread is woken, and reports its progress after each AOF write.
+   */
   void awaitWrites(boolean awaited) {
     log.notifyOfWrites(awaited || repliesWait == ReplyGate.Until.WRITTEN);
     if (awaited) {

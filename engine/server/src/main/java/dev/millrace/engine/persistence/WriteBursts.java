@@ -52,7 +52,10 @@ final class WriteBursts {
     }
   }
 
-  /** Moves to a new offset after a stream restart, without recording a write. */
+  /**
+   * Called when the replication offset jumps, for example after a full sync. The jump is not
+   * recorded as a write.
+   */
   void restartAt(long start) {
     endBurst();
     offset = start;

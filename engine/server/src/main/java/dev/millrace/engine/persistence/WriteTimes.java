@@ -124,7 +124,10 @@ public final class WriteTimes {
     }
   }
 
-  /** Records the time of the last write, and lets the file thread finish. */
+  /**
+   * Records the time of the last write. The thread that saves the timestamps then finishes its
+   * queued work and exits.
+   */
   void end() {
     observe();
     bursts.endBurst();

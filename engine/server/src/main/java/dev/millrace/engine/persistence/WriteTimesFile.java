@@ -98,8 +98,9 @@ public final class WriteTimesFile {
       TimeMark discarded = markAt(file, count);
       file.truncate(count * RECORD_BYTES);
       if (discarded != null && discarded.millis() <= mark.millis()) {
-        // The dropped record also covered writes that survive the truncation. Keep its time for
-        // them, by recording it again at the new end of the AOF.
+        // The AOF was truncated, so the time records beyond its new end were just dropped. The
+        // first of them also gave the time of some writes that remain. Keep that time by rewriting
+        // the record with the AOF's new end offset.
         write(file, count++, new TimeMark(mark.offset(), discarded.millis(), discarded.origin()));
       }
       write(file, count++, mark);

@@ -58,7 +58,10 @@ public final class AbsentFeatures {
           "arlastitems",
           "arinfo");
 
-  /** Search commands that modify no hash or document, unlike FT.ADD, FT.DEL and FT.DROP. */
+  /**
+   * The search commands that leave the indexed hashes and documents unchanged. FT.ADD, FT.DEL and
+   * FT.DROP are not listed, because they modify those keys.
+   */
   private static final Set<String> INDEX_COMMANDS =
       Set.of(
           "ft.create",
@@ -98,9 +101,9 @@ public final class AbsentFeatures {
     }
     String name = publicName(request.text(0, NAME_BYTES_MAX));
     if (INDEX_DROPS.contains(name) || DROPS_WITH_KEYS.contains(name)) {
-      // A command that drops a search index may also delete the indexed keys. Skip the command only
-      // if it keeps the keys. When a master does delete them, it propagates a DEL for each key,
-      // plus a drop command that keeps the keys.
+      // Dropping a search index can also delete the indexed keys. Only a drop that keeps the keys
+      // is safe to skip. A master propagates that safe form even when it deletes the keys, because
+      // it sends a separate DEL for each key.
       boolean keepsKeys =
           request.argc() == 2
               ? INDEX_DROPS.contains(name)

@@ -23,9 +23,9 @@ public interface CallObserver {
   default void blocked(Client client, Request request, Command command) {}
 
   /**
-   * Called before a command such as EVAL runs, so that MONITOR can show it ahead of the commands
-   * that it invokes. Such a command has the flag SKIP_MONITOR, so it is not shown again when it
-   * ends.
+   * Called before a command that invokes other commands, such as EVAL. MONITOR can then show the
+   * outer command first. The outer command has the flag SKIP_MONITOR, so MONITOR does not show it
+   * again when it ends.
    */
   default void begins(Client client, Request request, Command command) {}
 

@@ -36,28 +36,36 @@ public final class CommitOffset {
   }
 
   /**
-   * Decides when a follower may reply to a read. Each reply gets a ticket (a sequence number), and
-   * is held until the leader's confirmation covers that ticket. Tickets are confirmed in order.
+   * Decides when a follower may reply to a read. The follower holds the reply until the leader
+   * confirms that the data read was current and committed. Each held reply gets a sequence number,
+   * called a ticket. Tickets are confirmed in order.
    */
   public interface Reads {
     /** Used instead of a ticket if the reply need not wait for the leader's confirmation. */
     long NO_TICKET = 0;
 
-    /** Releases every read immediately, however stale. */
+    /** Lets every read reply be sent without asking the leader, even if the data is stale. */
     Reads UNCHECKED = _ -> NO_TICKET;
 
     /**
-     * Issues a ticket (a sequence number) for the reply to a read. The reply is held until its
-     * ticket is confirmed. The read saw no writes beyond {@code offset}.
+     * Returns a ticket (a sequence number) for a read on a follower. The reply is held until the
+     * leader has confirmed that the read is linearizable; see {@link #confirmedTicket}.
+     *
+     * @param offset a replication offset that covers every write that the read saw
      */
     long ticketFor(long offset);
 
-    /** Returns the highest confirmed ticket. Read replies up to that ticket may be sent. */
+    /**
+     * Returns the ticket (sequence number) of the latest follower read that the leader has
+     * confirmed. Replies with this ticket or a lower one may be sent.
+     */
     default long confirmedTicket() {
       return NO_TICKET;
     }
 
-    /** The commit offset that the leader reported when it last confirmed reads. */
+    /**
+     * The leader's commit offset, as reported in its latest confirmation of this follower's reads.
+     */
     default long confirmedOffset() {
       return 0;
     }
@@ -124,9 +132,9 @@ public final class CommitOffset {
   }
 
   /**
-   * Whether a reply that exposes the writes up to this offset may be sent now. A leader returns
-   * true once the offset is committed. A follower always returns true, because {@link Reads}
-   * decides when its replies are sent.
+   * Whether a reply may be sent now, given that it depends on the writes up to {@code offset}. On a
+   * leader, those writes must be committed. On a follower the result is always true, because {@link
+   * Reads} checks a follower's replies instead.
    */
   boolean allowsReply(long offset) {
     return offset <= refresh() || !isLeader();
@@ -142,8 +150,8 @@ public final class CommitOffset {
   }
 
   /**
-   * Returns the {@link Reads} that decides when replies to reads may be sent. A leader gets {@link
-   * Reads#UNCHECKED}, because its replies already wait for the commit offset.
+   * Returns the policy for holding read replies. A leader needs no such policy, because its replies
+   * already wait until the data is committed. So on a leader this returns {@link Reads#UNCHECKED}.
    */
   Reads reads() {
     Source node = source;

@@ -144,8 +144,8 @@ public final class Dispatcher implements AutoCloseable {
     if (refused) {
       unitEnd.ended(client);
     } else {
-      // The slot check cleared the ASKING flag. Restore it, because the check runs again after the
-      // pause.
+      // The hash slot check in admit() cleared the client's ASKING flag. Restore the flag, because
+      // the command is about to be paused and is checked again when it resumes.
       client.asking(asking);
     }
     call.current(null);
@@ -204,8 +204,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Runs {@code invokeHandler}, which dispatches commands of a slot migration. Their writes enter
-   * the replication stream atomically.
+   * Runs {@code work}, which dispatches the commands of a slot migration. The writes of those
+   * commands enter the replication stream atomically.
    */
   public void asMigration(MigrationLabel label, Client client, Runnable work) {
     UnitEnd listener = unitEnd;
@@ -239,10 +239,10 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Dispatches another client's command while a slow script is running. Only commands that are
-   * allowed during a script run. The script's writes so far are not propagated.
+   * Dispatches another client's command while a slow script is running. Does not propagate the
+   * writes that the script has made so far.
    *
-   * @param refusal the error for all other commands
+   * @param refusal the error reply if the command is not allowed during a script
    */
   public long dispatchInScript(
       Client client, Request request, long nowMillis, long startNanos, String refusal) {
@@ -538,8 +538,8 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Whether a command was abandoned halfway, so that nothing more may be propagated or
-   * acknowledged. See {@link Effects#seal}.
+   * Whether a command, such as a script, was abandoned halfway. The dataset then holds partial
+   * writes, so nothing more may be propagated or acknowledged. See {@link Effects#seal}.
    */
   boolean isSealed() {
     return effects.isSealed();

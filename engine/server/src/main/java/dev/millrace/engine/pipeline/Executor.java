@@ -153,8 +153,8 @@ public final class Executor implements Runnable {
    * end.
    */
   private long runRound(long lastEnded) {
-    // Any command may queue an event for the journal thread, such as the record of a resync. So
-    // accept commands only while that queue has room.
+    // Accept commands only while the AOF writer's event queue has room. Any command may add an
+    // event to that queue, for example to record a replica's resync.
     boolean room = stream.hasControlRoom();
     ring.await(moreWork ? lastEnded : nextWake(lastEnded, room), room);
     long now = environment.nanoTime();
@@ -173,7 +173,7 @@ public final class Executor implements Runnable {
     }
     runSlices();
     if (dispatcher.hasReady()) {
-      // Expiry or a task from another thread may have signalled keys that clients are blocked on.
+      // Expiry or a task from another thread may have made a blocked client's key ready.
       serveReady();
     }
     moreWork = clients.hasRunnable();
@@ -190,7 +190,7 @@ public final class Executor implements Runnable {
   }
 
   private void tick(long now) {
-    // Refresh the CPU affinity first: periodic jobs may start processes, which would inherit it.
+    // Unpin this thread from its core, or a process started by a periodic job would be pinned too.
     ring.affinity().refresh();
     pauses.expire(clock.getAsLong());
     if (!pauses.isPaused(clock.getAsLong())) {
@@ -227,8 +227,8 @@ public final class Executor implements Runnable {
 
     for (Client client = clients.pollRunnable(); client != null; client = clients.pollRunnable()) {
       resume(client);
-      // Check the disk again after each client. Thousands of writers may be resuming, and together
-      // they could put the disk too far behind again.
+      // Recheck the disk's lag after resuming each client. Thousands of clients may be waiting, and
+      // their combined writes could overload the disk again.
       Held next = backPressure.held(environment.nanoTime());
       if (next.compareTo(pauses.forDisk()) > 0) {
         pauses.forDisk(next);
@@ -274,10 +274,10 @@ public final class Executor implements Runnable {
 
   /**
    * Serves other clients during a slow script. Runs the request batches already dequeued, then a
-   * bounded number of new batches. Only commands that are allowed during a script run.
+   * bounded number of new batches.
    *
    * @param running the script's caller, whose incomplete reply is not sent
-   * @param refusal the error for all other commands
+   * @param refusal the error reply for commands that are not allowed during a script
    */
   public void serveOthers(Client running, String refusal) {
     ring.runConnections();
@@ -306,9 +306,9 @@ public final class Executor implements Runnable {
   }
 
   /**
-   * Serves a bounded number of request batches while this thread loads the dataset at startup. The
-   * {@link Gatekeeper}s decide which commands may run. No background or periodic work runs, because
-   * a key may be partly loaded.
+   * Serves clients while this thread loads the dataset at startup. Each call runs a bounded number
+   * of request batches, and the {@link Gatekeeper}s decide which commands are allowed. Background
+   * and periodic jobs are skipped, because they could see a partly loaded key.
    */
   public void serveBetweenKeys() {
     clock.refresh();
@@ -497,8 +497,8 @@ public final class Executor implements Runnable {
    * command was rejected.
    */
   private boolean refuses(Reason wait, Client client, Request request, long nowMillis) {
-    // Skip the check if the command waits for MIGRATE. The key may have expired locally. The check
-    // would then reply ASK, sending the client to the target node before the key arrives there.
+    // Do not validate a command while MIGRATE is moving its key. If the key has expired here, the
+    // client would get an ASK redirect before the key has reached the target node.
     return busyError == null
         && wait != Reason.MIGRATE
         && dispatcher.refuses(client, request, nowMillis);

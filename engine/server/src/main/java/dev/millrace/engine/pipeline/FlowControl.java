@@ -66,8 +66,8 @@ final class FlowControl {
     }
     return switch (client.hold()) {
       case UNREAD_REPLIES -> Wait.READER;
-      // A client is also in the PAUSE state while it waits for the disk or a migration. Report
-      // those cases as waiting for the server.
+      // PAUSE has several causes. A server-wide pause, such as CLIENT PAUSE, is reported as EVENT.
+      // A wait for the disk or a migration is reported as SERVER.
       case PAUSE -> clients.pauses().isPaused(clockMillis.getAsLong()) ? Wait.EVENT : Wait.SERVER;
       case NONE, PREPARATION, RELEASED -> Wait.SERVER;
     };

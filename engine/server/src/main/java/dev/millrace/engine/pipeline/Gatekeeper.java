@@ -26,16 +26,17 @@ public interface Gatekeeper {
      */
     TO_RESUME,
 
-    /** Run by EXEC or a script on behalf of a client. */
+    /** The command is run by EXEC or by a script, not directly by a client. */
     INDIRECTLY
   }
 
   /**
    * Returns the error reply, including its code, or null if the command may run.
    *
-   * @param command the command about to run or be queued. At EXEC, the queued commands are checked.
-   *     If the same rules apply to several of them ({@link Command#isRefusedLike}), only one of
-   *     those is checked.
+   * <p>EXEC calls this method for its queued commands, but not for every one. If several commands
+   * would get the same verdict ({@link Command#isRefusedLike}), EXEC checks only one of them.
+   *
+   * @param command the command that is about to run or be queued
    */
   @Nullable String refusal(Command command, Context context);
 

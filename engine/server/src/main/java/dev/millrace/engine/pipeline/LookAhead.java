@@ -34,7 +34,7 @@ public final class LookAhead {
   private final Keyspace keyspace;
   private final long[] keyHashes = new long[KEYS_MAX];
 
-  // Entries found but not yet prefetched.
+  // The addresses of the key entries that are waiting to be prefetched.
   private final long[] entries = new long[GROUP];
   private int found;
 
@@ -52,10 +52,11 @@ public final class LookAhead {
   }
 
   /**
-   * Prefetches data just before the executor runs the next {@link #GROUP} commands, which start at
-   * index {@code from}. For those commands, it loads the key entries and collection members. For
-   * the group after them, it loads the hash buckets. The batch's first group was already prefetched
-   * when the batch was dequeued.
+   * Prefetches data in two stages. Call before running each group of {@link #GROUP} commands.
+   *
+   * <p>For the group that starts at index {@code from}, this loads the key entries and collection
+   * members. For the following group, it loads only the hash buckets. The batch's first group is
+   * skipped, because it was prefetched when the batch was dequeued.
    */
   public void advance(RequestBuffer batch, int from, int databaseIndex) {
     if (from > 0) {
@@ -68,7 +69,8 @@ public final class LookAhead {
   }
 
   /**
-   * Runs all prefetch stages for the first group of commands. Used when processing a single batch.
+   * Prefetches the data for the first {@link #GROUP} commands of a batch. For callers that run one
+   * batch at a time, such as AOF replay.
    */
   public void begin(RequestBuffer batch, int databaseIndex) {
     loadBuckets(batch, 0, databaseIndex);
@@ -139,8 +141,9 @@ public final class LookAhead {
   }
 
   /**
-   * Prefetches the collection members for a group of commands, whose key entries are already
-   * loaded. Some members stay pending, so call {@link #endMembers} before modifying the dataset.
+   * Starts prefetching the collection members, such as hash fields, that a group of commands will
+   * access. The commands' keys must already be prefetched. Call {@link #endMembers} to finish, and
+   * do not modify the dataset in between.
    */
   public void loadMembers(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);

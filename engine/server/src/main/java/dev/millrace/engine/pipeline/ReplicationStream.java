@@ -15,12 +15,15 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only writer of the replication stream. Inserts SELECT when the database changes, decides
- * where AOF segments end, and publishes the end offset to the journal and feeder threads.
+ * The only writer of the replication stream. Inserts SELECT when the database changes, and decides
+ * where AOF segments end. Publishes the end offset to the threads that write the AOF and feed the
+ * replicas.
  *
- * <p>Segments and replicas get exactly the bytes appended here (law L1). Segments begin with SELECT
- * and end between commands, never inside MULTI/EXEC. A replica stores the master's bytes verbatim,
- * so its segments may lack that SELECT. The base snapshot then records the selected database.
+ * <p>Segments and replicas get exactly the bytes appended here (law L1). A segment ends between
+ * commands, never inside MULTI/EXEC.
+ *
+ * <p>On a master, each segment begins with SELECT. A replica cannot insert that SELECT, because it
+ * stores the master's bytes verbatim. Its base snapshot records the selected database instead.
  *
  * <p>Owned by: executor thread.
  */
@@ -47,8 +50,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private long restartOffset;
   private boolean following;
 
-  // The database selected at the end of the stream. Unlike 'selected', it is not cleared to force a
-  // SELECT.
+  // The database selected at the end of the stream. The field 'selected' is sometimes cleared to
+  // force a new SELECT, but this field keeps its value.
   private int databaseAtEnd;
 
   // The offset range of the latest uninterrupted run of PINGs and GETACKs.
@@ -257,9 +260,9 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Records where the AOF's last segment begins, so that a restarted server keeps appending to that
-   * segment. The next {@link #roll} ends the segment, even if nothing was appended since the
-   * restart.
+   * Called after a server restart, to keep appending to the AOF's last segment. The segment's
+   * existing bytes count toward its size. So {@link #roll} can end the segment even if nothing new
+   * was appended.
    *
    * @param start replication offset of the segment's first byte
    */

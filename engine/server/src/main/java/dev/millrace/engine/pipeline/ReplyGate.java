@@ -11,17 +11,19 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds each reply until all earlier writes are safe. Safe means written to the AOF ({@code
- * aof-write-before-reply}), fsynced ({@code appendfsync always}), or committed (synchronous
- * replication). When waiting for an fsync or a commit, read replies are held too, because they may
- * expose an unsafe write. Commands that read no data, such as PING and INFO, never wait for the
- * disk. A follower's linearizable reads wait for its leader's confirmation.
+ * Holds each reply until all earlier writes are safe. Depending on the settings, safe means written
+ * to the AOF ({@code aof-write-before-reply}), fsynced ({@code appendfsync always}), or committed
+ * (synchronous replication).
  *
- * <p>Each fsync covers everything appended during the previous fsync (group commit). The journal
- * then wakes the executor, which releases the covered replies.
+ * <p>In the last two modes, replies to reads are held too, because they may expose an unsafe write.
+ * Commands that read no data, such as PING and INFO, never wait for the disk. On a follower, a
+ * linearizable read waits for the leader's confirmation.
  *
- * <p>The queue is bounded (law L7): a client has at most one finished batch here, and held messages
- * count toward its output limits.
+ * <p>Writes that arrive during one fsync share the next fsync (group commit). After an fsync, the
+ * AOF writer wakes the executor to send the replies.
+ *
+ * <p>The queue of held replies is bounded (law L7). Each client has at most one finished request
+ * batch in the queue, and held push messages count toward the client's output limits.
  *
  * <p>Owned by: executor thread.
  */
@@ -43,8 +45,8 @@ public final class ReplyGate {
     boolean closeAfter;
 
     /**
-     * Set only by {@link ReplyGate#holdWhile}. Such an entry carries no reply. It holds back all
-     * later entries while this condition is true.
+     * If not null, this queue entry is a barrier instead of a reply. The replies behind the barrier
+     * wait while this condition is true. Set only by {@link ReplyGate#holdWhile}.
      */
     @Nullable BooleanSupplier isPending;
 
@@ -87,20 +89,19 @@ public final class ReplyGate {
    * Holds a client's unsent and future replies while a condition is true. This is for commands that
    * are persisted outside the AOF. For example, the reply to FLUSHALL waits for the RDB save.
    *
-   * <p>The client keeps running commands, so this also works in a transaction or a script. All
-   * clients share one queue. If another client's reply is queued later, it therefore waits for this
-   * condition too.
+   * <p>The client keeps running commands, so this also works in a transaction or a script. Held
+   * replies of all clients share one FIFO queue, so every reply queued after this call waits too.
    *
-   * @param isPending the condition. It may replace an earlier condition of the same client, so it
-   *     must stay true at least as long as the earlier one.
+   * @param isPending the condition. A second call for the same client may overwrite it, so the
+   *     second condition must stay true at least as long as the first.
    */
   public void holdWhile(Client client, BooleanSupplier isPending) {
     if (client.connection() == null) {
       return;
     }
     Held entry = held.peekLast();
-    // If the last entry is already a condition of this client, reuse it. A script that runs
-    // FLUSHALL in a loop then cannot grow the queue (law L7).
+    // If this method added the queue's last entry for the same client, reuse that entry. Otherwise
+    // a script that runs FLUSHALL in a loop would grow the queue without limit (law L7).
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
@@ -125,8 +126,8 @@ public final class ReplyGate {
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
     client.gotMessage(false);
-    // Keep the sawData flag until the whole request batch has run. A command may read data and then
-    // wait, so the reply that exposes the data is sent in a later iteration.
+    // Remember that the client has read data until its whole request batch has run. A command may
+    // read data now, then wait, and reply only in a later executor loop iteration.
     client.sawData(sawData && completes == null);
     Connection connection = client.connection();
     if (connection == null) {
@@ -176,7 +177,7 @@ public final class ReplyGate {
     };
   }
 
-  /** Sends the held replies that are now safe. */
+  /** Sends held replies in order, and stops at the first one that must still wait. */
   void release() {
     if (held.isEmpty()) {
       return;

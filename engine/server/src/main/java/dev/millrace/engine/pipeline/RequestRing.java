@@ -115,14 +115,14 @@ public final class RequestRing {
   public void lendCore() {
     boolean isBound = affinity.bindHere();
     doorbell.ring();
-    // Let the executor use this core by yielding, not by sleeping. If this I/O thread slept, Linux
-    // would wake it on another core when the replies arrive.
+    // Yield, so that the executor can run on this I/O thread's CPU core. Do not sleep instead:
+    // Linux would then move this thread to another core when the executor's replies wake it.
     if (isBound && !doorbell.isAsleep()) {
       environment.yieldCore();
     }
     if (!doorbell.isAsleep()) {
-      // The executor is still busy, perhaps with a long command, but this I/O thread needs its core
-      // back. Unbind the executor, so that Linux can move it to another core.
+      // This I/O thread needs its CPU core back, but the executor is still using it, perhaps for a
+      // long command. Unpin the executor, so that Linux can move it to another core.
       affinity.release();
     }
   }
@@ -180,9 +180,9 @@ public final class RequestRing {
     }
     woken = false;
     if (!batchesToo || !ring.isAvailable(next)) {
-      // The executor may still be bound to an I/O thread's core (see lendCore). Unbind it, because
-      // it is about to do work other than requests. That work may take long, and no I/O thread is
-      // waiting for the result.
+      // The executor has no request to run, so it will do background work. That work may take long,
+      // and no I/O thread is waiting for it. So unpin the executor, in case lendCore() pinned it to
+      // an I/O thread's CPU core.
       affinity.release();
     }
   }

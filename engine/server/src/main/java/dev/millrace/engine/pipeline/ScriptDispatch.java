@@ -13,9 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the commands that a script calls.
  *
- * <p>Their writes are not appended to the replication stream one by one. They are collected as
- * effects of the enclosing command, such as EVAL, so the script can still exclude them from
- * replication.
+ * <p>Their writes do not enter the replication stream immediately. They are buffered as part of the
+ * enclosing command, such as EVAL. This lets the script exclude writes from replication.
  *
  * <p>ACL and hash slot checks use the client that called the script, not the script's
  * pseudo-client.

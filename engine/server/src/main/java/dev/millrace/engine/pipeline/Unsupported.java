@@ -26,12 +26,12 @@ public final class Unsupported {
   private Unsupported() {}
 
   /**
-   * Checks a command's name and arity. Returns a description of the problem, or null if there is
-   * none.
+   * Checks that a command exists and has a valid number of arguments. Returns a description of the
+   * problem, or null if there is none.
    *
-   * @param queued whether the command may be part of a transaction. If so, a wrong arity is
-   *     reported even for a harmless command such as PING, because the error would abort the whole
-   *     transaction.
+   * @param queued whether the command may be inside MULTI. Outside MULTI, a wrong argument count is
+   *     ignored for harmless commands such as PING. Inside MULTI it is always reported, because it
+   *     aborts the whole transaction.
    */
   public static @Nullable String byDeclaration(Request request, boolean queued) {
     Command command = (Command) request.command();
@@ -76,7 +76,10 @@ public final class Unsupported {
         : null;
   }
 
-  /** Counts and describes a write that failed although this server supports it. */
+  /**
+   * Called when a supported write command from the master or the AOF fails. Counts the failure and
+   * returns a description of it.
+   */
   static String countFailed(
       SkippedData skipped, Request request, Command command, Throwable error) {
     int key = command.firstKey();

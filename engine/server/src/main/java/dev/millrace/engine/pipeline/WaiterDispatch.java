@@ -53,7 +53,7 @@ final class WaiterDispatch {
 
     @Override
     public void run(Call call) {
-      answered = true; // a thrown error also counts as a reply
+      answered = true; // Set first: if the attempt throws, the client gets an error reply.
       for (int key = firstKey; key < firstKey + keys; key++) {
         if (Objects.requireNonNull(attempt).attempt(call, key)) {
           return;
@@ -96,7 +96,7 @@ final class WaiterDispatch {
    */
   boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
     long startNanos = environment.nanoTime();
-    dispatcher.flushEffects(); // keep earlier expirations apart from this command's writes
+    dispatcher.flushEffects(); // Propagate pending expirations separately from this command.
     client.selectBlocked(served);
     Command command = wait.command();
     String refusal = call.repliesAsRedis70() ? null : refusalNow(client, command);
@@ -131,17 +131,16 @@ final class WaiterDispatch {
   private @Nullable String refusalNow(Client client, Command command) {
     String denied =
         client.user().mayDoAll() ? null : dispatcher.access().refusal(client, served, command);
-    // Only a write can be refused here because of the server's state. A blocked read may resume
-    // because its key was just loaded, and must not fail because the rest of the dataset is still
-    // loading.
+    // Check the server's state (such as loading or out of memory) only for writes. During loading,
+    // a blocked read may resume as soon as its key is loaded. That read must not fail with LOADING.
     return denied != null || !command.isWrite()
         ? denied
         : dispatcher.refusal(command, Context.TO_RESUME);
   }
 
   /**
-   * Marks a blocked command's keys as ready once its wake-up time is due, so that the command is
-   * retried.
+   * Schedules retries of blocked commands that depend on time, such as XREADGROUP CLAIM. When a
+   * retry is due, the command's keys are marked as ready.
    */
   void tickKeyWaits(long nowMillis) {
     call.waiters().tick(nowMillis);

@@ -1,14 +1,15 @@
 /**
- * The path from the I/O threads to the replication stream: the request ring, the executor, the
- * dispatcher, the stream writer, and the gate that holds replies until their writes are durable.
+ * The command pipeline. I/O threads queue requests in {@code RequestRing}. {@code Executor} runs
+ * them through {@code Dispatcher}. Their writes go to {@code ReplicationStream}, and {@code
+ * ReplyGate} holds their replies until the writes are durable.
  *
  * <p>One executor loop iteration ("round") runs about 256 commands. {@code LookAhead} prefetches
  * their data. Replies are written to pooled off-heap buffers, except that large strings are sent
  * without copying (decision 0025). Each connection is flushed once per round.
  *
- * <p>The writes of a command or transaction are appended to the replication stream once. Several
- * writes are wrapped in MULTI/EXEC, and a SELECT is added if the database changes. The ring that
- * notifies the stream's consumers carries offsets, not bytes.
+ * <p>Each command or transaction appends all its writes to the replication stream together. Several
+ * writes are wrapped in MULTI/EXEC, and a SELECT is added if the database changes. The threads that
+ * consume the stream are notified of the new offset; the notification carries no data.
  */
 @NullMarked
 package dev.millrace.engine.pipeline;

@@ -27,8 +27,9 @@ final class RepeatedWarnings extends TurboFilter {
   private static final Pattern REPETITIONS = Pattern.compile(" \\(Repeated [^)]*\\)");
 
   /**
-   * Matches redundant Ratis warnings, which are never logged. Millrace's voter already reports DNS
-   * and permission errors, and Ratis always logs another warning along with "Follower failed".
+   * Matches the warnings of Ratis (the Raft library) that this filter always drops. Millrace
+   * reports DNS and permission errors itself. "Follower failed" is redundant, because it always
+   * comes with another warning.
    */
   private static final Pattern REDUNDANT =
       Pattern.compile("Unable to resolve host|PERMISSION_DENIED|Follower failed");

@@ -40,11 +40,11 @@ public final class StopSignals {
   private final AtomicBoolean shutdownRequested = new AtomicBoolean();
 
   /**
-   * Creates the handlers.
+   * Creates the signal handlers.
    *
    * @param executor runs a task on the executor thread, even during a slow script
-   * @param setShuttingDown records in the directory locks whether this server is stopping, so that
-   *     a new server waits for the locks; does file I/O
+   * @param setShuttingDown records in the AOF lock files whether this server is stopping. A new
+   *     server then knows to wait for the locks. The callback does file I/O.
    */
   public StopSignals(
       Environment environment,

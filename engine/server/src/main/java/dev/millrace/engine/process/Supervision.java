@@ -179,7 +179,7 @@ public final class Supervision {
         socket.send(lines);
       }
     } catch (IOException e) {
-      busy = false; // Stop extending the timeout; later statuses are still sent.
+      busy = false; // Stop extending systemd's timeout, but keep sending status updates.
       LOG.warn("systemd supervision error: {}", e.getMessage());
     }
   }

@@ -9,8 +9,9 @@ import org.slf4j.LoggerFactory;
  * created. Without the halt, a server with a dead thread would accept clients but never reply, and
  * no supervisor would restart it.
  *
- * <p>The launcher already tells the JVM to exit when a heap allocation fails. That option misses an
- * OutOfMemoryError that Java code throws, so this class handles that case.
+ * <p>The launcher passes {@code -XX:+ExitOnOutOfMemoryError}, which handles a failed heap
+ * allocation. This class is still needed, because that flag ignores an OutOfMemoryError thrown by
+ * Java code.
  *
  * <p>Threads: any.
  */

@@ -5,10 +5,10 @@ import dev.millrace.engine.memory.ShortRealText;
 
 /** How a server writes doubles. Both forms read back as the same double. */
 public enum DoubleFormat {
-  /** {@code 0.10000000000000001}, as in Redis 7.0. */
+  /** Writes 0.1 as {@code 0.10000000000000001}, like Redis 7.0. */
   SEVENTEEN_DIGITS,
 
-  /** {@code 0.1}, as in Redis 7.2 and later. */
+  /** Writes the shortest text that parses back to the same double, like Redis 7.2 and later. */
   SHORTEST;
 
   /** The maximum text length of a double in either format. */

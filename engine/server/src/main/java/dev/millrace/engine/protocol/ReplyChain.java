@@ -138,11 +138,10 @@ public abstract sealed class ReplyChain permits ReplyWriter {
   }
 
   /**
-   * Sends the pending output. Even without output, it can hand back a request batch or close the
-   * connection.
+   * Sends the pending output. Both arguments take effect even if there is no output.
    *
-   * @param completes the request batch to hand back to the connection; null if there is none, or
-   *     the executor still needs it
+   * @param completes a request batch that the executor has finished and returns to the connection;
+   *     null if there is none
    * @param closeAfter whether to close the connection after sending
    */
   public void flush(@Nullable RequestBuffer completes, boolean closeAfter) {
@@ -199,7 +198,8 @@ public abstract sealed class ReplyChain permits ReplyWriter {
    */
   final void append(Loan value, int length) {
     ReplyBuffer before = Objects.requireNonNull(tail);
-    // Add a writable tail buffer, because the zero-copy buffer is read-only.
+    // The value is appended as a read-only buffer. Allocate a writable buffer for the output that
+    // follows the value.
     next(1);
     if (overflowed) {
       value.release();
