@@ -25,8 +25,8 @@ final class Changes implements AutoCloseable {
     /** Trims an array to the elements from index {@code from} to index {@code to}. */
     TRIM,
     /**
-     * The change can be replicated by running the same command on this one value, because all JSON
-     * modules give the same result.
+     * A change that is replicated as the original command, with a path that names only this value.
+     * Used when all JSON modules give the same result.
      */
     REPEAT,
     /** The change must be replicated as the complete resulting value. */

@@ -36,8 +36,10 @@ final class Commit {
   }
 
   /**
-   * Whether the path matches the same value more than once. Only a write replicated from
-   * valkey-json may do so, and it changes that value once. Any other such write throws.
+   * Whether the path matches the same value more than once. That is allowed only in a write
+   * replicated from valkey-json, which changes the value only once.
+   *
+   * @throws CommandError if any other write has a repeated match
    */
   boolean hasRepeatedMatches() {
     for (int rank = 1; rank < sorted.count(); rank++) {
@@ -71,7 +73,8 @@ final class Commit {
   /**
    * Applies and propagates the edits, if there are any.
    *
-   * @param path the index of the path argument; any options before the path affect only the reply
+   * @param path the index of the path argument. Options before the path need not be propagated,
+   *     because they affect only the reply.
    */
   void apply(Call call, long entry, int key, int path, String event) {
     if (work.edits.size() > 0) {

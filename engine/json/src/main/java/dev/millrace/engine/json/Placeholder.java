@@ -4,12 +4,12 @@ import dev.millrace.engine.json.text.Text;
 
 /**
  * A workaround for replicating a new object member whose name contains {@code /} or {@code ~}. When
- * valkey-json adds a member, it decodes the name as a JSON Pointer token (RFC 6901). When it looks
- * up an existing member, it takes the name literally.
+ * valkey-json adds a member, it decodes the name as a JSON Pointer token (RFC 6901): {@code a~1b}
+ * becomes {@code a/b}. When it looks up an existing member, it takes the name literally.
  *
- * <p>So the write is replicated as three commands, which use a temporary placeholder member. In
- * this example, both modules end up with {@code "a/b":7}. The workaround requires that no member
- * has the encoded name already.
+ * <p>So adding {@code "a/b":7} is replicated as the three commands below. The first command adds a
+ * temporary placeholder member. RedisJSON and valkey-json end up with the same document, provided
+ * that it had no member named {@code a~1b}.
  *
  * <pre>
  *                          RedisJSON       valkey-json
@@ -22,9 +22,9 @@ import dev.millrace.engine.json.text.Text;
  */
 final class Placeholder {
   /**
-   * The value of the temporary member, by which a Millrace replica recognizes the workaround. The
-   * replica then need not know which JSON module to imitate, because both end up with the same
-   * document.
+   * The value that marks an object member as a temporary placeholder. A Millrace replica accepts
+   * such a member even if it does not know whether to imitate RedisJSON or valkey-json. Both
+   * modules produce the same final document.
    */
   static final String VALUE = "\"millrace:placeholder\"";
 

@@ -40,19 +40,18 @@ final class Propagation implements AutoCloseable {
   private static final byte[] PEXPIREAT = Words.of("pexpireat");
   private static final byte[] ROOT = Words.of("$");
 
-  // These constants estimate what each additional command costs a replica, so that many small
-  // commands can be compared with one large value. A command costs as much as COMMAND_BYTES bytes
-  // of JSON, for rewriting one piece of the document. Finding that piece adds one byte for every
-  // DOCUMENT_BYTES_PER_BYTE bytes of the document.
+  // A write can be replicated as many small commands or as one large value. To compare the two, the
+  // cost of a command on a replica is expressed in bytes of JSON. Rewriting one chunk of the
+  // document costs COMMAND_BYTES. Finding that chunk costs the document's length divided by
+  // DOCUMENT_BYTES_PER_BYTE.
   private static final int COMMAND_BYTES = 512;
   private static final int DOCUMENT_BYTES_PER_BYTE = 8192;
 
   /** Up to this size, replacing a whole value is as cheap as editing it. */
   private static final int SMALL_BYTES = 4096;
 
-  // The columns of the pathEnds table, which has one row per change. Both hold positions in the
-  // paths buffer. PATH_END is where the change's JSON path ends. PLACEHOLDER_END is where the
-  // optional Placeholder path after it ends.
+  // For each change, the paths buffer holds a JSON path and then an optional Placeholder path.
+  // These two columns of pathEnds record where each path ends.
   private static final int PATH_END = 0;
   private static final int PLACEHOLDER_END = 1;
 
@@ -148,13 +147,15 @@ final class Propagation implements AutoCloseable {
   }
 
   /**
-   * Writes the path of the temporary {@link Placeholder} for a new member. Returns false if a
-   * placeholder's name could collide with that of a real member.
+   * Appends the path of a new member's {@link Placeholder} to {@link #paths}. For example, the
+   * member {@code a/b} needs a placeholder named {@code a~1b}. Returns false if a placeholder and a
+   * real member could have the same name.
    */
   private boolean writePlaceholderPath(int change) {
     int from = changes.from(change);
     if (changes.count() > 1 && Placeholder.isEncoded(work.values, from, nameEnd(change))) {
-      // This member's name could collide with the temporary Placeholder member of another change.
+      // This member has a name like a~1b. Another change might add a/b, and would need the name
+      // a~1b for its Placeholder.
       return false;
     }
     encodedName.truncate(0);
@@ -167,8 +168,8 @@ final class Propagation implements AutoCloseable {
   }
 
   /**
-   * Writes the path of each change. Returns false if the whole enclosing value should be replicated
-   * instead.
+   * Appends the JSON path of each change to {@link #paths}. Returns false if the changes should not
+   * be replicated one by one. The caller then replicates one value that contains them all.
    */
   private boolean writePaths(Call call) {
     long commandCost =

@@ -73,8 +73,9 @@ final class SkippedDocuments {
   }
 
   /**
-   * Refuses to create a key if JSON documents have been skipped. The key may be one of those
-   * documents, and the command would recreate only a part of it.
+   * Call before a partial update, such as JSON.MERGE, creates a missing key. Throws if {@code
+   * skip-unsupported-types} may have dropped the document at that key. The update would recreate
+   * only a part of that document.
    */
   void refuseCreation(Call call) {
     if (hasSkippedKeys(call)) {

@@ -81,9 +81,9 @@ final class Storing {
   }
 
   /**
-   * Whether a replayed command was written by Millrace 0.2.0. Call this only for JSON.MSET, or for
-   * JSON.SET with the FPHA option. Later releases never propagate those two forms, so it is enough
-   * to check that the command comes from Millrace.
+   * Whether a replayed JSON.MSET or {@code JSON.SET … FPHA} was written by Millrace 0.2.0. Later
+   * releases never propagate these two commands, so no version check is needed. Do not call this
+   * for other commands.
    */
   private static boolean isFromRelease020(Call call) {
     return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
@@ -178,9 +178,9 @@ final class Storing {
     takeLastName();
     checkNewName(valueEnd);
     if (work.changes.count() == 1) {
-      // Reproduce a quirk of valkey-json. If the member already exists in exactly one place,
-      // valkey-json swaps the old value there with the command's value. As a result, the members
-      // that it adds elsewhere get the old value.
+      // Reproduce a quirk of valkey-json. Suppose that JSON.SET writes to $.*.price, and exactly
+      // one object already has a price. That object gets the new price, but the other objects get
+      // its old price.
       work.document.copy(sorted.position(missing), values);
     } else {
       values.append(values, 0, valueEnd);
@@ -249,12 +249,12 @@ final class Storing {
   }
 
   /**
-   * If the new member is a {@link Placeholder}, decodes its name as valkey-json does: {@code a~1b}
-   * becomes {@code a/b}. Returns false if the name is unchanged.
+   * Decodes the name of a new {@link Placeholder} member as valkey-json does: {@code a~1b} becomes
+   * {@code a/b}. Returns false if the name is unchanged.
    *
-   * <p>Only the Valkey and unknown dialects need this, because they refuse to add a name with
-   * {@code /} or {@code ~}. After the decoding, the workaround's next command finds {@code a/b}
-   * already there, and only replaces its value.
+   * <p>The next replicated command will set {@code a/b}. In the VALKEY and UNKNOWN dialects, this
+   * server refuses to add a name with {@code /} or {@code ~}. Creating {@code a/b} now lets that
+   * command succeed, because it only has to replace a value.
    */
   private boolean decodePlaceholder(int valueEnd) {
     Text values = work.values;
@@ -287,8 +287,9 @@ final class Storing {
     if (apply(call, entry, 1, plan, event)) {
       call.reply().ok();
     } else if (call.isReplayed()) {
-      // This write stored nothing here, but it must have succeeded on the master: no JSON module
-      // propagates a write that replied null. Report the mismatch as an error.
+      // The replayed write stored nothing, so this server's data differs from the master's. The
+      // write must have succeeded there, because no JSON module propagates a write that replied
+      // null.
       throw NOT_STORED;
     } else {
       call.reply().nullBulk();
@@ -376,9 +377,9 @@ final class Storing {
       if (plan == Plan.EDITS) {
         work.type.lengthAfter(entry, work.edits);
       }
-      // Save what the path matches now, before any triplet is applied. Skip this for writes from
-      // valkey-json or Millrace 0.2.0, which evaluate each path only after applying the preceding
-      // triplets.
+      // JSON.MSET evaluates all paths before it sets any value, so save the matches now. Writes
+      // from valkey-json or Millrace 0.2.0 differ: they evaluate each path just before setting its
+      // value.
       if (hasPath && !isFromRelease020(call) && work.dialect.current() != JsonDialect.VALKEY) {
         boolean adds = work.changes.count() > 0 && work.changes.action(0) == Changes.Action.ADD;
         work.triplets.save(call, key, adds || plan == Plan.NOTHING);
@@ -412,9 +413,10 @@ final class Storing {
   }
 
   /**
-   * Plans a JSON.MSET triplet from the matches that were saved before the document changed. As in
-   * RedisJSON, the triplet keeps its original purpose. It does nothing if the value to replace is
-   * gone, or if the member to add exists by now.
+   * Plans one key-path-value triplet of JSON.MSET, using the path matches saved at the start of the
+   * command. Earlier triplets may have changed the document since then. As in RedisJSON, a
+   * replacement is skipped if the old value is gone. An addition is skipped if the member now
+   * exists.
    */
   private Plan planSaved(long entry, int key) {
     work.dialect.notPortable();

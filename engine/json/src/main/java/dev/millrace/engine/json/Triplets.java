@@ -32,8 +32,8 @@ final class Triplets implements AutoCloseable {
   }
 
   /**
-   * Saves the values that a triplet's JSON path matches. They are saved only if an earlier triplet
-   * may have the same key, because otherwise the document cannot change in between.
+   * Saves the path matches of one JSON.MSET triplet, in case an earlier triplet changes the same
+   * document. Does nothing if no earlier triplet has the same key hash.
    *
    * @param adds whether the match is an object that gets a new member
    */

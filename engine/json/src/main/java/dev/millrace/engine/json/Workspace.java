@@ -83,8 +83,8 @@ final class Workspace implements AutoCloseable {
       try {
         handler.run(call);
       } catch (CommandError error) {
-        // Never skip a whole JSON.MSET here, because it applies skip-unsupported-types to each key
-        // itself.
+        // With skip-unsupported-types, a failed write may be skipped. JSON.MSET is excluded here,
+        // because its handler decides that for each key.
         if (Storing.isMset(call) || !skipped.maySkip(call, 1, error)) {
           throw skipped.withHint(call, error);
         }

@@ -130,7 +130,10 @@ final class JsonLibrary {
     return marked;
   }
 
-  /** The highest index when all keys are positive integers, else -1. */
+  /**
+   * Returns the array length of the table on top of the stack, which is its highest key. Returns -1
+   * if the table is too sparse, or has a key that is not a positive integer.
+   */
   private int arrayLength(long lua) {
     double max = 0;
     long items = 0;

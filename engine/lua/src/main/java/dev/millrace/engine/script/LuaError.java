@@ -19,7 +19,7 @@ public final class LuaError extends RuntimeException {
     REPLIED,
     /** A bad-argument message, as from {@code luaL_argerror}. */
     ARGUMENT,
-    /** The error is raised by calling the original C function with the same arguments. */
+    /** An error that one of Lua's built-in C functions raises; see {@link LuaError#raisedBy}. */
     NATIVE
   }
 
@@ -61,8 +61,11 @@ public final class LuaError extends RuntimeException {
   }
 
   /**
-   * Creates an error that one of Lua's own C functions will raise. The C function is called with
-   * the arguments of the current call, so use this only if those arguments make it fail.
+   * Lets the Java replacement of a Lua built-in, such as {@code unpack}, fail with the built-in's
+   * own error. Lua will call the built-in with the same arguments, so those arguments must make it
+   * fail.
+   *
+   * @param function the address of the built-in C function
    */
   static LuaError raisedBy(long function) {
     return new LuaError(Kind.NATIVE, "", function);

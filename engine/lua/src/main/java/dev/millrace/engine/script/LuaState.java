@@ -18,18 +18,19 @@ import org.slf4j.LoggerFactory;
  * One Lua state, with support for functions written in Java.
  *
  * <p>Lua raises an error by a {@code longjmp} to the innermost protected call. That jump must not
- * cross a Java frame, so a Java function cannot raise an error directly. Instead, it installs
- * {@code lua_error} as the return hook and returns the error as its result. Lua calls the hook with
- * the function's frame still in place and the result on top of the stack. The error is thus raised
- * from C, with the same source position and names as for a C function.
+ * cross a Java frame, so a Java function cannot raise an error directly. It uses a debug hook
+ * instead. The function installs {@code lua_error} as the return hook, and returns the error as its
+ * result. Lua then calls the hook, which raises the error from C. The function's Lua frame still
+ * exists at that point, so the error has the usual source position and function names.
  *
  * <p>Code that catches the error must reset the hook, so {@code pcall}, {@code xpcall} and {@code
  * load} are reimplemented. A coroutine that dies of an error needs no reset, because hooks are per
  * coroutine.
  *
- * <p>A script is aborted in a similar way, by installing {@code luaL_error} as the line hook. That
- * function expects a message, but Lua passes it the hook's event record. The raw message is
- * therefore a single byte, the event number, and is later replaced by the real error.
+ * <p>To abort a script, this class installs {@code luaL_error} as the line hook. Lua passes each
+ * hook a struct that starts with an event number. {@code luaL_error} reads that struct as a C
+ * string, so the event number becomes a one-byte error message. {@link #replaceStopMessage} later
+ * substitutes a readable error.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -51,8 +52,8 @@ public final class LuaState implements AutoCloseable {
   public static final int BASE = 1;
 
   /**
-   * The raw error message of an aborted script ends with one of these characters. Each is the
-   * number of the hook event that stopped the script; see the class comment.
+   * When a script is aborted, Lua's error message ends with one of these characters. They are Lua's
+   * event numbers for the count hook (3) and the line hook (2). The class comment explains why.
    */
   private static final String STOPPED_BY_COUNT = "\u0003";
 
@@ -78,7 +79,7 @@ public final class LuaState implements AutoCloseable {
    * @param interrupt polled while Lua code runs, to decide whether to abort it
    * @param stopText the error message of an aborted script
    */
-  @SuppressWarnings("this-escape") // upcalls happen only once Lua code runs
+  @SuppressWarnings("this-escape") // Lua cannot call this object until a script runs
   public LuaState(long bytesMax, Interrupt interrupt, Supplier<String> stopText) {
     this.memory = new LuaMemory(bytesMax);
     this.interrupt = interrupt;
@@ -156,8 +157,8 @@ public final class LuaState implements AutoCloseable {
       return false;
     }
     String chunkName = LuaValues.untilNul(name);
-    // Keep the chunk name alive on the stack. Lua interns strings, so the parser uses this same
-    // instance.
+    // Push the script's name, so that it is not garbage collected while the parser uses it. Lua
+    // interns strings, so the stack and the parser share one instance.
     LuaValues.push(lua, chunkName);
     boolean before = memory.unbounded(false);
     LuaApi.collect(lua, LuaApi.COLLECT_STOP, 0);
@@ -215,9 +216,11 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Makes a protected call from within a Java function. On an error, returns false with the error
-   * on the stack. Also resets the Lua hook if raising an error has changed it; see the class
-   * comment.
+   * Calls a Lua function from a Java function, as {@code pcall} does. On an error, returns false
+   * with the error on the stack.
+   *
+   * <p>This class raises errors by replacing Lua's debug hook, so this method resets the hook
+   * afterwards.
    */
   boolean protectedCall(long lua, int arguments, int results) {
     boolean before = memory.unbounded(false);
@@ -241,7 +244,10 @@ public final class LuaState implements AutoCloseable {
     return ok;
   }
 
-  /** Replaces the raw abort message on top of the stack with the real error. */
+  /**
+   * Aborting a script produces an unreadable error message; see the class comment. If that message
+   * is on top of the stack, this replaces it with the error from {@link #stopText}.
+   */
   private void replaceStopMessage(long lua) {
     if (LuaApi.type(lua, -1) != LuaApi.TYPE_STRING) {
       return;
@@ -297,8 +303,9 @@ public final class LuaState implements AutoCloseable {
   }
 
   /**
-   * Checks whether to abort the script. Slow Java functions call this, because they do not advance
-   * Lua's instruction count.
+   * Checks whether to abort the script. Normally the check runs after a fixed number of Lua
+   * instructions. A slow Java function executes no Lua instructions, so it must call this method
+   * itself.
    */
   public void pollInterrupt(long lua) {
     onCountHook(lua, 0);

@@ -63,7 +63,7 @@ public final class Sandbox {
    * @param random the generator for {@code math.random}
    * @param modules extra modules, besides Lua's own and the four built-in libraries
    */
-  @SuppressWarnings("this-escape") // Lua calls back only after construction
+  @SuppressWarnings("this-escape") // Lua cannot call this object until a script runs
   public Sandbox(LuaState state, RandomNumbers random, List<LuaModule> modules, Dialect dialect) {
     this.state = state;
     this.calls = new ProtectedCalls(state);

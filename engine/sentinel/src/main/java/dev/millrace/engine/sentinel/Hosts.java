@@ -31,8 +31,9 @@ final class Hosts {
   }
 
   /**
-   * Returns the cached address. On a miss, starts a lookup for later calls and returns an empty
-   * string. While lookups are still blocking, at startup, it returns the result instead.
+   * Returns a host's IP address from the cache. On a miss, starts a background lookup and returns
+   * an empty string. During startup, before {@link #attach}, a miss blocks and returns the lookup's
+   * result.
    */
   String addressOf(String host) {
     if (isAddress(host)) {

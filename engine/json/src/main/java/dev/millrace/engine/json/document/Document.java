@@ -27,8 +27,9 @@ public final class Document {
   /** The address of a large document's {@link Pieces} directory; 0 if the text is contiguous. */
   private long directory;
 
-  // The piece of text being read: its directory row and its range in the document. The memory
-  // address of a position is origin + position.
+  // The chunk of the document that is being read. The field row points to its entry in the Pieces
+  // directory. The chunk covers the positions [start, end). Position p is at the address origin +
+  // p.
   private long row;
   private int start;
   private int end;
@@ -196,8 +197,9 @@ public final class Document {
   }
 
   /**
-   * Estimates the cost of listing a container's children. Each child counts as at most one piece of
-   * text, because the scan skips pieces that lie entirely inside a child.
+   * Estimates how many bytes must be scanned to list the children of an array or object. A large
+   * child counts as only {@link PieceWriter#BYTES_MAX} bytes, because the scan skips most of its
+   * text.
    */
   long stepsToList(int container) {
     int closer = search(container + 1, Integer.MAX_VALUE, 0, 0);

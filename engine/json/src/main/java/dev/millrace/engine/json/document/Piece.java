@@ -3,9 +3,11 @@ package dev.millrace.engine.json.document;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Accesses the directory row that describes one piece (chunk) of a large document. A piece holds
- * only whole tokens, and never separates a member name from its colon. The row lets a search skip
- * the piece without reading it.
+ * A large document is stored in chunks, called pieces. A piece holds only whole tokens, and never
+ * separates a member name from its colon.
+ *
+ * <p>This class accesses a piece's row in the {@link Pieces} directory. The row summarizes the
+ * piece, so that a search can skip the piece without reading it.
  *
  * <pre>
  *  0         8        12       14    16       20             24         28
@@ -14,11 +16,15 @@ import dev.millrace.engine.memory.Memory;
  *  +---------+--------+--------+-----+--------+--------------+----------+--------+
  * </pre>
  *
- * <p><i>Change</i> is the nesting depth at the end of the piece, and <i>low</i> is the lowest depth
- * within it. Both are relative to the depth at its start. <i>Commas</i> counts the commas at the
- * lowest depth. The member names at that depth are in a Bloom filter, stored after the text.
- * <i>Saved at</i> is the piece's position when the running snapshot began, if that snapshot still
- * needs the piece.
+ * <p>Nesting depths are relative to the start of the piece. <i>Change</i> is the depth at the end,
+ * and <i>low</i> is the lowest depth reached. <i>Commas</i> counts the commas at the lowest depth.
+ * For the text {@code 1],2,[3}, change is 0, low is -1 and commas is 2.
+ *
+ * <p>A Bloom filter after the text holds the member names at the lowest depth. <i>Filter words</i>
+ * is the filter's size in longs.
+ *
+ * <p><i>Saved at</i> is set while a running snapshot still needs the piece. It holds the position
+ * that the piece had in the document when the snapshot began.
  */
 final class Piece {
   static final int ROW_BYTES = 32;
@@ -70,7 +76,10 @@ final class Piece {
     return length(row) + (long) Memory.getInt(row + FILTER_WORDS) * Long.BYTES;
   }
 
-  /** Fills in a new piece's directory row, before its memory is allocated. */
+  /**
+   * Writes a new piece's metadata to its row in the {@link Pieces} directory. Call this before
+   * allocating memory for the piece's text.
+   */
   static void describe(long row, int length, int change, int low, int commas, int names) {
     Memory.putInt(row + LENGTH, length);
     Memory.putShort(row + CHANGE, (short) change);

@@ -46,10 +46,10 @@ final class PieceWalks {
   }
 
   /**
-   * Keeps a running snapshot at the right piece when the directory rows {@code [from, to)} are
-   * replaced. Call this before the change.
+   * Call before replacing the pieces {@code [from, to)} of a document. If a snapshot is saving that
+   * document, this adjusts the index of the next piece to save.
    *
-   * @param added the number of rows that replace them
+   * @param added the number of replacement pieces
    */
   void aboutToSplice(long directory, int from, int to, int added) {
     PieceWalk walk = find(directory);

@@ -34,8 +34,8 @@ final class PieceWriter implements AutoCloseable {
   private final Text replaced = new Text();
 
   /**
-   * Hashes of one piece's member names. The array is large enough, because a member and its comma
-   * take at least five bytes.
+   * The hashes of the member names in one piece of a document. The array cannot overflow: a piece
+   * has up to {@link #BYTES_MAX} bytes, and even the shortest member, {@code "":0,}, takes five.
    */
   private final long[] nameHashes = new long[BYTES_MAX / 4];
 
@@ -54,7 +54,10 @@ final class PieceWriter implements AutoCloseable {
     }
   }
 
-  /** Applies resolved edits; returns the directory, which may have moved. */
+  /**
+   * Applies edits to a large document. Call {@link Edits#resolve} first. Returns the address of the
+   * document's {@link Pieces} directory, which may have been reallocated.
+   */
   long edit(long directory, Edits edits) {
     int count = Pieces.count(directory);
     int first = -1;

@@ -40,7 +40,10 @@ public final class Dialect {
     return current;
   }
 
-  /** Whether the command, up to this point, behaves the same in every JSON module. */
+  /**
+   * Whether everything that the running command has done so far works the same in every JSON
+   * module.
+   */
   public boolean isPortable() {
     return isPortable;
   }

@@ -21,8 +21,8 @@ public final class Matches implements AutoCloseable {
   private static final int PARENT = 1;
 
   /**
-   * The column that locates a node in its parent: a member name's position, or {@code ~index} in an
-   * array.
+   * The column of {@link #nodes} that says where a value is in its parent. For an object member, it
+   * holds the position of the name. For an array element, it holds {@code ~index}.
    */
   private static final int PLACE = 2;
 

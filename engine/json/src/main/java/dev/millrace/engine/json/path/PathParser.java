@@ -83,8 +83,8 @@ public final class PathParser implements AutoCloseable {
       steps.subList(STEPS_KEPT, steps.size()).clear();
     }
     text.clear();
-    // Fill the start of the buffer, so that no literal gets position 0. That position always means
-    // a document's root.
+    // A Document will read the path's literals from this buffer, and it treats position 0 as the
+    // root. So fill the start of the buffer, to keep literals away from position 0.
     text.append(EMPTY_NAME);
     isLegacy = isLegacy(address, length);
     query.first = null;
@@ -201,8 +201,8 @@ public final class PathParser implements AutoCloseable {
   }
 
   private Step bareName() {
-    // valkey-json reads this `$` as the root instead of a name, if it starts the path or follows
-    // `..` or `*.`. That behavior is not reproduced here.
+    // In paths such as `$a`, `$..$a` and `$.*.$a`, valkey-json reads the `$` of `$a` as the root.
+    // This parser reads it as part of the name, so refuse such a path from valkey-json.
     if (peek() == '$'
         && (at == start || (at > start + 1 && ".*".indexOf(Memory.getByte(at - 2)) >= 0))) {
       dialect.refuseValkey("an unquoted name that begins with $");
@@ -381,9 +381,9 @@ public final class PathParser implements AutoCloseable {
         if (peek() == '\'' && "u/\"".indexOf(letter) >= 0) {
           dialect.refuseValkey("this escape between single quotes");
         }
-        // RedisJSON before 8.6 does not decode an escaped quote or backslash, so refuse a command
-        // from such a version. An escaped backslash inside a filter is fine, because every version
-        // decodes it.
+        // RedisJSON before 8.6 does not decode an escaped quote or backslash in a path. So refuse
+        // the command if it was replicated from such a version. The exception is an escaped
+        // backslash inside a filter, which every version decodes.
         if (letter == peek() || (letter == '\\' && nesting == 0)) {
           dialect.requireDecodedEscapes();
         }

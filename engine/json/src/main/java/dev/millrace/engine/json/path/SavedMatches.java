@@ -75,8 +75,8 @@ public final class SavedMatches implements AutoCloseable {
   }
 
   /**
-   * Restores one node. It is added even if its value is gone, so that later nodes keep their
-   * numbers.
+   * Restores one node of the {@link Matches} tree. The node is added even if the document no longer
+   * has its value. Omitting it would shift the indexes of later nodes.
    */
   private void addNode(int parent, int from, int to) {
     int container = matches.valueOf(parent);

@@ -55,8 +55,9 @@ final class Step {
   int stride;
 
   /**
-   * A filter operand that starts with {@code $} is evaluated once per search. Its results are
-   * cached at {@code [from, to)}, and this is the ID of the search that cached them.
+   * The ID of the last search that evaluated this step. Used only for a filter operand that starts
+   * with {@code $}. Each search evaluates such an operand once, and stores the results in the rows
+   * {@code [from, to)} of its cache.
    */
   long search;
 }

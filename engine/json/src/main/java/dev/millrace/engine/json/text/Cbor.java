@@ -19,8 +19,9 @@ public final class Cbor {
   private static final int TAG = 6;
 
   /**
-   * The low five bits of a CBOR item's first byte describe its argument. A value below 24 is the
-   * argument itself. From 24 on, the value says how many of the following bytes hold the argument.
+   * Each CBOR item has a numeric argument, such as a length. An argument below 24 is stored in the
+   * low five bits of the item's first byte. Otherwise those bits hold 24, 25, 26 or 27, and the
+   * argument follows in 1, 2, 4 or 8 bytes.
    */
   private static final int ARGUMENT_FOLLOWS = 24;
 

@@ -23,7 +23,8 @@ public final class JsonParser implements AutoCloseable {
   private long at;
 
   /**
-   * The start of the canonical input that has not been copied yet. That input ends at {@link #at}.
+   * The address of the first input byte that has not been copied to the output. The bytes from
+   * there to {@link #at} need no rewriting.
    */
   private long run;
 

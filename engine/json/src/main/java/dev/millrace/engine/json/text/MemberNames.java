@@ -14,8 +14,9 @@ final class MemberNames implements AutoCloseable {
   private static final int LENGTH = 2;
 
   /**
-   * The column that says which value to keep. For the first occurrence of a name, it holds the row
-   * of the last occurrence. For each later occurrence, it holds {@link #NONE}.
+   * The column that resolves duplicate member names. If rows 2 and 5 have the same name, row 2
+   * holds 5, because the last value wins. Row 5 holds {@link #NONE}, because that member is
+   * dropped.
    */
   private static final int WINNER = 3;
 

@@ -132,7 +132,8 @@ public final class Numbers {
       out.append("0.0");
       return;
     }
-    // Java writes the shortest digits too, as 123.45 or 1.2345E-7; only the notation differs.
+    // Java has formatted the double with the fewest digits that round-trip, as in 123.45 or
+    // 1.2345E-7. Keep those digits, and change only the notation.
     int marker = digits.indexOf("E");
     int exponent = marker < 0 ? 0 : Integer.parseInt(digits, marker + 1, digits.length(), 10);
     digits.setLength(marker < 0 ? digits.length() : marker);

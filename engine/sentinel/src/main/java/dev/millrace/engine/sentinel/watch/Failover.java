@@ -34,8 +34,8 @@ final class Failover {
     AGREED,
     REFUSED,
     /**
-     * The master refused because the chosen replica is stale or cannot accept writes. The failover
-     * is aborted.
+     * The master rejected the FAILOVER command, because the chosen replica has stale data or cannot
+     * accept writes. This Sentinel aborts the failover.
      */
     VETOED
   }

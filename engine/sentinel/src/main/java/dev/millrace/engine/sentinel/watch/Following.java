@@ -5,13 +5,13 @@ import java.util.Map;
 /**
  * A replica's replication status from INFO.
  *
- * @param host its master; empty if never reported
- * @param offset the replication offset that it has applied
- * @param isAnnounced whether it may be listed to clients
- * @param isStuck whether it has stopped at a command that it cannot execute
- * @param age whether it knows its data's age
- * @param isWritable false if it could not accept writes as a master
- * @param wasNeverLinked true if it has never connected to its current master
+ * @param host the host of the replica's master; empty if never reported
+ * @param offset the replication offset that the replica has applied
+ * @param isAnnounced whether clients may be given the replica's address
+ * @param isStuck whether the replica has stopped at a command that it cannot execute
+ * @param age whether the replica knows how old its data is
+ * @param isWritable whether the replica would accept writes if promoted
+ * @param wasNeverLinked true if the replica has never connected to its current master
  */
 record Following(
     String host,
@@ -32,7 +32,8 @@ record Following(
      */
     UNKNOWN,
     /**
-     * The replica knows its data's age, and includes it in {@code master_link_down_since_seconds}.
+     * The replica knows how old its data is. If it lags, it reports that age as {@code
+     * master_link_down_since_seconds}, even while the link is up.
      */
     KNOWN,
     /** The age is known and exceeds the replica's {@code replica-max-staleness}. */

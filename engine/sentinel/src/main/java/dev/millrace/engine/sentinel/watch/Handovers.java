@@ -97,8 +97,9 @@ final class Handovers {
 
   /**
    * Disconnects the old master's clients after a promotion, so that they discover the new master.
-   * If the old master did not hand over, it may still accept writes that would be lost. So it is
-   * also made a replica at once, if that is safe.
+   *
+   * <p>Unless the old master accepted the FAILOVER command, it may still take writes, which would
+   * be lost. So this method also makes it a replica, if {@link #mayConvertAtOnce} allows that.
    */
   void finish(Master master, Failover failover) {
     if (failover.handover == Handover.AGREED) {
@@ -112,9 +113,9 @@ final class Handovers {
   /**
    * Whether the old master may be made a replica without waiting for its next INFO.
    *
-   * <p>Becoming a replica destroys a server's dataset. If the server has restarted, it may hold
-   * unrelated keys. So a restarted server qualifies only if it backs up its dataset before
-   * replacing it.
+   * <p>After a restart, the process at the old master's address may be an unrelated server. Making
+   * it a replica would destroy its dataset. So a restarted server qualifies only if it backs up its
+   * dataset before replacing it.
    */
   private static boolean mayConvertAtOnce(Master master) {
     return master.restart == null || master.report.origin().savesReplacedData();

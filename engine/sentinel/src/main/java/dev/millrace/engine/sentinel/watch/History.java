@@ -16,8 +16,8 @@ record History(String id, long offset, String formerId, long formerEnd) {
   }
 
   /**
-   * Returns the offset up to which this server's data belongs to the other replication history.
-   * Returns -1 if the two histories are unrelated.
+   * Returns the offset up to which this server's writes are also in the other server's replication
+   * history. Returns -1 if the replication IDs show no relation between the servers.
    */
   long commonWith(History other) {
     if (id.equals(other.id)) {
@@ -33,8 +33,9 @@ record History(String id, long offset, String formerId, long formerEnd) {
   }
 
   /**
-   * Whether this replication history continues the given one. That is so if both have the same ID,
-   * or if this history branched off after the other's last write.
+   * Whether this replication history continues the other one. That is true if both have the same
+   * replication ID. It is also true if this server had all of the other history's writes before it
+   * switched to a new ID.
    */
   boolean continues(History other) {
     return id.equals(other.id) || formerId.equals(other.id) && other.offset < formerEnd;

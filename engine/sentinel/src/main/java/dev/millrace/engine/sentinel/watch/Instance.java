@@ -33,8 +33,9 @@ abstract sealed class Instance permits Server, Peer {
   abstract String kind();
 
   /**
-   * Whether to exchange hello messages through this instance. Unverified replicas are excluded,
-   * because they may belong to another Sentinel deployment.
+   * Whether to exchange hello messages through this instance. A replica must first be identified as
+   * belonging to the monitored master. Until then, the server at its address might be part of
+   * another Sentinel deployment.
    */
   final boolean carriesHellos() {
     return !(this instanceof Replica replica) || replica.membership == Server.Membership.OURS;
