@@ -223,7 +223,8 @@ public final class ReplyWriter extends ReplyChain {
 
   /**
    * Writes a double with up to {@code decimals} decimal places and no trailing zeros (a bulk string
-   * in RESP2). A server that uses {@link DoubleFormat#SHORTEST} writes that format instead.
+   * in RESP2). If the server's double format is {@link DoubleFormat#SHORTEST}, ignores {@code
+   * decimals} and calls {@link #doubleValue}.
    */
   public void shortDouble(double value, int decimals) {
     if (doubles == DoubleFormat.SHORTEST) {

@@ -64,7 +64,8 @@ public final class Request {
   }
 
   /**
-   * The length of the raw command, from {@code *} to the last CRLF; 0 if it has no wire address.
+   * The length of the raw command, from {@code *} to the last CRLF. Returns 0 if the command cannot
+   * be propagated verbatim, for example because it is an inline command.
    */
   public int wireLength() {
     return wireLength;

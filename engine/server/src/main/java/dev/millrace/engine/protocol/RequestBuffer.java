@@ -38,7 +38,10 @@ public class RequestBuffer implements AutoCloseable {
 
   private ByteBuffer initialView;
 
-  /** The pool of larger regions; null to map and unmap them directly. */
+  /**
+   * The pool that supplies memory when this buffer grows. If null, the buffer maps and unmaps that
+   * memory itself.
+   */
   private final @Nullable SpareRegions spares;
 
   private Region region;
@@ -153,9 +156,9 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Returns the off-heap bytes that count toward the client's memory usage. While the buffer has
-   * its initial size, only the used bytes count, because all clients share the pool of such
-   * buffers. Once the buffer has grown, its full capacity counts.
+   * Returns the off-heap bytes that count toward the client's memory usage. A buffer that has grown
+   * counts with its full capacity. Otherwise only the used bytes count, because the buffer comes
+   * from a pool that all clients share.
    */
   public final long heldBytes() {
     long index = argumentCapacity > INITIAL_ARGUMENTS ? argumentCapacity : argumentCount;
@@ -241,8 +244,8 @@ public class RequestBuffer implements AutoCloseable {
     for (int i = 0; request.wireLength() == 0 && i < request.argc(); i++) {
       needed += request.length(i);
     }
-    // The buffer grows by doubling its capacity. Up to DOUBLING_BYTES_MAX, the doubling cannot
-    // overflow an int.
+    // Growing doubles the capacity. The doubled capacity fits in an int as long as no more than
+    // DOUBLING_BYTES_MAX bytes are needed.
     return needed <= capacity || needed <= DOUBLING_BYTES_MAX || fitsByOneStep(request, needed);
   }
 
@@ -418,9 +421,9 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   /**
-   * Makes room for {@code bytes} more bytes by doubling the capacity, up to the size hinted by
-   * {@link #expect}. Memory thus grows with the bytes received, not with the length that a client
-   * declares.
+   * Makes room for {@code bytes} more bytes, normally by doubling the capacity. The buffer grows
+   * straight to the size passed to {@link #expect} only when it is already near that size. A client
+   * thus cannot force a large allocation just by declaring a large length.
    */
   final void ensureRoom(int bytes) {
     if (bytes <= capacity - filled) {

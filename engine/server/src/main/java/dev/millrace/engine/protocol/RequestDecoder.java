@@ -177,8 +177,9 @@ public final class RequestDecoder {
   }
 
   /**
-   * Fast path for complete, canonical arguments shorter than 100 bytes. Their header is read with a
-   * single load, and they are below every limit.
+   * Fast path for well-formed arguments of under 100 bytes that have fully arrived. Reads each
+   * header, such as {@code $12\r\n}, with one 8-byte load. Arguments this short need no size limit
+   * checks.
    */
   private void readShortArguments(RequestBuffer in) {
     long base = in.base();
@@ -309,7 +310,8 @@ public final class RequestDecoder {
   private boolean readShortHeader(RequestBuffer in) {
     long base = in.base();
     int first = position + 1;
-    // The byte after the CR must have arrived too.
+    // Do not scan the last received byte. Even if it is the header's CR, the header is incomplete
+    // until one more byte arrives.
     int end = Math.min(in.filled() - 1, first + SHORT_DIGITS + 1);
     int value = 0;
     int at = first;

@@ -65,8 +65,8 @@ public final class KeyspaceNotifications implements KeyEventListener, AutoClosea
       message.beginPart().digits(keyLength).raw(":").raw(keyAddress, keyLength).raw("|");
       publishWith(fields);
     }
-    // The channel name separates key and field by a newline, so Redis skips keys that contain a
-    // newline.
+    // The channel name ends in "key\nfield", which is ambiguous if the key contains a newline. Skip
+    // such keys, as Redis does.
     if ((flags & KeyspaceEvents.SUBKEYSPACE_ITEM) != 0 && !hasLineBreak(keyAddress, keyLength)) {
       message.beginPart().raw(event);
       for (int i = 0; i < fields.count(); i++) {

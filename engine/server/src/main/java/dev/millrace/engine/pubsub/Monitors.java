@@ -74,7 +74,8 @@ public final class Monitors implements CallObserver, CommandGroup, AutoCloseable
 
   @Override
   public void ran(Client client, Request request, Command command, long nanos) {
-    // Do not show a command that had blocked. Monitors already saw it when it began to wait.
+    // A blocked command, such as BLPOP, was shown to the monitors when it began to wait. Do not
+    // show it again when it completes.
     if (!watching.isEmpty() && !(client.blocker() instanceof KeyWait)) {
       showUnlessHidden(client, request, command);
     }

@@ -19,9 +19,9 @@ final class TopicTable {
 
   private final SlabAllocator memory;
 
-  // The buckets, stored in pages. The table grows in rounds. A round starts with 'roundSize'
-  // buckets and splits each in two, one at a time. The field 'split' counts the buckets split so
-  // far, so the table has roundSize + split buckets.
+  // The hash buckets, stored in fixed-size pages. The table doubles gradually, by splitting one
+  // bucket at a time. 'roundSize' is the bucket count before the current doubling, and 'split'
+  // counts the buckets split so far. The table thus has roundSize + split buckets.
   private @Nullable Topic[][] pages = {new @Nullable Topic[PAGE]};
   private int roundSize = 1;
   private int split;

@@ -22,13 +22,13 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Dry-runs a command to find out whether it is {@link Unsupported}. This serves commands that are
- * applied only later: those queued in a transaction, and those in a replication stream that is
- * stored first.
+ * Dry-runs a command to find out early whether it is {@link Unsupported}. This is useful when the
+ * command will run only later, for example when it is queued in a transaction, or when a replica
+ * stores it before applying it.
  *
- * <p>Only a command's handler knows the valid options, so a command with options is run on an empty
- * scratch dataset. Some options are parsed only if the key exists. If such an option is
- * unsupported, that is detected only when the command is really applied.
+ * <p>Only a command's handler knows which options are valid. So if a command has options, this
+ * class runs the handler on an empty scratch dataset. The dry run can miss an unsupported option,
+ * because some options are parsed only if the key exists.
  *
  * <p>Owned by: one thread at a time.
  */
@@ -111,8 +111,8 @@ public final class CommandTrial implements AutoCloseable {
       Objects.requireNonNull(command.handler()).run(dataset.call);
       return null;
     } catch (CommandError e) {
-      // Ignore configuration errors: an offline tool does not know how many databases the server
-      // has.
+      // Ignore errors that depend on the configuration, such as "DB index is out of range". The
+      // caller may be an offline tool, which does not know the server's configuration.
       boolean isConfigError = e.kind() == CommandError.Kind.CONFIGURATION;
       return isConfigError ? null : Unsupported.byError(command, e);
     } finally {
@@ -123,8 +123,8 @@ public final class CommandTrial implements AutoCloseable {
   }
 
   /**
-   * Empties the scratch dataset after a dry run. Deleting the command's first key is enough,
-   * because a command can create no other key in an empty dataset.
+   * Empties the scratch dataset after a dry run. The dataset was empty before the run, so the
+   * command can have created only the key named by its first key argument.
    */
   private static void clear(Dataset dataset, int key) {
     Call call = dataset.call;

@@ -17,7 +17,7 @@ final class DecodedPart implements AutoCloseable {
   /** The end of the last command. */
   long end;
 
-  /** Whether the remaining bytes are an incomplete command. */
+  /** Whether the AOF range ends with an incomplete command, which starts at {@link #end}. */
   boolean torn;
 
   @Override

@@ -23,9 +23,9 @@ final class LogCommands {
   private LogCommands() {}
 
   /**
-   * Adds the commands to {@code table}.
+   * Adds the commands needed for AOF replay to {@code table}.
    *
-   * @param scripts bound to the same dataset
+   * @param scripts the scripting engine, which must operate on {@code dataset}
    */
   static void declare(
       CommandTable table,

@@ -57,8 +57,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
      */
     IMPORTED,
     /**
-     * An AOF that is replayed to rebuild a past state. Failed writes are expected, because the
-     * caller may have loaded just a subset of the keys.
+     * An AOF that is replayed to rebuild an earlier state of the dataset. Write commands are
+     * allowed to fail, because the caller may have loaded only some of the keys.
      */
     PAST
   }
@@ -125,9 +125,9 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /**
-   * Returns the start offset of the last segment that stock Redis would replay into the wrong
-   * database, or {@link Manifest#NOT_MISREAD}. Such a segment continues in a database other than 0,
-   * but does not begin with SELECT.
+   * Returns the start offset of the last AOF segment that redis-server would misread, or {@link
+   * Manifest#NOT_MISREAD}. Redis starts each AOF file in database 0. It therefore misreads a
+   * segment that starts in another database without a SELECT.
    */
   long misreadOffset() {
     return misreadOffset;
@@ -144,9 +144,9 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   /**
-   * Returns an offset from which the stream can be scanned again after {@link #replay} ended or
-   * failed. The offset is between two commands, outside any transaction, and at or shortly before
-   * the point where the replay stopped.
+   * Returns the offset of a command boundary at or shortly before the point where {@link #replay}
+   * stopped or failed. The offset is never inside a transaction, so the caller can scan the AOF
+   * from there.
    */
   long lastUnitBoundary() {
     return lastUnitBoundary;

@@ -6,6 +6,6 @@ import dev.millrace.engine.core.Dataset;
 /** Supplies the commands of plugins, which are needed to replay an AOF. */
 @FunctionalInterface
 public interface PluginCommands {
-  /** The plugins' write commands, bound to {@code dataset}. */
+  /** Returns the plugins' write commands, with handlers that operate on {@code dataset}. */
   CommandGroup commandsOn(Dataset dataset);
 }

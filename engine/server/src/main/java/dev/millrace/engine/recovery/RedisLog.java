@@ -71,11 +71,11 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
 
   /**
    * Finds a single-file AOF written by Redis before version 7. Returns null if there is none, or if
-   * the AOF directory holds another AOF.
+   * a multi-part AOF exists in the AOF directory.
    *
-   * <p>Redis 7 upgrades such a file by moving it into the AOF directory. An interrupted upgrade can
-   * leave a temporary file there, or a manifest that lists only the file that was to be moved.
-   * Neither counts as another AOF.
+   * <p>Redis 7 upgrades a single-file AOF by moving it into the AOF directory. An interrupted
+   * upgrade can leave a temporary file there, or a manifest that lists only the old AOF. This
+   * method ignores those leftovers.
    */
   public static @Nullable Path singleFile(Config config) throws IOException {
     Path directory = config.persistence.logDirectory();

@@ -63,8 +63,8 @@ public final class RedisLogFile {
       }
     }
     if (parseError != null) {
-      // The replay's parser rejected a command that this more lenient scan accepts. Report the
-      // parser's error.
+      // The replay failed with a parse error, but CommandScanner, which is more lenient, found
+      // nothing wrong. Report the original error.
       throw parseError;
     }
     return completeEnd;

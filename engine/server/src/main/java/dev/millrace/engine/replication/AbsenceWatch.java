@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Monitors disconnected replicas ({@link AbsentReplicas}), reports them in INFO, and persists the
- * list across restarts. Logs a warning when a replica will soon need a full sync, and another when
- * it does.
+ * list across restarts. Logs a warning when a replica will soon need a full sync. Logs another once
+ * a partial resync is no longer possible.
  *
  * <p>Owned by: executor thread. {@link #restore} runs before the executor starts, and {@link
  * #close} after it has stopped.
@@ -37,8 +37,8 @@ final class AbsenceWatch {
   private final LongSupplier backlogBytes;
   private final WriteRate rate = new WriteRate();
 
-  // Whether this server was a master while the listed replicas were connected to it. False if it
-  // was itself a replica.
+  // This server's role when its replicas were last connected: true for a master, false for a
+  // replica with sub-replicas.
   private boolean wasMaster;
   private @Nullable ReplicationId rateId;
   private long checkedMillis;
@@ -64,8 +64,9 @@ final class AbsenceWatch {
   }
 
   /**
-   * Restores the previous run's replicas as absent, and retains the AOF for them. Call before the
-   * journal starts, so that nothing has been written or deleted yet. Does I/O.
+   * Loads the replicas that were saved before the restart, and lists them as disconnected. The AOF
+   * then keeps the writes that they need. Call before the journal thread starts, because that
+   * thread writes and deletes AOF files. Does I/O.
    */
   void restore(long nowMillis) {
     if (!isLogKept.getAsBoolean()) {

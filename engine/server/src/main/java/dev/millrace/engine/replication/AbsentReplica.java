@@ -22,9 +22,9 @@ record AbsentReplica(
     Outlook.State reported) {
 
   /**
-   * The maximum amount of sent but unacknowledged data that the AOF retains for a replica. Without
-   * a limit, a replica could make the AOF retain any amount by acknowledging a wrong, low offset.
-   * The limit is larger than what the socket and the replica can buffer.
+   * The AOF keeps data that was sent to a replica until the replica acknowledges it, but at most
+   * this many bytes. Otherwise a replica that acknowledges too low an offset could make the AOF
+   * grow without bound. The limit is larger than what the socket and the replica can buffer.
    */
   private static final long UNACKNOWLEDGED_BYTES_MAX = 512L << 20;
 
@@ -50,9 +50,9 @@ record AbsentReplica(
   }
 
   /**
-   * Returns the entry to save on disk for a replica that is still connected. If this server
-   * crashes, the replica counts as disconnected since {@code nowMillis}. The sent offset is saved
-   * as unknown, because more data may be sent before the crash.
+   * Returns the entry to save for a connected replica, in case this server crashes. The entry says
+   * that the replica disconnected at {@code nowMillis}. Its sent offset is unknown, because the
+   * server keeps sending after the entry is saved.
    */
   AbsentReplica afterCrash(long nowMillis) {
     return new AbsentReplica(address, id, offset, Long.MAX_VALUE, nowMillis, reported);

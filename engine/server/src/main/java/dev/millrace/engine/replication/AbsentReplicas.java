@@ -27,8 +27,8 @@ final class AbsentReplicas {
           .thenComparingLong(AbsentReplica::sinceMillis);
 
   private final List<AbsentReplica> entries = new ArrayList<>();
-  // The current grace periods, oldest first. Backup tools get a grace period too, although they are
-  // not listed as replicas.
+  // The grace periods during which the AOF is retained for disconnected replicas, oldest first.
+  // Unlike 'entries', this list also covers backup tools.
   private final List<Grace> graces = new ArrayList<>();
 
   /** All entries, in order of disconnection. */
@@ -95,12 +95,12 @@ final class AbsentReplicas {
   }
 
   /**
-   * Removes the entry of a replica that has reconnected from a new address. The entry is found by
-   * the position in the replica's PSYNC. If several entries match, one with the same port is
-   * preferred. Returns false if none matches.
+   * Removes the entry of a replica that has reconnected from a new address. Finds the entry by the
+   * replication ID and offset in the PSYNC, and prefers an entry with the same port. Returns false
+   * if none matches.
    *
-   * <p>The match may be wrong: a clone of the replica would have the same position. So the grace
-   * period is not ended.
+   * <p>The entry's {@link Grace} period continues, because the PSYNC may come from a clone while
+   * the original replica is still disconnected.
    */
   boolean forgetMoved(ReplicaOf newAddress, ReplicationId askedId, long askedOffset) {
     return entries.stream()

@@ -89,8 +89,8 @@ final class BaseResumptions {
    * Makes a snapshot transfer resumable: tells the replica which base snapshot it will get, and
    * retains that snapshot on disk. Does nothing if the replica cannot resume transfers.
    *
-   * @param sender the sender for the snapshot's connection, which may be the replica's second
-   *     connection
+   * @param sender the sender that will transfer the snapshot; in a dual-channel sync, it belongs to
+   *     the RDB connection
    * @return the part of the snapshot to send
    */
   BaseFile announce(Replica replica, ReplicaSender sender, BaseFile base) {

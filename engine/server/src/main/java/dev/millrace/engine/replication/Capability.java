@@ -16,7 +16,10 @@ enum Capability {
   ZSTD,
   /** The replica is a Millrace server, even if it announces a Valkey version. */
   MILLRACE,
-  /** Understands {@code +BASE}, and can resume an interrupted base transfer. */
+  /**
+   * Can resume an interrupted RDB transfer. Understands the {@code +BASE} line, which identifies
+   * the snapshot being sent.
+   */
   RESUME_BASE;
 
   /** Returns null for an unknown capability. */

@@ -36,11 +36,11 @@ final class CommandBoundaries {
   }
 
   /**
-   * Checks that a PSYNC offset is on a command boundary. An offset that is in neither the backlog
-   * nor the AOF cannot be checked. It is reported as valid, and the resync policy rejects it later.
+   * Checks that a PSYNC offset is on a command boundary. If neither the backlog nor the AOF holds
+   * the offset, the check passes, and {@link ResyncPolicy} rejects the offset later.
    *
-   * @param onResult receives the result on the executor: later if the AOF has to be read, otherwise
-   *     before this method returns
+   * @param onResult called with the result on the executor thread. The call is synchronous unless
+   *     the AOF has to be read.
    */
   void check(long offset, DiskLog log, Consumer<Boolean> onResult) {
     SegmentedLog open = log.isRunning() ? log.require() : null;
@@ -58,8 +58,8 @@ final class CommandBoundaries {
 
   /**
    * Whether a command seems to start at this offset of the backlog: the byte there is {@code *},
-   * and CRLF precedes it. A command inside a transaction is accepted too. Ruling that out would
-   * require reading the whole preceding stream.
+   * and CRLF precedes it. Does not check whether the offset is inside a transaction, because that
+   * would require reading the whole stream up to the offset.
    */
   private boolean isBoundaryInBacklog(long offset) {
     long from = Math.max(backlog.held().start(), offset - LINE_END_BYTES);

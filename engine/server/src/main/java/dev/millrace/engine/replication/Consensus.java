@@ -23,7 +23,10 @@ public interface Consensus {
     return false;
   }
 
-  /** The name by which a leader knows this node; empty for none. Any thread. */
+  /**
+   * The name that identifies this node to the leader of its consensus group; empty if the node has
+   * no name. Any thread.
+   */
   default String nodeName() {
     return "";
   }

@@ -193,8 +193,8 @@ public final class Failover {
   }
 
   /**
-   * Whether waiting is pointless: possible failover targets are connected, but none of them could
-   * accept writes as a master.
+   * Whether at least one candidate for the failover is connected, but no candidate could accept
+   * writes if promoted.
    */
   private boolean lacksWritableTarget() {
     List<Replica> candidates =

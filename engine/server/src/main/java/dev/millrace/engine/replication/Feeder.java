@@ -10,16 +10,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notifies each {@link ReplicaSender} when the replication stream has grown. The replica's event
- * loop then writes the backlog's blocks to the socket; this class copies and queues nothing.
+ * Notifies each {@link ReplicaSender} when the replication stream has grown. This class copies and
+ * queues nothing: the connection's event loop writes directly from the backlog to the socket.
  *
- * <p>With a persistent AOF, replicas get data only after it is written to the AOF, so the journal
- * thread does the notifying. This order keeps a replica from being ahead of a crashed master, which
- * would force a full sync. {@link FeederPacing} makes two exceptions: voters, and a stalled
- * journal.
+ * <p>With a persistent AOF, the journal thread first writes the data to the AOF, and then notifies
+ * the senders. Otherwise a replica could be ahead of a crashed master, and would need a full sync.
+ * {@link FeederPacing} lets replicas get the data first if replication is synchronous, or if AOF
+ * writes have stalled.
  *
- * <p>Threads: {@link #feed} runs on the journal thread or on the feeder thread, which consumes the
- * stream ring. The executor adds and removes senders and sets the {@link Order}.
+ * <p>Threads: {@link #feed} runs on the journal thread or on the feeder thread, which reads the
+ * ring buffer of stream events. The executor adds and removes senders and sets the {@link Order}.
  */
 public final class Feeder implements EventHandler<StreamEvent> {
   private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
@@ -39,8 +39,8 @@ public final class Feeder implements EventHandler<StreamEvent> {
   /**
    * Creates a feeder without replicas.
    *
-   * @param writtenOffset the journal's offset; {@link Long#MAX_VALUE} if replicas need not wait for
-   *     it
+   * @param writtenOffset supplies the offset up to which the AOF is written, or {@link
+   *     Long#MAX_VALUE} if replicas need not wait for AOF writes
    */
   Feeder(LongSupplier writtenOffset, Runnable wakeJournal) {
     this.writtenOffset = writtenOffset;
@@ -48,8 +48,8 @@ public final class Feeder implements EventHandler<StreamEvent> {
   }
 
   /**
-   * Sets the {@link Pace} through which the feeder thread is woken early. Call before the stream
-   * ring starts.
+   * Sets the {@link Pace} that {@link #wakeUp} uses to wake the sleeping feeder thread. Call before
+   * the ring buffer of stream events starts.
    */
   void pacedBy(Pace value) {
     pace = value;

@@ -13,13 +13,16 @@ import java.util.function.LongSupplier;
  * <p>Owned by: executor thread.
  */
 final class FeederPacing implements Periodic {
-  /** How long the feeder or journal thread may sleep while no replica depends on that thread. */
+  /**
+   * How long the feeder thread or the journal thread may sleep while it is not responsible for
+   * sending writes to replicas.
+   */
   private static final long IDLE_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * Under heavy writes, data for replicas is collected for this long, so that it goes out in fewer,
-   * larger socket writes. Redis delays it at least as long under the same load, by one event loop
-   * iteration.
+   * Under heavy load, writes are batched for this long before they are sent to replicas, which
+   * saves socket writes. Redis batches them for one event loop iteration, which takes at least as
+   * long under the same load.
    */
   private static final long BUSY_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -75,9 +78,10 @@ final class FeederPacing implements Periodic {
     lastMillis = nowMillis;
     lastWritten = written;
 
-    // With synchronous replication, send writes to the replicas without waiting for the local AOF,
-    // because clients are waiting for those replicas. If the leader crashes, a replica may then be
-    // ahead of it. This is safe, because replicas do not automatically follow a restarted leader.
+    // With synchronous replication, clients wait for the replicas' ACKs. So send each write at
+    // once, without waiting for the local AOF. After a crash, the leader may then have less data
+    // than a replica. This is safe, because replicas do not automatically follow a restarted
+    // leader.
     boolean isSynchronous = replication.commit().isSynchronous();
     boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);
@@ -90,8 +94,8 @@ final class FeederPacing implements Periodic {
     pace.napNanos(journalFeeds ? IDLE_LINGER_NANOS : lingerNanos);
     store.limitLinger(journalFeeds ? lingerNanos : IDLE_LINGER_NANOS);
     if (!journalFeeds) {
-      // Replicas need not wait for AOF writes now, for example because the disk has stalled or is
-      // full. Send them any data that was held back.
+      // Replicas may now get data that is not in the AOF yet, for example because the disk has
+      // stalled or is full. Send the data that was waiting for an AOF write.
       feeder.feed();
     }
   }

@@ -130,7 +130,10 @@ public final class FullSyncs implements Slice {
     return log.isRunning() ? log.require().bases() : List.of();
   }
 
-  /** Starts an AOF if there is none, in case a replica falls behind the backlog. */
+  /**
+   * Starts an AOF if there is none. A replica is served from the AOF when the backlog no longer
+   * holds its offset.
+   */
   void ensureLog() {
     if (!log.isRunning()) {
       requests.startForReplicas();
@@ -155,9 +158,10 @@ public final class FullSyncs implements Slice {
   }
 
   /**
-   * Requests a base. {@code waiter} is notified immediately or after a snapshot finishes.
+   * Requests a snapshot for a full sync, and notifies {@code waiter} as soon as one is ready.
    *
-   * @param rest the remainder of a base that the replica is resuming; null if it needs a whole base
+   * @param rest if the replica is resuming a transfer, the part of the snapshot that it still
+   *     lacks; otherwise null
    */
   void request(Waiter waiter, @Nullable BaseFile rest) {
     if (rest == null) {
@@ -198,8 +202,8 @@ public final class FullSyncs implements Slice {
         queue.removeFirst();
         return;
       }
-      // No existing snapshot can be used, so take a new one. If the disk is writable, try it even
-      // if it seems too full, because the snapshot may be smaller than estimated.
+      // No existing snapshot can be used, so take a new one. Prefer a writable disk even if the
+      // snapshot is not expected to fit, because the size estimate may be too high.
       next = isWritable ? Source.NEW_BASE : Source.MEMORY;
     }
     if (next == Source.NEW_BASE) {
@@ -233,8 +237,8 @@ public final class FullSyncs implements Slice {
     if (all.isEmpty() || !keeper.maySendBase()) {
       return false;
     }
-    // Do not reuse the snapshot if the AOF needs repair or is in memory. An in-memory snapshot is
-    // freed once it has been sent.
+    // Do not reuse the AOF's base snapshot if the AOF needs repair. An AOF that is kept in memory
+    // has no reusable snapshot either, because it frees each snapshot after sending it.
     if (log.require().isInMemory() || log.require().checks().needsRepair()) {
       return false;
     }

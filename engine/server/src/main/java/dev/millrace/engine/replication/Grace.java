@@ -4,8 +4,8 @@ import dev.millrace.aof.retention.Claim;
 
 /**
  * The grace period of a disconnected replica. During this period, the AOF keeps the writes that the
- * replica is missing. Only writes made after the disconnect count toward the retention size limit.
- * A replica that was already lagging can thus stay disconnected as long as one that was caught up.
+ * replica is missing, up to a size limit. The limit counts only the writes made after the
+ * disconnect. Any lag from before the disconnect therefore does not shorten the period.
  *
  * @param replica the replica's last position
  * @param claim the part of the AOF retained for the replica

@@ -22,8 +22,9 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   private static final Logger LOG = LoggerFactory.getLogger(HandoverRule.class);
 
   /**
-   * Throws an error if some candidates are online but none of them is a fit failover target. Do not
-   * change the start of the error text, because Millrace's Sentinel relies on it.
+   * Rejects a FAILOVER if every online candidate is stale or cannot accept writes. Does nothing if
+   * no candidate is online. Do not change the start of the error text, because Millrace's Sentinel
+   * relies on it.
    *
    * @param acceptsLag whether the operator accepts losing the writes that the target lacks
    */

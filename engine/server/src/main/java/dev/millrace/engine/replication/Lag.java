@@ -41,8 +41,8 @@ record Lag(long bytes, long millis, double growthBytesPerSecond, Headroom headro
   }
 
   /**
-   * Returns the new state, given the last reported state. The state improves only once the replica
-   * has caught up.
+   * Returns the lag state to log next, given the last logged state. A replica does not return to a
+   * better state until it has caught up.
    */
   State stateAfter(State reported) {
     if (millis < CAUGHT_UP_MILLIS) {

@@ -132,8 +132,9 @@ final class LagWatch {
     long end = replication.offset();
     long bytes = lagBytes(replica);
     SegmentedLog log = replication.log().log();
-    // Compute how much more the replica may lag. Its transfer fails only if unsent data is deleted
-    // from the AOF, so use the sent offset instead of the acknowledged one.
+    // Compute how much more the replica may lag before it is disconnected. That happens only if the
+    // AOF deletes data that has not been sent yet. So measure from the sent offset, not from the
+    // acknowledged offset.
     long pinned = Math.min(end, replica.sentOffset());
     Headroom onDisk = log == null ? null : log.retention().headroom(Claim.connectedAt(pinned), end);
     Trend trend = trends.get(replica);

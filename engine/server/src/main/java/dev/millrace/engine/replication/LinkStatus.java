@@ -31,7 +31,8 @@ public interface LinkStatus {
   long lastReceivedNanos();
 
   /**
-   * The auxiliary RDB fields of the latest full sync; null if there was none since the last call.
+   * Returns the auxiliary fields of the RDB from the latest full sync. Returns null if there has
+   * been no full sync since the last call.
    */
   @Nullable Map<String, String> takeFullSyncFields();
 }

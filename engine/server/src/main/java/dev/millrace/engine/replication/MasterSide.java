@@ -185,8 +185,8 @@ public final class MasterSide implements AutoCloseable {
   }
 
   private StreamPosition position(Role role, long askedOffset) {
-    // Answer as a master if there is no link to a master. The exception is during loading, when a
-    // replica has not created its link yet.
+    // A server without a master link is normally a master. But while the dataset is loading, the
+    // server may be a replica that has not created its link yet.
     return role.link() == null && !core.loading().isInProgress()
         ? lags.position(askedOffset)
         : role.age().position(replication.history().id(), replication.offset(), askedOffset);

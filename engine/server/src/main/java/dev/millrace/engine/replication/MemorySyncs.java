@@ -38,7 +38,9 @@ final class MemorySyncs {
   private final TransferThreads threads;
   private final LongSupplier availableBytes;
 
-  /** The number of full syncs that still use the snapshot; decremented by any thread. */
+  /**
+   * The number of full syncs that still use the in-memory snapshot. Any thread may decrement it.
+   */
   private final AtomicInteger refCount = new AtomicInteger();
 
   /**

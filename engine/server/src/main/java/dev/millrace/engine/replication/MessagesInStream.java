@@ -7,9 +7,9 @@ import dev.millrace.engine.pubsub.MessageRoute;
  * Propagates Pub/Sub messages in the replication stream, because replicas have their own
  * subscribers. The messages therefore also reach the AOF (law L1), where replay skips them.
  *
- * <p>Nothing is propagated until a replica has connected. This protects a former master that
- * restarts after a failover. Sentinels publish messages on that server, and appending them would
- * make its stream diverge from the new master's.
+ * <p>Nothing is propagated until the first replica connects. This matters when an old master
+ * restarts after a failover, and Sentinels publish messages on it. If the old master propagated
+ * those messages, its replication stream would diverge from the new master's.
  *
  * <p>Owned by: executor thread.
  */

@@ -32,8 +32,9 @@ record Outlook(
 
   static final double AT_RISK_SHARE = 0.5;
 
-  // An at-risk replica counts as safe again once this fraction of the retention limit is unused.
-  // Free disk space fluctuates, so a value near AT_RISK_SHARE would make the state flap.
+  // A replica goes from AT_RISK back to RESUMABLE when this fraction of the AOF retention limit is
+  // unused. The value is well above AT_RISK_SHARE, so that changes in free disk space do not make
+  // the state flap.
   private static final double SAFE_AGAIN_SHARE = 0.75;
 
   /**
@@ -52,7 +53,7 @@ record Outlook(
   }
 
   /**
-   * Computes the prediction for one replica.
+   * Predicts how much longer a disconnected replica can still get a partial resync.
    *
    * @param onDisk the bytes and time left until the replica's offset is deleted from the AOF; null
    *     if the AOF is not on disk
@@ -80,8 +81,8 @@ record Outlook(
     OffsetRange log = sources.log();
     Headroom gap =
         Headroom.within(ResyncPolicy.allowedGap(sources), missed, ResyncPolicy.GAP_SETTING);
-    // Compare only with the AOF's start. An offset beyond the AOF's end counts as on disk too,
-    // because the AOF will soon reach it.
+    // The replica's offset may be past the end of the AOF. Treat it as on disk anyway, because the
+    // AOF will soon be written up to that offset.
     boolean isOnDisk = onDisk != null && log != null && offset >= log.start();
     Headroom disk = onDisk != null && isOnDisk ? onDisk.limitedBy(gap) : memory;
     String timeSetting = ResyncPolicy.RETENTION_TIME_SETTING;
@@ -89,8 +90,8 @@ record Outlook(
       disk = grace.limitedBy(gap);
       timeSetting = Grace.SETTING;
     }
-    // The replica can resume from either the backlog or the AOF, so use whichever keeps the
-    // replica's offset longer.
+    // A partial resync stays possible as long as either the backlog or the AOF holds the replica's
+    // offset. So take the longer of the two times.
     double seconds = Math.max(seconds(memory, bytesPerSecond), seconds(disk, bytesPerSecond));
     return new Outlook(
         decision.rule(),
@@ -102,9 +103,9 @@ record Outlook(
   }
 
   /**
-   * Whether to base the prediction on the grace period instead of the ordinary retention limits.
-   * True if the replica has used more than half of an ordinary limit, and the grace period gives it
-   * more time.
+   * Whether a disconnected replica's remaining time should be computed from its grace period. This
+   * requires two things: the replica has used more than half of the AOF's normal size or time
+   * limit, and the grace period lasts longer than normal retention.
    */
   private static boolean prefersGrace(Headroom grace, Headroom ordinary, double bytesPerSecond) {
     return Math.min(ordinary.bytesShare(), ordinary.millisShare()) < AT_RISK_SHARE
@@ -126,9 +127,8 @@ record Outlook(
   }
 
   /**
-   * Returns the state to report, given the last reported one. To avoid flapping, the state returns
-   * to RESUMABLE only once the unused fraction of the retention limit reaches {@link
-   * #SAFE_AGAIN_SHARE}.
+   * Returns the state to log next, given the last logged state. To avoid flapping, a replica does
+   * not become RESUMABLE again until {@code remainingShare} reaches {@link #SAFE_AGAIN_SHARE}.
    */
   State stateAfter(State reported) {
     State now = state();

@@ -12,10 +12,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The master side of a full sync over two connections. The second connection carries the base
- * snapshot while the first carries the later writes. The master thus need not retain those writes
- * while the snapshot is sent and loaded. In Redis 8.0 (rdb channel), the master returns the first
- * connection's client ID, and the second connection sends that ID back:
+ * The master side of a full sync over two connections. The replica's first connection carries the
+ * replication stream, while a second connection carries the base snapshot. The master thus need not
+ * retain new writes while the snapshot is sent and loaded.
+ *
+ * <p>In Redis 8.0 (rdb channel), the master tells the replica the client ID of the first
+ * connection. The replica sends that ID over the second connection, which pairs the two:
  *
  * <pre>
  *   first connection                       second connection
@@ -26,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *   REPLCONF ACK     : online              closed by the replica
  * </pre>
  *
- * <p>In Valkey 8.0 (dual channel), the master returns the second connection's ID, and the first
- * connection requests the stream itself:
+ * <p>In Valkey 8.0 (dual channel), the ID of the second connection pairs the two. The replica then
+ * requests the stream with another PSYNC:
  *
  * <pre>
  *   first connection                       second connection
@@ -41,13 +43,14 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>An RDB-only client ({@code REPLCONF rdb-only 1}, such as {@code redis-cli --rdb}) is handled
- * like a second connection that has no partner.
+ * like an unpaired second connection.
  *
- * <p>The snapshot is sent by an ordinary transfer, which then stops. The stream is sent by an
- * ordinary sender, which starts at the snapshot's offset. If the first connection is lost, the
- * replica may still have the snapshot and continue with PSYNC. If the second connection is lost,
- * the replica retries. A replica that supports resuming then gets the rest of the snapshot over a
- * single connection.
+ * <p>Each connection has its own {@link ReplicaSender}. One sends only the snapshot. The other
+ * sends the stream, starting at the snapshot's offset.
+ *
+ * <p>If the first connection is lost, a replica that has received the snapshot can continue with
+ * PSYNC. If the second connection is lost, the replica retries. A replica that supports resuming
+ * then gets the rest of the snapshot over a single connection.
  *
  * <p>Owned by: executor thread.
  */
@@ -257,9 +260,9 @@ final class RdbChannels {
         } else if (resync != null) {
           audit.lost(resync, sender.sentOffset());
         }
-        // Leave a backup client's connection open after the transfer, because the client sends
-        // keepalive newlines until it has read everything. A closed socket would answer a newline
-        // with a TCP reset, and the client would lose the unread end of the RDB.
+        // Leave a backup client's connection open after the RDB is sent. The client sends
+        // keepalives while it is still reading. On a closed socket, a keepalive would trigger a TCP
+        // reset, and the client would lose the end of the RDB.
         if (!sent || !channel.resumesBases()) {
           Replication.close(channel);
         }

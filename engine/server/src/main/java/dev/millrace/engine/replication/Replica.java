@@ -52,13 +52,16 @@ public final class Replica {
   private enum PositionState {
     UNKNOWN,
     KNOWN,
-    /** The offset is known but may be outdated, because the replica seems to have reconnected. */
+    /**
+     * The replica seems to have reconnected, so the offset learned over this old connection may be
+     * outdated.
+     */
     SUPERSEDED
   }
 
   /**
-   * What a connection asks the master to send. If its REPLCONF options select several of these
-   * constants, the one that comes last in this enum applies.
+   * What a replica asks the master to send. If the replica's REPLCONF options conflict, a later
+   * constant of this enum overrides an earlier one.
    */
   enum Request {
     DATASET_AND_STREAM,
@@ -243,8 +246,8 @@ public final class Replica {
   }
 
   /**
-   * Whether this connection requested an RDB with all keys. Always false for the second connection
-   * of a dual-channel sync, because the request is attributed to the main connection.
+   * Whether this connection requested an RDB with all keys. In a dual-channel sync, this is true
+   * only for the main connection, although the second connection carries the RDB.
    */
   boolean wantsWholeDataset() {
     return (request == Request.DATASET_AND_STREAM || request == Request.DATASET_ONLY)
@@ -269,7 +272,10 @@ public final class Replica {
     this.wantedPart = value;
   }
 
-  /** The main connection if this is an RDB connection; otherwise null. */
+  /**
+   * If this is the RDB connection of a dual-channel sync, returns the same replica's main
+   * connection. Otherwise returns null.
+   */
   @Nullable Replica main() {
     return main;
   }
@@ -386,9 +392,9 @@ public final class Replica {
   }
 
   /**
-   * Resets the replica's timeout if any input has arrived. Called once a second. The input need not
-   * be an ACK, because a loading replica sends only newlines. Until the RDB has been sent, no input
-   * is expected, so the timeout is reset anyway.
+   * Resets the replica's timeout if the replica has sent anything. Any input counts, because a
+   * loading replica sends newlines instead of ACKs. Also resets the timeout while the replica waits
+   * for or receives the RDB, because no input is expected then. Called once a second.
    */
   void refreshTimeout(long nowMillis) {
     Connection connection = client.connection();

@@ -62,8 +62,8 @@ final class ReplicaClaims {
       if (position != null) {
         claims.add(Claim.connectedAt(position.neededOffset()));
       } else if (replica.sentOffset() != Long.MAX_VALUE) {
-        // The replica has sent no ACK yet, so retain the AOF from the sent offset. Nothing else
-        // retains the AOF for a replica that is served from the backlog.
+        // The replica has sent no ACK yet, so retain the AOF from the next byte to send. The
+        // replica's sender does not protect the AOF from deletion while it reads from the backlog.
         claims.add(Claim.connectedAt(replica.sentOffset()));
       }
     }

@@ -31,10 +31,12 @@ import org.slf4j.LoggerFactory;
  *                     └────────── the next block was trimmed: it fell behind ◄───────────┘
  * </pre>
  *
- * <p>The send loop ("pump") passes backlog blocks to the connection. A file transfer instead takes
- * over the socket. Only one of the two runs at a time, and owns the next offset. Nothing is
- * buffered per replica (law L7). The sender only references its current block and the blocks queued
- * on the connection, which are limited to {@link Connection#WRITABLE_BYTES}.
+ * <p>A send loop ("pump") queues backlog blocks on the connection. A transfer thread writes files
+ * directly to the socket. The pump and the transfer never run at the same time, so only one thread
+ * advances the sent offset.
+ *
+ * <p>Nothing is buffered per replica (law L7). The sender only references its current block and the
+ * queued blocks. The queue is limited to {@link Connection#WRITABLE_BYTES}.
  *
  * <p>On a compressed link the pump runs on a compression thread, so that the executor, the journal
  * and the event loops never compress. The connection then queues frames from a {@link FrameRing}
@@ -91,8 +93,8 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   /**
    * Creates a sender for one connection.
    *
-   * @param sendLimit caps an offset at the highest one that this replica may receive now, such as
-   *     the commit offset. Any thread may call this function.
+   * @param sendLimit takes an end offset and returns how far the stream may be sent now, for
+   *     example {@code min(end, commitOffset)}. Any thread may call this function.
    */
   ReplicaSender(
       Connection connection,
@@ -161,9 +163,9 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Starts sending at {@code offset}. Executor.
+   * Starts sending the replication stream at {@code offset}. Call on the executor thread.
    *
-   * @param from a backlog reader at that offset, or null to send from segment files
+   * @param from a backlog reader at that offset, or null to send from the AOF's segment files
    */
   void start(@Nullable BacklogReader from, long offset) {
     if (compression != null) {
@@ -188,7 +190,10 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     pump();
   }
 
-  /** Sends a base, then the stream from the base's offset on. Executor. */
+  /**
+   * Sends a base snapshot, then the replication stream from the snapshot's offset. Call on the
+   * executor thread.
+   */
   void startFromBase(BaseFile base, Replica to) {
     valkeyFormat = to.readsValkeyFormat();
     sentOffset = base.offset();
@@ -255,16 +260,16 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Disconnects a stalled replica if the data that it needs next is gone from both the backlog and
-   * the AOF. While the socket buffer is full, the sender is idle and would not notice the loss
-   * itself. File transfers need no such check, because their {@link Pin} reports the loss. Executor
-   * thread.
+   * Disconnects the replica if the data that it needs next was deleted from both the backlog and
+   * the AOF. The send loop cannot detect this for a stalled replica, because the loop does not run
+   * while the socket buffer is full. A transfer from AOF files needs no such check, because its
+   * {@link Pin} reports the deletion. Executor thread.
    */
   void failIfTrimmed() {
     SegmentedLog log = feeds.log().log();
     long offset = sentOffset;
-    // This sender still references its current backlog block, so that block cannot be lost. Check
-    // the next block.
+    // Check whether the next backlog block is still available. The current block always is, because
+    // this sender holds a reference to it.
     long needed = offset + feeds.backlog().blockBytes();
     if (fromMemory
         && log != null

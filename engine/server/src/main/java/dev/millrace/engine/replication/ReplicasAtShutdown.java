@@ -47,7 +47,10 @@ public final class ReplicasAtShutdown {
     consensus.get().cancelLeave();
   }
 
-  /** Whether every replica has acknowledged the whole stream and no handover is in progress. */
+  /**
+   * Whether every replica has acknowledged the whole stream. Returns false during a FAILOVER, and
+   * while this server is still leaving its consensus group.
+   */
   public boolean haveAllCaughtUp() {
     long offset = streamEnd.getAsLong();
     for (Replica replica : replicas.attached()) {

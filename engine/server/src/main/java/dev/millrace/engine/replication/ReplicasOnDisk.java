@@ -31,8 +31,8 @@ final class ReplicasOnDisk {
 
   private boolean wasMaster;
   private List<AbsentReplica> absent = List.of();
-  // The connected replicas, with zeroed timestamps so that a new timestamp alone does not trigger a
-  // write.
+  // The connected replicas. Their last-contact times are set to 0, so that the file is not
+  // rewritten when only those times change.
   private List<AbsentReplica> connected = List.of();
   private long changedMillis;
   private boolean isFailing;
@@ -69,7 +69,10 @@ final class ReplicasOnDisk {
     long _ = writer.changed();
   }
 
-  /** Records the current replicas, and starts rewriting the file if that is due. */
+  /**
+   * Records the current replicas. A connect or disconnect triggers a rewrite of the {@link
+   * ReplicasFile} immediately. Offset changes trigger at most one rewrite per second.
+   */
   void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
     boolean isProgressDue = Math.abs(clockMillis.getAsLong() - changedMillis) >= PROGRESS_MILLIS;
     recordState(isMaster, absentNow, connectedNow, isProgressDue);

@@ -160,12 +160,18 @@ public final class Replication implements Periodic {
     return feeds.commit();
   }
 
-  /** See {@link CommitOffset#limit}. Any thread. */
+  /**
+   * With synchronous replication, caps {@code end} at the commit offset; see {@link
+   * CommitOffset#limit}. Any thread.
+   */
   public long capAtCommit(long end) {
     return commit().limit(end);
   }
 
-  /** The replication offset, excluding this server's trailing PINGs and GETACKs. */
+  /**
+   * The replication offset after the last dataset change. PINGs and GETACKs that this server has
+   * appended since then do not count.
+   */
   public long changesEnd() {
     return stream.changesEnd();
   }
@@ -344,8 +350,8 @@ public final class Replication implements Periodic {
     }
     if (isFirst) {
       unloadedBases.loaded(replica, offset);
-      // On the first ACK, start retaining the AOF from this replica's offset at once. Later ACKs
-      // only allow more to be deleted, so they can wait for the periodic update.
+      // This is the replica's first ACK, so protect the AOF data that it needs right away. Later
+      // ACKs only release data, so the periodic retention update is soon enough for them.
       claims.update(nowMillis);
     }
     reached(replica, offset);

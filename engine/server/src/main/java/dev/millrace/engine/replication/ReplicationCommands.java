@@ -225,8 +225,8 @@ public final class ReplicationCommands implements CommandGroup {
       throw CommandError.SYNTAX;
     }
     if (call.argc() > 1 && call.is(1, GETACK)) {
-      // This call sends an ACK only on a replica. It does nothing on a master or during AOF replay.
-      // The AOF contains GETACKs because WAIT appends them to the replication stream.
+      // Only a replica answers GETACK; this call does nothing on a master or during AOF replay.
+      // Replay encounters GETACKs because WAIT appends them to the replication stream.
       role.acknowledge();
       return;
     }

@@ -112,14 +112,20 @@ public final class ResyncAudit {
     return entry;
   }
 
-  /** Records a replica's ACK, and completes the entry once the target offset is reached. */
+  /**
+   * Handles a replica's ACK. The resync is complete once the replica reaches the offset that the
+   * master had when the resync began.
+   */
   void reached(Entry entry, long offset) {
     if (entry.end == null && offset >= entry.target) {
       end(entry, offset, true);
     }
   }
 
-  /** Completes the entry of an RDB-only sync. */
+  /**
+   * Marks a sync as complete after the RDB was sent to a client that wants nothing else, such as
+   * {@code redis-cli --rdb}.
+   */
   void sentDataset(Entry entry) {
     if (entry.end == null) {
       end(entry, entry.start, true);

@@ -131,9 +131,8 @@ final class Resyncs {
     Replica replica = psync.replica();
     ResyncDecision decision =
         decide(psync.connection(), psync.id(), psync.start(), betweenCommands);
-    // Use the position in the PSYNC to recognize a replica that was connected before. Skip this in
-    // a dual-channel sync, where the PSYNC carries the new snapshot's position instead of the
-    // replica's old one.
+    // Recognize a returning replica by the replication ID and offset in its PSYNC. This does not
+    // work in a dual-channel sync, where those values come from the new snapshot.
     ReplicationId followed = replica.channel() == null ? psync.id() : null;
     master.replicas().reconnected(replica, followed, psync.start(), psync.nowMillis());
     if (decision.outcome() == ResyncDecision.Outcome.FULL) {
@@ -158,9 +157,9 @@ final class Resyncs {
     recordDecision(replica, answer.decision(), psync.nowMillis());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
-      // Resume the interrupted RDB transfer on this connection, without opening a second one. The
-      // purpose of a second connection is to spare the master from keeping new writes during the
-      // transfer, but the AOF keeps them anyway.
+      // Resume the interrupted RDB transfer on this connection. A dual-channel sync would gain
+      // nothing: it spares the master from retaining new writes during the transfer, but the AOF
+      // retains them anyway.
       fullSync(replica, sender, true, answer.rest());
     } else if (replica.request() == Replica.Request.STREAM_ONLY) {
       streamOnly(replica, sender, psync.nowMillis());

@@ -48,10 +48,10 @@ public interface Role {
   void startNewHistory();
 
   /**
-   * Protects this replica's data if its master restarts empty. Instead of syncing the empty
-   * dataset, the replica waits for a Sentinel to fail over.
+   * Protects this replica's data in case its master restarts with an empty dataset. The replica
+   * then waits for a Sentinel failover instead of syncing from that master.
    *
-   * @param sentinel the Sentinel's client; the protection lasts while the Sentinel is connected
+   * @param sentinel the connection from the Sentinel; the protection ends when it closes
    * @param millis how long to wait for the failover
    */
   void keepData(Client sentinel, long millis);
