@@ -133,8 +133,8 @@ final class BloomChain {
   }
 
   /**
-   * Records the new size of a bit array, after lazy freeing has released the array's end. A size of
-   * 0 removes the sub-filter, and is allowed only for the last sub-filter.
+   * Records the remaining size of a bit array that is being freed step by step. At size 0, its
+   * sub-filter is removed. Only the last sub-filter may be removed in this way.
    */
   static void shorten(long chain, int index, long bytes) {
     Memory.putLong(filter(chain, index) + BITS, bytes * 8);

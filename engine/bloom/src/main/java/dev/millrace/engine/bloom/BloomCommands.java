@@ -229,22 +229,22 @@ public final class BloomCommands implements CommandGroup {
   }
 
   /**
-   * Creates a filter when a command such as BF.ADD finds no key. Used on a server that skipped
-   * unsupported filters while loading.
+   * Creates a filter for a command such as BF.ADD whose key is missing. Used if the server skipped
+   * unsupported filters while loading, so the key may belong to a skipped filter.
    *
-   * <p>If the command comes from the AOF or a master, it is refused, because the missing key may be
-   * one of the skipped filters. A new filter would lack the earlier items and give false negatives.
+   * <p>A command from the AOF or a master is refused in that case. A new filter would lack the
+   * skipped filter's items, and give false negatives.
    *
-   * <p>If the command comes from a client, it is allowed. A BF.RESERVE is propagated before it, so
-   * that the key exists when the command is replayed.
+   * <p>A command from a client is allowed. It is propagated with a BF.RESERVE in front, so that a
+   * replay finds the key and is not refused.
    */
   private long createAfterSkippedLoad(Call call) {
     if (call.isReplayed()) {
       SkippedKeys.refuseMissing(call);
       return create(call);
     }
-    // Use the default expansion for a non-scaling filter, because BF.RESERVE rejects EXPANSION with
-    // NONSCALING.
+    // The BF.RESERVE propagated below cannot have both EXPANSION and NONSCALING. So a replica gives
+    // a non-scaling filter the default expansion. Do the same here.
     expansion = scales ? expansion : BloomType.DEFAULT_GROWTH;
     long entry = create(call);
     Effects reserve =

@@ -83,7 +83,10 @@ final class BloomDump {
     return chain;
   }
 
-  /** Accepts only the options of RedisBloom 2, because earlier versions hash differently. */
+  /**
+   * Whether a serialized filter can be loaded. Its option flags must be those that RedisBloom 2
+   * sets, because earlier versions hash items differently.
+   */
   static boolean isSupported(long options, long growth) {
     return (options & ~OPTIONS_KNOWN) == 0
         && (options & OPTIONS_NEEDED) == OPTIONS_NEEDED

@@ -31,7 +31,10 @@ final class ChangeFields implements StreamFields, AutoCloseable {
 
   private static final int FIELDS = 8;
 
-  /** A field with a fixed name, and a buffer for its generated value. */
+  /**
+   * A field of a change stream entry, such as {@code time} or {@code db}. Holds the addresses of
+   * its name and of a buffer for its value.
+   */
   private record Field(long name, int nameLength, long value) {}
 
   private final Region texts = new Region(2L * FIELDS * TEXT_BYTES);

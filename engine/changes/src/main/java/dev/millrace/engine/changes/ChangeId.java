@@ -6,12 +6,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ID of an entry of the change stream, written as {@code offset-sequence}.
+ * The ID of a change stream entry, written as {@code offset-sequence}. An entry is either a change
+ * or a part of the initial {@link Snapshot}.
  *
  * @param offset where the change begins in the replication stream; 0 for a snapshot entry
- * @param sequence for a change, a tag derived from the replication ID (see {@link HistoryTags}).
- *     For a snapshot entry, its position in the {@link Snapshot}. It is 0 if the ID gives only an
- *     offset.
+ * @param sequence for a change, a number derived from the replication ID (see {@link HistoryTags}).
+ *     For a snapshot entry, its position in the snapshot. If a client omits this number, it is 0.
  */
 record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
   /** The lowest ID. It sorts before all snapshot entries and all changes. */
@@ -55,7 +55,8 @@ record ChangeId(long offset, long sequence) implements Comparable<ChangeId> {
   }
 
   /**
-   * Where to start reading the replication stream to get the changes from this ID on, inclusive.
+   * The replication offset from which to read the changes with IDs greater than or equal to this
+   * ID.
    */
   long firstFrom() {
     return HistoryTags.distanceFromTag(sequence) > 0 ? offset + 1 : offset;

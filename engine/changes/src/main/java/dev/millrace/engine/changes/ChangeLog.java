@@ -72,7 +72,7 @@ final class ChangeLog implements AutoCloseable {
         throws IOException;
   }
 
-  /** The parser state needed to resume reading at an offset. */
+  /** The parser's state at one AOF offset, cached so that reading can resume there. */
   private record SeekPoint(int database, long transaction, @Nullable MigrationLabel migration) {
     /** Creates the parser state for the start of a segment, where no transaction is ever open. */
     SeekPoint(int database) {
@@ -261,8 +261,8 @@ final class ChangeLog implements AutoCloseable {
   private void takeLabel(Request request) {
     migration = MigrationLabel.of(request);
     if (migration != null && !migration.isTransaction(request)) {
-      // A slot migration wraps its commands in MULTI/EXEC just to label them. Do not report that
-      // wrapper as a transaction.
+      // This MULTI/EXEC is not a client's transaction. It only ties a slot migration's writes to
+      // the PING that labels them, so do not report it to consumers.
       transaction = NO_TRANSACTION;
     }
   }

@@ -21,9 +21,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The change stream for one AOF and replication history, implemented as a Redis Stream in a private
- * dataset. The consumer groups stay in that stream permanently. Entries are loaded from the AOF
- * only when a request needs them.
+ * Presents the writes in the AOF as a Redis Stream, for change data capture. An instance serves one
+ * AOF and one replication history.
+ *
+ * <p>The Redis Stream lives in a private dataset. Its consumer groups are always in memory, but its
+ * entries are loaded from the AOF on demand.
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -112,8 +114,9 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * Records the AOF's end offset together with the current time. An entry's {@code time} field
-   * comes from these records, so it is an upper bound on the time of the write.
+   * Records that the AOF has reached its current offset by now. The {@code time} field of a change
+   * stream entry comes from these samples. That time can thus be later than the actual write, but
+   * never earlier.
    */
   void recordTime() {
     times.add(log.writtenOffset(), System.currentTimeMillis());
@@ -128,16 +131,16 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * Returns a hash of the {@link StreamState}, leaving out the consumer groups. When the hash
-   * changes, the state must be saved again.
+   * Returns a hash that reveals when the {@link StreamState} has changed and must be saved again.
+   * The hash does not cover the consumer groups.
    */
   int positionsHash() {
     return 31 * quiet.all().hashCode() + snapshots.origin().name().hashCode();
   }
 
   /**
-   * The offset up to which the given replication ID's stream matches this AOF; -1 if the ID is
-   * unknown.
+   * Returns the offset at which this AOF stopped using the given replication ID. Returns {@code
+   * Long.MAX_VALUE} for the current ID, and -1 for an unknown ID.
    */
   long validUpTo(String id) {
     ReplicationHistory history = tags.history();
@@ -151,7 +154,10 @@ final class ChangeStream implements AutoCloseable {
         .orElse(-1);
   }
 
-  /** Restores this server's own earlier state. */
+  /**
+   * Restores the consumer groups from a state that this server saved itself, rather than received
+   * from a master.
+   */
   void restore(StreamState state) throws IOException {
     long valid = Math.min(validUpTo(state.history()), log.writtenOffset());
     restore(state, valid);
@@ -272,7 +278,8 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * A consumer group's position as a replication offset. Its next change starts after this offset.
+   * The replication offset up to which a consumer group has read. The group's next change starts
+   * after this offset.
    */
   private long position(Groups.Group group) {
     Snapshot snapshot = snapshots.current();
@@ -284,8 +291,8 @@ final class ChangeStream implements AutoCloseable {
   }
 
   /**
-   * Returns the lag of each consumer group. First reads the AOF to find the next change after each
-   * consumer's position.
+   * Returns each consumer group's lag in bytes. The lag starts at the group's first unread change,
+   * so this method reads the AOF to find that change.
    */
   List<Groups.Progress> refresh() throws IOException {
     snapshots.inspectOrigin();

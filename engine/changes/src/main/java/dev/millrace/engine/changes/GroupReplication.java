@@ -7,12 +7,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Replicates the change stream's consumer groups. The master appends its {@link StreamState} to the
- * replication stream as the argument of a PING, which a stock replica ignores.
+ * Replicates the change stream's consumer groups. The master sends its {@link StreamState} in the
+ * replication stream, as the argument of a PING. A Redis or Valkey replica ignores that PING.
  *
- * <p>Normally the state is replicated before the client gets its reply, as for an ordinary Redis
- * Stream. Above a rate limit of {@value #BYTES_PER_SECOND} bytes per second, the state is sent
- * later.
+ * <p>When a client changes a group, the state is normally sent before the client's reply, as for an
+ * ordinary Redis Stream. Sending is delayed if it would exceed {@value #BYTES_PER_SECOND} bytes per
+ * second.
  *
  * <p>Owned by: the thread {@code changes}, except where noted.
  */
@@ -90,16 +90,20 @@ final class GroupReplication {
   }
 
   /**
-   * Whether the consumer groups may be appended to the replication stream. True only on a master,
-   * and only once a replica has connected since startup. Until then, this server may be a former
-   * master that restarted after a failover. Appending would make its stream diverge from the new
-   * master's.
+   * Whether this server may write its consumer groups to the replication stream. It must be a
+   * master, and a replica must have connected since startup.
+   *
+   * <p>A restarted master without replicas may have been replaced by a failover. Any write would
+   * then make its replication stream diverge from the new master's.
    */
   private boolean isReplicating() {
     return server.role().link() == null && server.replication().replicas().anyEverAttached();
   }
 
-  /** Appends the encoded state to the replication stream, or schedules a retry. Executor thread. */
+  /**
+   * Appends the encoded consumer groups to the replication stream. If that is not possible now,
+   * schedules a retry. Executor thread.
+   */
   private void append(byte[] payload) {
     hasReplicas = isReplicating();
     // Do not append during a pause, because a failover waits for the offset to stop advancing.

@@ -8,9 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Persists the consumer groups in two files. One holds the {@link StreamState}, and the {@link
- * GroupsJournal} holds the later updates. A journal record with a single element is a complete new
- * state. Any other record is an XACK command.
+ * Persists the consumer groups in two files. The state file holds a full {@link StreamState}, and
+ * the {@link GroupsJournal} holds the updates since then.
+ *
+ * <p>A journal record is a list of byte arrays. It holds either a new full state (one array) or an
+ * XACK command (several arrays).
  *
  * <p>Owned by: the thread {@code changes}.
  */
@@ -18,8 +20,8 @@ final class GroupsFile {
   private static final String NAME = "change-stream.groups";
 
   /**
-   * If more entries than this are pending, delivering entries to a consumer writes no journal
-   * record. The record would be too large, because it contains the whole pending list.
+   * Each delivery to a consumer writes the whole pending list to the journal. Above this many
+   * pending entries, that write is skipped as too large.
    */
   private static final long JOURNALED_PENDING_MAX = 5_000;
 
@@ -30,9 +32,9 @@ final class GroupsFile {
   private final GroupsJournal journal;
 
   /**
-   * Whether some delivered entries are missing from the saved pending lists. If so, the state must
-   * be saved before the next XACK is written to the journal. Otherwise, after a restart, the
-   * replayed XACK would find nothing to acknowledge.
+   * Whether entries were delivered to consumers but are not yet saved as pending. They must be
+   * saved before an XACK is journaled. After a restart, the replayed XACK would otherwise find
+   * nothing to acknowledge.
    */
   private boolean lacksDeliveries;
 

@@ -79,7 +79,11 @@ final class GroupsJournal {
     return arguments;
   }
 
-  /** Empties the journal after the state file was rewritten with the content {@code saved}. */
+  /**
+   * Empties the journal. Call after saving the consumer groups to the state file.
+   *
+   * @param saved the state file's new content
+   */
   void restart(byte[] saved) throws IOException {
     savedChecksum = checksum(ByteBuffer.wrap(saved));
     bytes = 0;

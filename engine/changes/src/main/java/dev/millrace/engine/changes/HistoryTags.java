@@ -6,13 +6,12 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Ties the entry IDs of the change stream to a replication history. An offset alone cannot identify
- * a change, because after a failover the same offset can hold a different change. So an ID has the
- * form {@code offset-tag}. This "history tag" holds 39 bits of the replication ID under which the
- * change was written.
+ * Creates and checks the tags in change stream entry IDs, which have the form {@code offset-tag}.
+ * This "history tag" holds 39 bits of the replication ID under which the change was written. The
+ * offset alone would be ambiguous: after a failover, the same offset can hold a different change.
  *
- * <p>Some clients paginate by adding 1 to an ID or subtracting 1. Tags are multiples of 4, so that
- * the original tag can still be recovered from such an ID.
+ * <p>Some clients paginate by sending {@code tag + 1} or {@code tag - 1}. Tags are multiples of 4,
+ * so rounding recovers the original tag.
  *
  * <p>Immutable.
  */
@@ -21,17 +20,17 @@ final class HistoryTags {
   private static final int DIGITS = 10;
 
   /**
-   * If the second number of an entry ID is below this limit, as in {@code 5000-0}, it does not
-   * stand for a replication ID. Such an entry ID gives only an offset, and is not checked against
-   * the replication history.
+   * An entry ID has the form {@code offset-tag}, where the tag identifies a replication ID. A value
+   * below this limit, like the 0 in {@code 5000-0}, means "no tag". Such an entry ID is not checked
+   * against the replication history.
    */
   private static final long UNTAGGED_MAX = 1000;
 
   private final ReplicationHistory history;
 
   /**
-   * The tag of each known replication ID, with the offset up to which that ID is valid. The current
-   * ID comes first, and the earlier IDs follow in the order of {@link #history}.
+   * One element per known replication ID. The current ID comes first, then the earlier IDs in the
+   * order of {@link #history}.
    */
   private final List<Epoch> epochs;
 
@@ -56,11 +55,12 @@ final class HistoryTags {
   }
 
   /**
-   * Compares an ID sent by a client with the real ID of the entry at the same offset. Returns -1 if
-   * the client's ID sorts before the entry, 0 if it identifies the entry, and 1 or more if it sorts
-   * after. The IDs differ, for example, when a client adds 1 to an ID to get the next page.
+   * An entry's ID has the form {@code offset-tag}, but a paginating client may send {@code tag + 1}
+   * or {@code tag - 1}. This method detects that adjustment.
    *
-   * @param sequence the second number of the client's ID
+   * @param sequence the part of the client's ID after the hyphen
+   * @return -1 if the client's ID sorts before the entry, 0 if it names the entry, and 1 or more if
+   *     it sorts after the entry
    */
   static long distanceFromTag(long sequence) {
     return isTagged(sequence) ? ((sequence + 1) & 3) - 1 : sequence == 0 ? 0 : 1;
@@ -86,20 +86,23 @@ final class HistoryTags {
   }
 
   /**
-   * Returns the entry ID to pass to XREAD to get the changes from this offset on. Unlike ID 0, this
-   * ID never makes the consumer read the initial snapshot.
+   * Returns the entry ID just before an offset. XREAD with that ID returns the changes from the
+   * offset on. The result is never ID 0, which would make XREAD start with a snapshot of the
+   * dataset.
    */
   ChangeId before(long offset) {
-    // At the very start of the stream, use the ID 1-0. Reading after it skips nothing, because no
-    // change begins at offset 0 or 1. Do not tag this ID with the replication ID. The server
-    // forgets a replication ID that had no writes, and would then reject the tagged ID.
+    // At the start of the replication stream, return 1-0. No change begins at offset 0 or 1, so the
+    // consumer misses nothing. The second number normally identifies the replication ID. Here it is
+    // 0, because the server forgets a replication ID without writes, and would then reject the
+    // entry ID.
     return offset <= 2 ? new ChangeId(1, 0) : new ChangeId(offset - 1, tagAt(offset - 1));
   }
 
   /**
-   * Returns the ID of the entry that marks the end of a snapshot. Unlike {@link #before}, this
-   * method tags the ID with the replication ID even at offset 0. The tag is needed because two
-   * unrelated replication histories can start with different data.
+   * Returns the ID of the entry that marks the end of a snapshot.
+   *
+   * <p>This entry ID always identifies the replication ID, which {@link #before} omits at offset 0.
+   * Even at offset 0, the snapshots of two unrelated servers can hold different data.
    */
   ChangeId endOfSnapshot(long offset) {
     long last = before(offset).offset();
@@ -124,7 +127,10 @@ final class HistoryTags {
         .orElse(-1);
   }
 
-  /** Rejects an ID from another history, with an error that states where to resume. */
+  /**
+   * Throws if an entry ID does not belong to this server's replication history. The error tells the
+   * consumer which ID to resume from.
+   */
   void require(ChangeId id) throws RefusedException {
     if (contains(id)) {
       return;

@@ -96,9 +96,11 @@ final class Interceptor {
   }
 
   /**
-   * Starts a new replication history after CLUSTER RESET. The node may join another shard, whose
-   * change stream must not show the old shard's changes. Does nothing if consensus is on, because
-   * the node then stays in its consensus group.
+   * Starts a new replication history after CLUSTER RESET. If the node then joins another shard, its
+   * change stream will not show the old shard's changes.
+   *
+   * <p>Does nothing if consensus is on, because CLUSTER RESET does not remove the node from its
+   * consensus group.
    */
   private void leaveShard() {
     PartContext context = Objects.requireNonNull(server);

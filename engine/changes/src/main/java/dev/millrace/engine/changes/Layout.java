@@ -37,8 +37,8 @@ final class Layout implements AutoCloseable {
   private static final int LOOK_BACK_GROWTH = 8;
 
   /**
-   * In a cluster, MIGRATE sends this command to the target node. So the change stream reports the
-   * command as part of a slot migration, even without a {@link MigrationLabel}.
+   * The command that MIGRATE sends to the target node in a cluster. The change stream treats it as
+   * a slot migration write, even if it has no {@link MigrationLabel}.
    */
   private static final byte[] RESTORE_ASKING = Words.bytes("restore-asking");
 
@@ -52,8 +52,8 @@ final class Layout implements AutoCloseable {
   private final LongSupplier stream;
 
   /**
-   * The start offset of the cache, which holds every change from there up to {@link #readTo}.
-   * {@code Long.MAX_VALUE} means that the cache holds no such contiguous range.
+   * The in-memory stream caches every change from this offset up to {@link #readTo}. {@code
+   * Long.MAX_VALUE} if the loaded entries cannot be reused for the next read.
    */
   private long from = Long.MAX_VALUE;
 
@@ -106,9 +106,9 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Returns the {@link HistoryTags} for the AOF's current replication history. They cover every
-   * change read so far, because the AOF publishes a new replication ID before any data written
-   * under that ID.
+   * Returns the {@link HistoryTags}, rebuilding them if the AOF's replication history has changed.
+   * The result knows the replication ID of every change read so far, because the AOF publishes a
+   * new ID before its data.
    */
   private HistoryTags tags() {
     ReplicationHistory history = log.history();
@@ -160,8 +160,8 @@ final class Layout implements AutoCloseable {
 
   private boolean fill(long last, long count) throws IOException {
     long entryLimit = entryLimit(count);
-    // Count only the loaded changes toward BYTES_MAX. The AOF also holds commands that consumers
-    // never see, such as PUBLISH, and those must not shorten the reply.
+    // BYTES_MAX limits the bytes loaded, not the bytes read from the AOF. Otherwise skipped
+    // commands, such as PUBLISH, would use up the limit and shorten the reply.
     loadedBytes = 0;
     long end = end();
     while (length() < entryLimit && changes.next() <= last && loadedBytes < BYTES_MAX) {
@@ -210,10 +210,10 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads snapshot entries into the stream, from {@code sequence} on. On reaching the end of the
-   * snapshot, it adds the entry that marks that end, and continues with the changes made after the
-   * snapshot.
+   * Loads entries of the dataset snapshot into the in-memory stream. If the snapshot runs out, adds
+   * an end-of-snapshot entry and then the later changes from the AOF.
    *
+   * @param sequence the position in the snapshot to start at
    * @param count the number of entries requested; 0 for all
    */
   void loadSnapshot(Snapshot snapshot, long sequence, long count) throws IOException {
@@ -222,7 +222,8 @@ final class Layout implements AutoCloseable {
     while (next < snapshot.end() && length() < entryLimit(count) && loadedBytes < BYTES_MAX) {
       next = addFromSnapshot(snapshot, next);
     }
-    // Return no entries until all writes in the snapshot are durable and committed.
+    // Hide the snapshot from consumers while it contains writes that a power failure or a failover
+    // could still lose.
     if (snapshot.offset() > end()) {
       clear();
     } else if (next == snapshot.end()) {
@@ -324,9 +325,8 @@ final class Layout implements AutoCloseable {
   }
 
   /**
-   * Loads the change with the lowest of the given IDs. The AOF is read in chunks, so other
-   * requested changes in the same chunk are loaded too. Returns the offset at which reading
-   * stopped.
+   * Reads the AOF, chunk by chunk, until it has passed the first of {@code ids}. Loads every change
+   * that it reads whose ID is in the set. Returns the offset at which reading stopped.
    */
   private long addChanges(NavigableSet<ChangeId> ids) throws IOException {
     long offset = ids.first().offset();

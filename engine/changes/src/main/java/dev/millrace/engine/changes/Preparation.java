@@ -24,8 +24,8 @@ final class Preparation {
   private static final long PENDING_MAX = 1_000_000;
 
   /**
-   * A consumer counts as nearly caught up if its read ends within this many bytes of the AOF's end.
-   * Only then does the read record the consumer's position in {@link QuietRanges}.
+   * Only consumers that are nearly caught up get their position recorded in {@link QuietRanges}.
+   * This is the maximum lag of such a consumer.
    */
   private static final long NEAR_END_BYTES = 1 << 20;
 
@@ -165,8 +165,8 @@ final class Preparation {
           groups.pending(group, argument(options.group() + 1), id, limit);
       int loaded = loadOnly(pending);
       if (loaded < pending.size() || loaded == Layout.ENTRIES_MAX) {
-        // Some pending entries may not have been loaded, and XREADGROUP would report them as
-        // deleted. Add a COUNT that stops the command before it reaches them.
+        // Loading stopped at a size limit. XREADGROUP would report the remaining pending entries as
+        // deleted, so add a COUNT that covers only the loaded ones.
         arguments.addAll(options.streams(), List.of(Words.bytes("COUNT"), Words.bytes(loaded)));
       }
     }
@@ -202,9 +202,11 @@ final class Preparation {
   }
 
   /**
-   * Expands the ID arguments, starting at index {@code first}. A client may identify an entry by
-   * its offset alone, but the stream command needs the full ID. Returns the IDs for which an entry
-   * may exist.
+   * Replaces abbreviated entry IDs in the arguments with full IDs. A client may send only an
+   * entry's offset, but commands such as XACK need the exact ID.
+   *
+   * @param first the index of the first ID argument
+   * @return the full IDs, except those that cannot belong to any entry
    */
   private NavigableSet<ChangeId> resolve(int first) throws IOException {
     NavigableSet<ChangeId> found = new TreeSet<>();

@@ -19,7 +19,10 @@ import java.util.function.LongSupplier;
  * <p>Owned by: executor thread.
  */
 final class UnloadedBases {
-  /** The maximum number of grace periods (law L7). Adding another ends the oldest. */
+  /**
+   * When a replica disconnects during a full sync, its snapshot is retained for a grace period.
+   * This limits the number of such periods (law L7). At the limit, the oldest one ends early.
+   */
   private static final int GRACES_MAX = 64;
 
   private record BaseGrace(BaseClaim claim, long sinceMillis) {}
@@ -42,7 +45,10 @@ final class UnloadedBases {
     return replica.announced().text().hashCode();
   }
 
-  /** Starts a grace period for each snapshot that was retained for a replica before the restart. */
+  /**
+   * Called after a restart, with the snapshots of unfinished full syncs. Retains each snapshot for
+   * a grace period, so that its replica can reconnect and resume.
+   */
   void restore(List<BaseClaim> saved, long nowMillis) {
     saved.forEach(claim -> grant(claim.holder(), claim.offset(), nowMillis));
   }
@@ -66,8 +72,8 @@ final class UnloadedBases {
   }
 
   /**
-   * Stops retaining the replica's snapshot, because the replica now has the dataset at this offset
-   * or later.
+   * Called when a replica has the dataset at this offset or later. The replica no longer needs its
+   * full sync snapshot, so this method stops retaining the snapshot.
    */
   void loaded(Replica replica, long offset) {
     offsetsBeingSent.remove(replica);
@@ -75,9 +81,10 @@ final class UnloadedBases {
   }
 
   /**
-   * Ends a replica's grace period, which is looked up by the replica's address. Backup clients
-   * announce no port, so two of them on one host have the same address. To tell them apart, the
-   * snapshot's offset is compared too.
+   * Stops retaining a snapshot that was kept for a disconnected replica.
+   *
+   * <p>A replica is identified by its address. For a backup client, the snapshot's offset must
+   * match too. Backup clients announce no port, so two on the same host share an address.
    */
   private void endGrace(Replica replica, long offset) {
     int holder = holder(replica);

@@ -19,7 +19,7 @@ public final class WriteRate {
   private final long[] millis = new long[SAMPLES];
   private long count;
 
-  /** Records the current value, at most once a second. */
+  /** Samples the value whose growth is measured. Keeps at most one sample per second. */
   public void sample(long offset, long nowMillis) {
     if (count > 0 && nowMillis < millis[indexAgo(0)]) {
       restart();
@@ -31,7 +31,7 @@ public final class WriteRate {
     }
   }
 
-  /** Forgets the samples: the offsets that follow may belong to another stream. */
+  /** Discards all samples, because later offsets may come from a different replication stream. */
   public void restart() {
     count = 0;
   }

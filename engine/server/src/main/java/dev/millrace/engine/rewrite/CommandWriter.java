@@ -19,8 +19,8 @@ import java.util.function.UnaryOperator;
  */
 public final class CommandWriter implements AutoCloseable {
   /**
-   * The target size of a batch. A single command with many elements, such as an RPUSH, has the same
-   * target size.
+   * The target size of a batch of commands. A long command, such as an RPUSH of many elements, is
+   * also split at about this size.
    */
   public static final int BYTES = 64 << 10;
 

@@ -56,8 +56,8 @@ final class StreamParts {
   private final Element value = new Element();
 
   /**
-   * The highest entry ID in the rewritten stream. Normally this is the original stream's last ID,
-   * but a temporary dummy entry can have a higher one.
+   * The higher of two IDs: the stream's last ID, and the ID of the last dummy entry. A dummy entry
+   * temporarily replaces an entry that is deleted but still pending.
    */
   private final StreamId top = new StreamId();
 
@@ -121,8 +121,9 @@ final class StreamParts {
       deleted.set(last);
     }
     if (top.compareTo(last) > 0 && StreamHead.length(stream) > 0) {
-      // Deleting a dummy entry has raised max-deleted-id above the real last ID. XSETID refuses a
-      // last ID below max-deleted-id, so lower max-deleted-id in a separate command first.
+      // A temporary dummy entry had an ID above the stream's last ID. Deleting the dummy raised
+      // max-deleted-id to that ID. Reset max-deleted-id first, or the next XSETID would reject the
+      // last ID as too low.
       begin(XSETID, entry).id(top.millis, top.sequence).word(MAXDELETEDID).id(0, 1).end();
     }
     begin(XSETID, entry).id(last.millis, last.sequence);
@@ -179,8 +180,10 @@ final class StreamParts {
   }
 
   /**
-   * Adds a dummy entry if the entry for {@code pending} was deleted. Then advances {@code pending}
-   * to the next pending ID, and returns false if there is none.
+   * If a pending entry was deleted from the stream, adds a dummy with its ID so that XCLAIM works.
+   *
+   * @param pending the ID to check; this method advances it to the next pending ID
+   * @return false if there is no next pending ID
    */
   private boolean addPlaceholderIfDeleted(long entry, StreamId pending) {
     long stream = StreamType.of(entry);
@@ -195,9 +198,10 @@ final class StreamParts {
   }
 
   /**
-   * Deletes the dummy entries that stood in for deleted but still pending entries. Dummies before
-   * the first real entry are removed by XTRIM, which leaves max-deleted-entry-id unchanged. The
-   * others need XDEL, which raises it.
+   * Removes the dummy entries, which were added only so that XCLAIM could claim deleted IDs.
+   *
+   * <p>XTRIM removes the dummies at the start of the stream, and XDEL removes the rest. Only XDEL
+   * raises the stream's max-deleted-entry-id.
    */
   private void deletePlaceholders(long entry, StreamId first) {
     long stream = StreamType.of(entry);

@@ -31,7 +31,7 @@ public final class Transit implements AutoCloseable {
 
   public Transit(EncodingLimits encodings) {
     types = new ValueTypes(memory, encodings, keyspace);
-    // Expire nothing here: expiry is up to the server that produced the RDB.
+    // Disable expiry in this scratch keyspace. The server that wrote the RDB decides what expires.
     keyspace.expiryMode(ExpiryMode.IGNORE);
   }
 

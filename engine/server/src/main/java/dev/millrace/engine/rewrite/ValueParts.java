@@ -102,8 +102,8 @@ public final class ValueParts {
   }
 
   private void expire(HashType hashes, long entry, Element field) {
-    // Calling field.address() requires a field that is stored as a string, not as an integer. A
-    // hash with expiring fields stores all its fields as strings.
+    // field.address() would not work for an integer-encoded field. It is safe here, because a hash
+    // with expiring fields encodes every field as a string.
     long at = hashes.expireAt(entry, field.address(), field.length());
     if (at != HashType.NO_EXPIRY) {
       out.word(HPEXPIREAT).bytes(Entry.keyAddress(entry), Entry.keyLength(entry)).number(at);

@@ -53,7 +53,8 @@ final class LogReload {
     StreamStore store = storage.store();
     SegmentedLog open = store.log().log();
     if (open == null || !storage.keeper().isForRestart()) {
-      // Defer until this command has ended, because replayed commands would overwrite its state.
+      // Load the AOF only after the DEBUG LOADAOF handler has returned. Replaying commands now
+      // would overwrite the state of that call.
       requests.submit(() -> loadInactive(ended));
       return;
     }

@@ -135,8 +135,8 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   public byte[] query(List<byte[]> command) {
     ReplyWriter reply = dataset.queryClient.reply();
     reply.protocol(3);
-    // Another command may be in progress, because this method can be called while a command is
-    // loading a dataset. Save that command's state, and restore it below.
+    // This query can run inside another command, if that command is loading a dataset. Save the
+    // outer command's state, and restore it below.
     Call.SavedState savedCall = dataset.call.current() == null ? null : dataset.call.saveState();
     try (RequestBuffer buffer = new RequestBuffer()) {
       buffer.add(commands, command.toArray(byte[][]::new));

@@ -150,9 +150,8 @@ final class Rounds {
     slices.add(housekeeping.unlessPaused(expiry));
     slices.add(limits.keyEviction());
     slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
-    // Pause lazy freeing while the snapshot thread's queue is long. Freeing a flushed database
-    // would make the queue even longer, because each key that is not saved yet must be queued
-    // first.
+    // During a snapshot, freeing a flushed database first queues its unsaved keys for the snapshot
+    // thread. So pause lazy freeing while that queue is long.
     Snapshots snapshots = server.storage().snapshots();
     slices.add(now -> !snapshots.isAboveSoftLimit() && keyspace.lazyFreeSlice(SLICE_NANOS));
     slices.add(housekeeping.unlessPaused(defrag));

@@ -25,8 +25,9 @@ import org.slf4j.LoggerFactory;
  * and the final save have every acknowledged write. The server waits up to {@code shutdown-timeout}
  * for all replicas to catch up.
  *
- * <p>If save points are configured, the RDB file is then saved in two cases: the AOF is off, or
- * Redis would ignore the AOF under this configuration.
+ * <p>If save points are configured and the AOF is off, the server then saves the RDB file. It may
+ * also save with the AOF on, so that an operator can switch back to Redis: see {@link
+ * #redisWouldLoadRdb}.
  *
  * <p>Owned by: executor thread.
  */
@@ -148,12 +149,12 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Advances the shutdown while a slow script is running. The script cannot be killed, because it
-   * has written data or is inside a transaction.
+   * Advances the shutdown while an unkillable script is running. A script is unkillable if it has
+   * written data or runs in a transaction.
    *
-   * <p>The server can safely exit, because none of the script's writes are in the AOF yet. But if
-   * the shutdown needs a snapshot, it waits for the script to end. The snapshot would otherwise
-   * contain only some of the script's writes.
+   * <p>If the shutdown needs a snapshot, it waits for the script to end, to avoid saving half of
+   * the script's writes. Otherwise the server exits without waiting. That is safe, because none of
+   * the script's writes are in the AOF yet.
    */
   void duringScript() {
     advance();
@@ -194,7 +195,7 @@ final class ServerLifecycle implements Lifecycle {
     return isShuttingDown() ? 0 : -1;
   }
 
-  /** Chooses the next stage from the state of the AOF and the save options. */
+  /** Decides the shutdown's next step: fail, wait for the AOF, save the RDB file, or exit. */
   private void decide() {
     boolean appendonly = config.persistence.appendonly.value();
     boolean checksLog = appendonly && !options.force();
@@ -243,9 +244,9 @@ final class ServerLifecycle implements Lifecycle {
   }
 
   /**
-   * Whether Redis, given this configuration, would load the RDB file and ignore the AOF. If so, the
-   * shutdown must update the RDB file. Otherwise an operator who switches back to Redis would get
-   * stale data.
+   * Whether redis-server would load the RDB file instead of the AOF, if started with this
+   * configuration. The shutdown then saves the RDB file, so that an operator can switch back to
+   * Redis without getting stale data.
    */
   private boolean redisWouldLoadRdb() {
     return !config.persistence.appendonly.isExplicit()
@@ -290,9 +291,8 @@ final class ServerLifecycle implements Lifecycle {
           Exit.failed("The AOF had failed before the shutdown: acknowledged writes may be lost");
       case UNWRITTEN_END ->
           Exit.failed("The end of the AOF could not be written or fsynced: its writes may be lost");
-      // This server was promoted to master, and its AOF needed a new base snapshot, which is not
-      // written yet. Report a failure only with FORCE, because any other shutdown waits for the
-      // snapshot.
+      // After a promotion to master, the AOF needed a new base snapshot. A normal shutdown waits
+      // for that snapshot, so only a FORCE shutdown counts as failed.
       case NO_BASE_OF_PROMOTION ->
           options.force()
               ? Exit.failed(

@@ -70,8 +70,8 @@ final class TlsDirectives {
 
   private void renew() throws ConfigException {
     if (refused) {
-      // The previous call rejected a change, and CONFIG SET is now restoring the old values. The
-      // old TLS configuration is still active, so there is nothing to reload.
+      // CONFIG SET is rolling back a change that this method just rejected. The old TLS
+      // configuration is still active, so there is nothing to reload.
       refused = false;
     } else if (settings().isUsed()) {
       try {

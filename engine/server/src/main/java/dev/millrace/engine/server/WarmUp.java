@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warms up the JIT compiler for the request path before real clients arrive. If the dataset takes
- * long to load, the warm-up runs during the load. Otherwise it runs once when the server is a
- * replica, to prepare for a promotion.
+ * Warms up the JIT compiler for the request path before real clients arrive. If the dataset is slow
+ * to load, the warm-up runs during the load. Otherwise it waits until the server is a replica, and
+ * then runs to prepare for a promotion. A completed warm-up is never repeated.
  *
  * <p>The warm-up sends its requests to a temporary, empty server in this process. That server
  * shares no state with the real one (decision 0056).
@@ -50,10 +50,11 @@ final class WarmUp {
   private static final Duration CATCH_UP_DELAY = Duration.ofSeconds(10);
 
   /**
-   * The number of request rounds for the first of two temporary servers. The first server runs only
-   * briefly, so that the JIT compiler sees a shutdown early. The second server does the real
-   * warm-up. Without the first, stopping the second would take new branches and deoptimize the code
-   * just compiled.
+   * The number of request rounds in a short trial run before the real warm-up.
+   *
+   * <p>Each run ends by stopping a temporary server. The first such stop takes new branches, which
+   * deoptimizes JIT-compiled code. The trial run makes that happen before the real warm-up, not
+   * after it.
    */
   private static final int FIRST_SERVER_ROUNDS = 200;
 

@@ -37,9 +37,11 @@ final class LeftoverLog {
   private LeftoverLog() {}
 
   /**
-   * Renames a stale AOF, so that the RDB file is loaded instead. The AOF is stale if the RDB file
-   * is newer and may hold writes that the AOF lacks. If the server crashes before a new AOF exists,
-   * the restart loads the RDB file again.
+   * Renames the AOF if it is stale, so that startup loads the RDB file instead. Stale means that
+   * the RDB file is newer and may hold writes that the AOF lacks.
+   *
+   * <p>A crash right after the rename is safe: the next start finds no AOF, and loads the RDB file
+   * too.
    */
   static void renameIfStale(Environment environment, Config config) throws IOException {
     Path rdb = config.persistence.rdbFile();
@@ -74,8 +76,8 @@ final class LeftoverLog {
   }
 
   /**
-   * Whether the RDB file was saved after the last write to the AOF. Within one second, an AOF of
-   * Redis wins, because Redis may have been writing both files at once.
+   * Whether the RDB file was saved after the last write to the AOF. If redis-server wrote the AOF,
+   * only whole seconds are compared, because it may have been writing both files at once.
    */
   private static boolean isLater(Instant saved, Instant written, Path log) throws IOException {
     return saved.getEpochSecond() > written.getEpochSecond()
@@ -91,8 +93,9 @@ final class LeftoverLog {
   }
 
   /**
-   * When the save began. Uses the time in the RDB's header, because the file may be a later copy.
-   * The header has only whole seconds, so the fraction comes from the file's creation time.
+   * Returns the time at which the RDB save began. The time comes from the RDB header, because
+   * copying a file changes its timestamps. The header has only whole seconds. If the file was
+   * created in that same second, its more precise creation time is returned.
    */
   private static Instant savedAt(Path rdb, Map<String, String> aux) throws IOException {
     String seconds = aux.getOrDefault("ctime", "");

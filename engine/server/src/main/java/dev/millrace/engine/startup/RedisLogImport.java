@@ -26,8 +26,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Converts a redis-server AOF into a Millrace AOF that starts with a base snapshot. Writes are not
- * served until the import is complete. The original AOF is renamed but not modified. In the steps
- * below, ‹aside› stands for its new name.
+ * served until the import is complete.
+ *
+ * <p>The original AOF is kept unchanged under a new name, written as ‹aside› below. The right
+ * column shows what happens after a crash.
  *
  * <pre>
  * 1. load the dataset from the redis-server AOF
@@ -39,8 +41,8 @@ import org.slf4j.LoggerFactory;
  *    directory
  * </pre>
  *
- * <p>After a crash, startup checks whether ‹aside› exists. If so, the converted AOF is complete and
- * is used. If not, the original is imported again.
+ * <p>After a crash, startup checks whether ‹aside› exists. If so, step 2 has finished, and the
+ * converted AOF is used. If not, the import starts again.
  *
  * <p>Owned by: executor thread, before its main loop starts.
  */
@@ -80,9 +82,9 @@ final class RedisLogImport {
     write(converted, poll);
     Path directory = config.persistence.logDirectory();
     if (!found.location().equals(directory) && !RedisLog.isEmpty(directory)) {
-      // The imported AOF is a single file, so the AOF directory should be empty. If it is not,
-      // redis-server was interrupted while upgrading to a multi-part AOF. Rename the leftover
-      // directory to make way for the new AOF.
+      // redis-server left both a single-file AOF and an AOF directory, because its upgrade to a
+      // multi-part AOF was interrupted. The single file was imported. Rename the directory to make
+      // way for the new AOF.
       OldLogs.renameExisting(environment, directory, config.persistence.appendfilename.value());
     }
     Files.move(found.location(), renamed, StandardCopyOption.ATOMIC_MOVE);

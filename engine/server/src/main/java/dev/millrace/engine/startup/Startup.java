@@ -42,19 +42,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The on-disk state found at startup. It gives the replication position before the dataset is
- * loaded.
+ * The state found on disk at startup. It provides the replication ID and offset without loading the
+ * dataset.
  *
- * <p>With an AOF, the dataset is the newest base snapshot plus the writes after it. If the AOF is
- * off or empty, the RDB file is loaded if present. An empty AOF then adopts that file as its base
- * snapshot. A redis-server AOF is imported; see {@link RedisLogImport}.
+ * <p>Normally the dataset is loaded from the AOF: the newest base snapshot, then the later writes.
+ * If the AOF is off or empty, the RDB file is loaded, if there is one. If the AOF is empty, that
+ * file also becomes its first base snapshot. An AOF written by redis-server is converted by {@link
+ * RedisLogImport}.
  *
- * @param log the AOF to continue; null with {@code appendonly no} or a pending import
+ * @param log the AOF to append to; null with {@code appendonly no}, or if a redis-server AOF must
+ *     be imported first
  * @param redisLog the redis-server AOF to import
  * @param history the replication IDs
- * @param offset the replication offset at which the stream continues
- * @param database the database selected in the stream when the RDB file was written
- * @param resyncs the resync decisions from before the restart
+ * @param offset the offset at which the replication stream continues
+ * @param database the database selected in the replication stream when the RDB file was written
+ * @param resyncs the record of how PSYNC requests were answered before the restart
  */
 public record Startup(
     @Nullable SegmentedLog log,
@@ -226,12 +228,12 @@ public record Startup(
   }
 
   /**
-   * Reads the replication ID and offset from the RDB file, so that a partial resync is possible
-   * after the restart. A replica can request one from that offset. A master can grant one to a
-   * replica that is at exactly that offset.
+   * Reads the replication ID and offset from the RDB file, to allow a partial resync after the
+   * restart. As a replica, this server can resume from that offset. As a master, it can resume
+   * replicas that are at exactly that offset.
    *
-   * <p>New writes use a new replication ID, because any writes made after the save were lost (law
-   * L5).
+   * <p>New writes get a new replication ID. The old ID may have covered writes after the save,
+   * which this server has lost (law L5).
    */
   private static Startup ofRdb(Environment environment, Config config) throws IOException {
     ReplicationId fresh = ReplicationId.random(environment.newRandom());

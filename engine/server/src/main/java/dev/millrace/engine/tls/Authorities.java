@@ -143,8 +143,9 @@ final class Authorities {
   }
 
   /**
-   * Removes the intermediate CAs that no longer have a valid issuer. A CA is kept if its issuer is
-   * not in the trust store at all.
+   * Removes each intermediate CA whose issuers are all invalid, for example because they have
+   * expired. Only issuers in the trust store can be checked, so a CA with an unknown issuer is
+   * kept.
    */
   private List<X509Certificate> withoutOrphans(List<X509Certificate> valid) {
     List<X509Certificate> kept =

@@ -91,9 +91,9 @@ final class BoringSsl implements AutoCloseable {
   }
 
   /**
-   * Returns the ciphers to enable, or null for Netty's default list. The default is used if TLS 1.2
-   * is off. Netty derives the key types from the TLS 1.2 ciphers in the list, so it cannot use a
-   * list of only TLS 1.3 suites.
+   * Returns the ciphers to enable. If TLS 1.2 is off, returns null, which selects Netty's default
+   * list. A list of only TLS 1.3 suites would not work, because Netty derives the certificate key
+   * types from the TLS 1.2 ciphers.
    */
   private static @Nullable List<String> ciphers(TlsServerOptions terms) {
     if (!terms.allows("TLSv1.2")) {

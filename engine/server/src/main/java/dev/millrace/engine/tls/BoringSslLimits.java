@@ -49,9 +49,10 @@ final class BoringSslLimits {
   }
 
   /**
-   * Returns a message if a certificate has a key type that BoringSSL does not support. The clients'
-   * certificates are not known yet. They are assumed to use the same key types as the CAs and this
-   * server's own client certificate.
+   * Returns a message if BoringSSL does not support the key type of a configured certificate.
+   *
+   * <p>The certificates of future clients cannot be checked yet. In their place, this method checks
+   * the CAs and the certificate that this server uses for outgoing connections.
    */
   private static Optional<String> keyType(TlsServerOptions terms) {
     List<X509Certificate> certificates = new ArrayList<>();

@@ -31,10 +31,11 @@ final class CipherList {
           """);
 
   /**
-   * Name parts, such as RC4, that occur only in unsupported ciphers. A cipher list may name a real
-   * but unsupported cipher like {@code RC4-SHA}, whereas a typo is an error. An unknown name counts
-   * as real if at least one of its parts is in this set, and the others are in {@link
-   * #COMMON_PARTS}.
+   * Name parts that occur only in unsupported ciphers, such as RC4 in {@code RC4-SHA}.
+   *
+   * <p>They distinguish an unsupported cipher, which is ignored, from a typo, which is an error.
+   * The name of an unsupported cipher has at least one part from this set. Its remaining parts are
+   * in {@link #COMMON_PARTS}.
    */
   private static final Set<String> UNSUPPORTED_PARTS =
       words(

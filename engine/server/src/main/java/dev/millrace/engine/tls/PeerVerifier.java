@@ -18,8 +18,10 @@ final class PeerVerifier extends X509ExtendedTrustManager {
   }
 
   /**
-   * Creates a verifier that passes each accepted client certificate of an {@link SSLEngine} to
-   * {@code admitted}.
+   * Creates a verifier with a callback.
+   *
+   * @param admitted called with the client's certificate whenever an {@link SSLEngine} has verified
+   *     a client
    */
   PeerVerifier(Supplier<Authorities> authorities, Consumer<X509Certificate> admitted) {
     this.authorities = authorities;

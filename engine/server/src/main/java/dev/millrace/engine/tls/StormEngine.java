@@ -8,12 +8,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Switches to BoringSSL during a reconnect storm, because its handshakes need less than half the
- * CPU time of Java's.
+ * Switches from Java's TLS engine to BoringSSL while many clients reconnect at once. A BoringSSL
+ * handshake needs less than half the CPU time.
  *
- * <p>By default, a port that asks for client certificates uses Java's engine, because BoringSSL
- * rejects some key types. Switching could thus lock clients out. So the switch is allowed only
- * after several clients have been verified, and only if BoringSSL supports all their key types.
+ * <p>BoringSSL rejects some key types in client certificates, which is why mutual TLS defaults to
+ * Java's engine. To avoid locking clients out, this class first observes several verified clients.
+ * It switches only if BoringSSL supports every key type seen.
  *
  * <p>Threads: any.
  */

@@ -333,8 +333,8 @@ public final class Tls implements SocketLayer, AutoCloseable {
   }
 
   private SSLSocket over(Socket plain, SSLContext side) throws IOException {
-    // Identify the peer by its configured host name. Java caches TLS sessions under this name, and
-    // a resumed session sends the same server name (SNI) as the original one.
+    // Pass the configured host name, which Java uses as the key of its TLS session cache. A resumed
+    // session repeats its original SNI name, so different host names must not share a session.
     String peer = hostOf(plain);
     SSLSocket socket =
         (SSLSocket) side.getSocketFactory().createSocket(plain, peer, plain.getPort(), false);

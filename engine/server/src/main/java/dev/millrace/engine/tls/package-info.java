@@ -1,7 +1,7 @@
 /**
- * TLS as the settings describe it: certificates, keys, protocols and ciphers. The TLS port uses
- * BoringSSL where it can, and everything else uses Java's engine. None of this is loaded before TLS
- * is configured.
+ * Sets up TLS from the configured certificates, keys, protocols and ciphers. The TLS port uses
+ * BoringSSL if possible. All other TLS connections use Java's engine. These classes are not loaded
+ * until TLS is configured.
  */
 @NullMarked
 package dev.millrace.engine.tls;

@@ -178,7 +178,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (state == null) {
       return;
     }
-    // In Redis 7.0, if a script reads any key, all of its declared keys are tracked.
+    // When emulating Redis 7.0, track all of a script's declared keys if the script has read any
+    // key.
     boolean reads = command.feedsMonitorFirst() ? scriptHasRead : command.has(CommandFlag.READONLY);
     scriptHasRead &= !command.feedsMonitorFirst();
     if (reads) {
@@ -208,8 +209,9 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
       scriptHasRead = true;
       return;
     }
-    // Track for the script's caller, not for the script pseudo-client. The internal reads of
-    // MILLRACE ONCE also arrive here, and are not tracked.
+    // Track the keys for the client that started the script, not for the script's pseudo-client.
+    // The runsScript() check excludes the MILLRACE ONCE command, whose internal reads also reach
+    // this method.
     Client caller = call.current();
     TrackingState state = caller == null ? null : of(caller);
     if (caller != null && state != null && caller.runsScript()) {
@@ -369,7 +371,8 @@ public final class Tracking implements TrackedKeys, CallObserver, Slice, AutoClo
     if (pending.isEmpty()) {
       return;
     }
-    // Send the invalidations even if the client turned tracking off in the same transaction.
+    // The state is null if a transaction changed tracked keys and then turned tracking off. Send
+    // the invalidations for those keys anyway.
     TrackingState effective = state == null ? new TrackingState() : state;
     for (byte @Nullable [] key : pending) {
       if (key == null) {

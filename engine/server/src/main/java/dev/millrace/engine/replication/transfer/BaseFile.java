@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A base snapshot to send in a full sync. Its owner must close it, whether or not it was sent.
  *
- * @param offset the snapshot's replication offset; the stream follows from there
+ * @param offset the snapshot's replication offset
  * @param bytes the file's length
  * @param crc32c the file's checksum; null if the transfer cannot be resumed, as for an in-memory
  *     snapshot
- * @param start where in the file the transfer starts, as told to the replica in a {@code +BASE}
- *     line; null if the whole file is sent without that line
- * @param pin protects the writes after the snapshot from deletion, until the transfer protects them
- *     itself (law L4)
+ * @param start the file position to send from, which a {@code +BASE} line announces to the replica.
+ *     If null, the whole file is sent, with no {@code +BASE} line.
+ * @param pin keeps the AOF after the snapshot from being deleted, until the transfer opens the AOF
+ *     (law L4)
  */
 public record BaseFile(
     long offset,
@@ -29,7 +29,7 @@ public record BaseFile(
     @Nullable BasePart start,
     Pin pin,
     Content content) {
-  /** The source of the base's bytes. */
+  /** Provides the snapshot's bytes, from disk or from memory. */
   @FunctionalInterface
   public interface Content {
     /** Opens the snapshot for reading. Does I/O. */
@@ -40,7 +40,7 @@ public record BaseFile(
       return open();
     }
 
-    /** Releases this full sync's reference. Idempotent; any thread. */
+    /** Called when this full sync no longer needs the snapshot. Idempotent; any thread. */
     default void release() {}
   }
 

@@ -11,7 +11,9 @@ public final class LinkCompression {
      * compressed RDB would not be known in advance.
      */
     PLAIN,
-    /** A single zstd frame, because Valkey reads only one. */
+    /**
+     * The whole RDB is one zstd frame, because Valkey cannot read an RDB that has several frames.
+     */
     ONE_FRAME,
     /**
      * A series of zstd frames, as for the replication stream. The replica verifies each frame on

@@ -93,12 +93,12 @@ public final class ReplicationCounters {
     return sendfileBytes.sum();
   }
 
-  /** Bytes for compressed links, before compression. */
+  /** The uncompressed size of all data sent to replicas that use compression. */
   public long compressedPlainBytes() {
     return compressedPlainBytes.sum();
   }
 
-  /** Bytes for compressed links, after compression. */
+  /** The compressed size of all data sent to replicas that use compression. */
   public long compressedSentBytes() {
     return compressedSentBytes.sum();
   }

@@ -30,8 +30,8 @@ public final class Transfer implements Runnable {
   private static final int VERIFY_COST_DIVISOR = 4;
 
   /**
-   * Caps the delay that the rate limit adds to verifying a segment: 2 s for 64 MB. The replica
-   * receives nothing while its next segment is being verified.
+   * An AOF segment is verified before it is sent, and the replica receives nothing meanwhile. So
+   * the rate limit may slow verification by at most this much per byte, or 2 s for 64 MB.
    */
   private static final long VERIFYING_NANOS_PER_BYTE_MAX = 30;
 
@@ -103,8 +103,8 @@ public final class Transfer implements Runnable {
       if (opened == null) {
         throw new IOException(log.retention().lastLimit().lossAt(offset));
       }
-      // The SegmentSource now protects the unread part of the AOF from deletion, so release the pin
-      // that did so until now (laws L3, L4).
+      // The pin is no longer needed. From now on, the open SegmentSource keeps the unread AOF
+      // segments from being deleted (laws L3, L4).
       pin.close();
       TransferSocket out =
           new TransferSocket(environment, socket, sender, opened, settings, counters);
@@ -141,9 +141,8 @@ public final class Transfer implements Runnable {
   }
 
   private void beginStream(TransferSocket out) throws IOException {
-    // A compressed RDB ends with an EOF marker. The replica looks for the marker only in the last
-    // bytes that it has read, so any data after it would hide it. Wait for the first ACK before
-    // sending more.
+    // After a compressed RDB, send nothing until the replica's first ACK. The replica expects the
+    // RDB's EOF marker at the very end of a read, and would miss the marker if more data followed.
     while (sender.compressesBase() && !sender.hasAcknowledged()) {
       out.requireOpen();
       environment.parkNanos(ACK_WAIT_NANOS);
@@ -154,8 +153,8 @@ public final class Transfer implements Runnable {
   }
 
   /**
-   * Waits until the stream is committed up to {@code end}, if this replica gets only committed
-   * data.
+   * Some replicas may receive only committed writes. For such a replica, waits until the commit
+   * offset reaches {@code end}.
    */
   private void awaitCommit(long end, TransferSocket out) throws IOException {
     while (sender.sendLimit() < end) {
@@ -180,14 +179,15 @@ public final class Transfer implements Runnable {
         sender.progressed(source.offset());
         continue;
       }
-      // Everything in the AOF has been sent. Try to switch to the backlog, even if the replica is
-      // still far behind.
+      // The AOF has nothing more to send, but the in-memory backlog may hold newer data. Try to
+      // switch to the backlog, whatever the replica's lag.
       reader = source.handOver(backlog, Long.MAX_VALUE);
       if (reader != null) {
         return reader;
       }
       if (!sender.isCurrentLog(log)) {
-        // The replica reconnects and continues from the new AOF.
+        // The server has switched to a new AOF. Fail this transfer, so that the replica reconnects
+        // and is served from the new AOF.
         throw new IOException(
             "the replication stream continues in a new AOF at offset " + source.offset());
       }
