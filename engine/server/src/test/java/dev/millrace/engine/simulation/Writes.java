@@ -31,7 +31,10 @@ public final class Writes {
     return sizes[dataset];
   }
 
-  /** Whether the dataset contains the write. */
+  /**
+   * Returns whether a dataset includes a write. Both arguments are write IDs, because a dataset is
+   * identified by its last write.
+   */
   public boolean has(int dataset, int write) {
     int at = dataset;
     while (at > write) {

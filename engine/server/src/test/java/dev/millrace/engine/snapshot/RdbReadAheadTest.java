@@ -112,8 +112,8 @@ class RdbReadAheadTest {
   void shouldDecompressAStringThatSpansTwoChunks() throws IOException {
     Rdb rdb = new Rdb(10).octets(0).string(PADDING);
     int offset = rdb.bytes().length;
-    // Build an LZF-compressed string by hand. string() writes the length byte 30 and then 30 x's.
-    // LZF reads that byte as "31 literal bytes follow", so the 'y' completes the literal.
+    // Build an LZF-compressed string by hand. It starts with a literal run of 31 bytes: 30 x's and
+    // a 'y'. The LZF control byte for that run is 30, which string() writes as its length prefix.
     byte[] file = rdb.octets(0xc3, 34, 35).string("x".repeat(30)).octets('y', 0x40, 0).end(true);
     try (RdbChunkSource source =
             new RdbChunkSource(new Pieces(file, offset + 25, null), true, KeyHashing.PLAIN);

@@ -15,9 +15,9 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 
 /**
- * A value type for tests. A value consists of a count and a seed. Saving a value writes {@code
- * count} items of every RDB primitive, which are generated from the seed. Loading a value verifies
- * those items.
+ * A fake value type that tests the saving and loading of every RDB primitive. In memory, a value is
+ * just a count and a random seed. Saving it writes {@code count} pseudo-random items of each
+ * primitive, and loading it verifies those items.
  */
 final class SampleType implements StoredType, ValueLoader {
   static final int RDB_TYPE = 21;

@@ -49,8 +49,8 @@ class SlicedSnapshotModelTest {
   private static final int ROUNDS = 4;
 
   /**
-   * Snapshot options with very low buffer limits. With these, the snapshot spills even ordinary
-   * entries to disk.
+   * Snapshot options with buffers so small that even normal-sized values overflow them and spill to
+   * disk.
    */
   private static final Options TIGHT = new Options(true, true, CHUNK, 4L * CHUNK);
 
@@ -188,8 +188,8 @@ class SlicedSnapshotModelTest {
      * Creates an empty dataset and its workload.
      *
      * @param beyondRedis70 whether the workload may set TTLs on hash fields. Pass false if Redis
-     *     7.0 will load the snapshot. That server does not support hash field expiry, and it uses
-     *     the real clock instead of the test's clock.
+     *     7.0 will load the snapshot, because it neither supports those TTLs nor shares the test's
+     *     fake clock.
      */
     Run(long seed, boolean beyondRedis70) throws ConfigException {
       assertThat(Memory.CHECKED).isTrue();

@@ -96,8 +96,8 @@ final class SlicedValueCommands {
   }
 
   /**
-   * Returns a random value. Most values are short. A few are too large for one list node, and span
-   * several memory pages when they are written into a string.
+   * Returns a random value, usually a short one. A few values have up to 12 KB, enough to exceed a
+   * list node or to span several memory pages.
    */
   private String value() {
     return random.nextInt(10) + "x".repeat(random.nextInt(random.nextInt(12) == 0 ? 12_000 : 30));

@@ -154,9 +154,8 @@ class SnapshotFileTest {
     Set<List<Boolean>> stages = new LinkedHashSet<>();
     int keys = 60 * CHUNK / value.length;
     for (int i = 0; i < keys; i++) {
-      // The snapshot thread can free a chunk at any time, until SlowStore blocks that thread. The
-      // three flags could then contradict each other. So record them only if the number of bytes in
-      // flight is the same before and after we read them.
+      // Reading the three backpressure flags is not atomic, and the snapshot thread may free a
+      // buffer in between. Discard the reading if the number of buffered bytes has changed.
       long inFlight = channel.inFlightBytes();
       List<Boolean> stage = List.of(!channel.hasRoom(), channel.isCrowded(), channel.isCongested());
       if (inFlight == channel.inFlightBytes()) {

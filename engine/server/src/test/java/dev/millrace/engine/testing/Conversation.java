@@ -78,8 +78,8 @@ public final class Conversation implements AutoCloseable {
   }
 
   private static void awaitClients(Peer peer, long before) {
-    // Wait until the server has dropped the closed connection. The list then has "before" lines: it
-    // lacks the closed connection, but includes the extra one that runs CLIENT LIST.
+    // Wait until CLIENT LIST no longer shows the closed connection. The expected count is "before"
+    // rather than "before - 1", because the list also includes this polling connection.
     for (int i = 0; i < 10_000; i++) {
       if (peer.client().text("CLIENT", "LIST").split("\n").length <= before) {
         return;
@@ -216,7 +216,8 @@ public final class Conversation implements AutoCloseable {
       pair.inMulti = false;
     }
     String description = client + " " + Arrays.toString(command);
-    // Start with the client that sent the command, because any mismatch originates there.
+    // Compare each client's output on the two servers. Start with the client that sent the command,
+    // so that a failure reports the cause of a mismatch rather than a side effect.
     for (int next = 0; next < pairs.size(); next++) {
       int i = (client + next) % pairs.size();
       ClientPair each = pairs.get(i);

@@ -57,8 +57,8 @@ final class ServerAotCache {
     try {
       Optional<Path> jar = jarOfThisModule();
       boolean packaged = jar.isPresent() || !Files.isDirectory(SERVER_CLASSES);
-      // The AOT cache holds only classes from jars. So use the cache only if this build compiled
-      // and packaged the classes under test. Classes that were compiled elsewhere have no jar.
+      // The AOT cache works only with jars. So use it only if the classes under test come from this
+      // Maven build and have been packaged into a jar.
       if (packaged && path.contains(CLASSES.toString())) {
         return aotOptions(ofJars(path, jar), program, main);
       }

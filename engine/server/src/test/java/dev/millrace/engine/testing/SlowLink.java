@@ -173,7 +173,7 @@ public final class SlowLink implements AutoCloseable {
           slice = awaitNextSlice(slice);
           left = perSlice;
         }
-        left = Math.min(left, perSlice); // the speed may have been lowered meanwhile
+        left = Math.min(left, perSlice); // the test may have lowered the bandwidth limit
         int maxBytes = limited ? (int) Math.min(buffer.length, left) : buffer.length;
         maxBytes = limited ? Math.clamp(failAtBytes - forwarded.get(), 1, maxBytes) : maxBytes;
         int n = in.read(buffer, 0, maxBytes);

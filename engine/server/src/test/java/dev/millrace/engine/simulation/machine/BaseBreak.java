@@ -21,9 +21,11 @@ public final class BaseBreak {
     HEADER,
     BODY,
     /**
-     * The checksum at the end of the RDB. On a compressed link, the connection breaks in the EOF
-     * marker instead. The replica then also lacks the end of the RDB, because it does not use the
-     * last zstd frame until the marker has arrived.
+     * Breaks the connection inside the checksum that ends the RDB.
+     *
+     * <p>A compressed transfer ends with an EOF marker, so it breaks inside that marker instead.
+     * The replica's RDB is still incomplete, because the replica waits for the marker before it
+     * uses the last zstd frame.
      */
     LAST_CHECKSUM
   }
@@ -114,16 +116,18 @@ public final class BaseBreak {
     }
 
     /**
-     * Handles the last line of the header, which gives the snapshot's length. Computes how many
-     * more bytes to deliver before breaking the connection. Returns false if the connection must
-     * break right now.
+     * Called just before the master sends the first byte of the RDB. Computes how many more bytes
+     * to deliver before breaking the connection. Returns false if the connection must break right
+     * now.
+     *
+     * @param header the line that precedes the RDB: {@code $<length>} or {@code $EOF:<marker>}
      */
     private boolean beginBase(String header) {
       enter(Stage.BASE);
       if (header.startsWith(MARKED)) {
         mark = header.substring(MARKED.length(), MARKED.length() + CHECKSUM_BYTES);
-        // An EOF marker means that the link is compressed, so the length of the transfer is
-        // unknown. Estimate it: the workload's values compress to about half their size.
+        // The master sends "$EOF:" instead of a length when it compresses the RDB. Estimate the
+        // compressed length as half of the original, which is typical for the test data.
         left = place == Place.BODY ? (long) (fraction * missingBytes / 2) : Long.MAX_VALUE;
       } else {
         long span = place == Place.BODY ? missingBytes : Math.min(missingBytes, CHECKSUM_BYTES);

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * A {@link Socket} on the simulated network. It implements only the methods that the {@code client}
  * package uses.
  */
-@SuppressWarnings("UnsynchronizedOverridesSynchronized") // only one simulated thread runs at a time
+@SuppressWarnings("UnsynchronizedOverridesSynchronized") // the simulation is single-threaded
 final class BlockingSocket extends Socket {
   private final SimulatedNetwork network;
   private @Nullable SimulatedSocket connected;

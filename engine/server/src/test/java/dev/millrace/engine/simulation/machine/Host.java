@@ -95,8 +95,9 @@ public final class Host {
   }
 
   /**
-   * Returns whether a connection with this source port was opened by an earlier server process on
-   * this host, rather than by the latest one.
+   * Returns whether this host's server has restarted since it opened a connection.
+   *
+   * @param port the source port of that connection
    */
   public boolean isPortOfEarlierServer(int port) {
     return port - EPHEMERAL_PORTS < connectionsAtStart;

@@ -14,8 +14,9 @@ import org.slf4j.helpers.FormattingTuple;
 import org.slf4j.helpers.MessageFormatter;
 
 /**
- * Intercepts logging calls and memory mappings, and assigns each to the simulated process that made
- * it. This is needed because all simulated processes share one JVM, in which both are global.
+ * Gives each simulated process its own server log, and tracks which memory each process has mapped.
+ * All simulated processes share one JVM, so this class intercepts every logging and mmap call to
+ * find out which process made it.
  */
 final class Interception extends TurboFilter implements Mappings.Observer, AutoCloseable {
   private final LoggerContext logging = (LoggerContext) LoggerFactory.getILoggerFactory();

@@ -206,7 +206,10 @@ final class Scheduler {
     runnable.add(fiber);
   }
 
-  /** Runs the due timers and then one thread. Returns false if nothing can ever run again. */
+  /**
+   * Performs one scheduling step: fires the timers that are due, and then runs one random thread.
+   * Returns false if there is no runnable thread and no timer left.
+   */
   boolean step() {
     while (!timers.isEmpty() && (runnable.isEmpty() || timers.peek().dueNanos <= nowNanos)) {
       Timer timer = timers.remove();

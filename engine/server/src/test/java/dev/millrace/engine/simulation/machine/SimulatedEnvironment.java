@@ -133,7 +133,7 @@ final class SimulatedEnvironment implements Environment {
   }
 
   @Override
-  @SuppressWarnings("WaitNotInLoop") // the caller checks its condition in a loop
+  @SuppressWarnings("WaitNotInLoop") // the caller loops to handle spurious wake-ups
   public void await(Condition condition, long nanos) throws InterruptedException {
     within(nanos, condition::await);
   }

@@ -198,8 +198,8 @@ public final class SimulatedSocket {
           to.breakOutput();
         }
       } else if (to.isBroken()) {
-        // The peer has closed its socket, so drop the packet. Further writes on this socket fail,
-        // but only once everything that the peer sent has arrived here.
+        // The peer has closed its socket, so drop the packet. Also make further writes on our
+        // socket fail, unless packets from the peer are still in flight.
         if (to.inFlight.isEmpty()) {
           breakOutput();
         }

@@ -7,9 +7,9 @@ import java.util.stream.Stream;
 /** Records which server mechanisms a run has exercised. */
 final class Coverage {
   /**
-   * A server mechanism that a run may exercise. Each mechanism has a marker string. The mechanism
-   * counts as exercised if that string appears in the server log, appears in the report of an
-   * injected fault, or names a non-zero INFO field.
+   * A server feature that the simulation should exercise, such as eviction. Its marker string
+   * detects that the feature ran. The marker is usually a phrase from the server log or from the
+   * message of an injected fault. It can also name an INFO field, which must then be non-zero.
    */
   enum Mechanism {
     EXPIRY("expired_keys"),
@@ -43,9 +43,9 @@ final class Coverage {
     FREE_SPACE_LIMIT("loses its position at offset"),
     STALE_REPLICA("master_data_stale"),
     /**
-     * A replica lagged its master by seconds, and the simulation checked the data age that the
-     * replica reported. The server logs nothing for this case, so {@link AgeBounds} records it
-     * directly.
+     * A connected replica was more than 2 s behind its master, and did not underreport that lag.
+     * The marker string is only a placeholder: the server logs nothing here, so {@link AgeBounds}
+     * records this case directly.
      */
     AGE_OF_OLD_DATA("no trace"),
     REPLACED_DATASET("keys that its full sync replaces"),

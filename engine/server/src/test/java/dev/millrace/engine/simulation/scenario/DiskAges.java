@@ -29,9 +29,9 @@ final class DiskAges {
   private static final long UNSYNCED_NANOS_MAX = Duration.ofMillis(1200).toNanos();
 
   /**
-   * Matches commands that must have come from a client. {@link #wrote} checks only these commands.
-   * It cannot check a DEL, for example, because expiry and eviction also propagate DEL and do not
-   * wait for a slow disk.
+   * Matches write commands that only clients send. {@link #wrote} checks that a slow disk delays
+   * these commands. DEL is left out because expiry and eviction also generate it, and a slow disk
+   * does not delay them.
    */
   private static final Pattern CLIENT_WRITE =
       Pattern.compile("\\*\\d+\r\n\\$\\d+\r\n(SET|MSET|RPUSH|HSET|SADD|ZADD|XADD)\r");
@@ -53,8 +53,8 @@ final class DiskAges {
   }
 
   /**
-   * Forgets the recorded offsets. Called when the replication stream restarts at a different
-   * offset.
+   * Forgets the recorded replication offsets, which are no longer valid. Called when the server
+   * starts, and when its replication stream is reset to another offset.
    */
   void reset() {
     ends.clear();
@@ -83,13 +83,13 @@ final class DiskAges {
   }
 
   /**
-   * Called for each propagated write, to check that a slow disk makes clients wait. The server may
-   * run a client's write only if all writes older than 10 ms are already in the AOF.
+   * Checks that a slow disk applies backpressure: the server must not run client writes while its
+   * AOF lags by more than 10 ms. Called for each propagated write.
    */
   void wrote(byte[] effect) {
-    // The server checked the 10 ms limit a little earlier than now, but not before its previous
-    // executor loop iteration ended. To avoid false alarms, measure the age of the writes as of the
-    // end of that iteration.
+    // Compute the offset that the AOF must have reached. The server checked its AOF lag at some
+    // point after the previous executor loop iteration ended. So count the 10 ms back from that
+    // end; counting from now would cause false alarms.
     long due = endBefore(lastRoundNanos - UNWRITTEN_NANOS_MAX);
     String head = new String(effect, 0, Math.min(effect.length, 24), StandardCharsets.ISO_8859_1);
     if (due > knownWritten

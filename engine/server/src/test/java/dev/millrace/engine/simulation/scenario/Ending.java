@@ -37,8 +37,9 @@ record Ending(World world, Deployment deployment, Draw draw) {
         member.kill();
       }
       if (member.settings.isDelayed()) {
-        // Clear any APPLY UNTIL offset. The operator may set one to promote a delayed replica, and
-        // the offset stays set if the replica crashes during the promotion.
+        // Make the delayed replica apply writes again. The operator may have paused it with APPLY
+        // UNTIL in order to promote it. If the replica crashed during that promotion, it is still
+        // paused.
         member.call("MILLRACE", "APPLY", "RESUME");
         member.settings.set(Settings.DELAY, "0");
         operator.apply(member, Settings.DELAY);

@@ -16,8 +16,8 @@ enum Event {
   /** Disk operations fail with EIO. This is a special case of {@link #FAILING_DISK}. */
   IO_ERRORS,
   /**
-   * An AOF file is removed or corrupted. This event marks only that instant, whereas {@link
-   * #FILE_REMOVED} lasts until the repair. Corrupting a file also records {@link #CORRUPTION}.
+   * The moment at which a fault removes or corrupts an AOF file. Corruption also records {@link
+   * #CORRUPTION}. For the period until the server repairs the AOF, see {@link #FILE_REMOVED}.
    */
   REMOVAL,
   CORRUPTION,
@@ -61,9 +61,6 @@ enum Event {
   DOWN,
   /** After a restart, the server may lack recent writes that its replicas have already received. */
   LOST_TAIL,
-  /**
-   * The server may have lost its data or its replication IDs from disk, so it may start without
-   * them next time.
-   */
+  /** After its next restart, the server may have lost its dataset or its replication IDs. */
   LOST_HISTORY
 }

@@ -226,12 +226,12 @@ final class Faults {
   }
 
   /**
-   * Corrupts an AOF file. If the server is stopped, this simulates bit rot. If the server is
-   * running, it simulates another program overwriting the file.
+   * Corrupts an AOF file. On a stopped server, this simulates bit rot. A running server could take
+   * hours to detect bit rot, so there it simulates a write by another program, which changes the
+   * file's modification time.
    *
-   * <p>A running server never gets bit rot, because it may take hours to detect that. This method
-   * also never overwrites a segment that the server may be sending to a replica, because the server
-   * does not promise to detect such a change.
+   * <p>Skips segments that the server may be sending to a replica. The server does not guarantee to
+   * detect corruption during such a transfer.
    */
   private void corruptFile() {
     Member member = victim();

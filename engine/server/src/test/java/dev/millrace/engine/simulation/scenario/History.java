@@ -27,8 +27,11 @@ final class History {
   private @Nullable List<List<byte[]>> initialDataset;
 
   /**
-   * Creates a history that continues {@code parent} from offset {@code start}. If there is no
-   * parent, call {@link #setInitialDataset} to set the initial dataset.
+   * Creates an empty command history for a new replication ID.
+   *
+   * @param parent the history of the previous replication ID; if null, the caller must call {@link
+   *     #setInitialDataset}
+   * @param start the offset at which the new ID takes over
    */
   History(@Nullable History parent, long start) {
     this.parent = parent;
@@ -36,16 +39,17 @@ final class History {
   }
 
   /**
-   * Returns whether the dataset at the start of this history is known. It is known if the history
-   * has a parent, or if {@link #setInitialDataset} was called.
+   * Returns whether there is an initial dataset on which to replay the recorded commands. That
+   * dataset comes either from the history of the previous replication ID or from {@link
+   * #setInitialDataset}.
    */
   boolean isRooted() {
     return parent != null || initialDataset != null;
   }
 
   /**
-   * Sets the dataset at the start of this history. This is needed only if the history does not
-   * continue an earlier one.
+   * Sets the dataset on which the recorded commands are replayed. This is needed only if the
+   * dataset cannot be rebuilt from the history of a previous replication ID.
    *
    * @param commands the commands that recreate the dataset
    */
@@ -56,8 +60,8 @@ final class History {
   }
 
   /**
-   * Returns the history that covers the offset: this history or one of its ancestors. Returns null
-   * if the dataset at that offset is unknown.
+   * Returns the history that can rebuild the dataset at the given offset, or null if none can. For
+   * an old offset, this may be the history of an earlier replication ID.
    */
   @Nullable History at(long offset) {
     if (parent != null && offset <= start) {

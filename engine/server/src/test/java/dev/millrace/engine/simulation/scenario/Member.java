@@ -225,9 +225,8 @@ final class Member {
     if (startedAfterCleanExit
         && process.exitStatus().orElse(1) != 0
         && world.nanos() - startedNanos < LEDGER_START.toNanos()) {
-      // The process died right after it started, possibly before it saved its new replication ID.
-      // The AOF's metadata would then still show the previous clean exit, and the next process
-      // would not know that ID.
+      // The server got a new replication ID at startup, and may have died before saving it. The
+      // AOF's metadata then still shows the previous clean exit, so the new ID is lost.
       events.mark(LOST_HISTORY);
     }
     if (events.within(Duration.ofSeconds(2), HUNG_DISK, SLOW_DISK)) {
@@ -237,8 +236,8 @@ final class Member {
     if (end == End.CLEAN_EXIT
         && hadBeenReady()
         && !events.since(startedNanos, FORCED_SHUTDOWN, NO_AOF)) {
-      // The AOF must be intact again, because the server repairs any damage before it exits with
-      // status 0.
+      // Before a clean exit, the server repairs an AOF that has missing or corrupt files. So any
+      // such fault is now over.
       events.end(FILE_REMOVED);
     }
     endListeners.forEach(listener -> listener.accept(end));
@@ -273,8 +272,8 @@ final class Member {
     } else if (events.since(startedNanos, FILE_REMOVED)) {
       wipe();
     } else {
-      // A server must normally be able to start on a full disk. It may fail only if it has to
-      // create a new AOF, or has to finish replacing its AOF.
+      // The server failed to start. A full disk excuses that only if the server had to write a new
+      // AOF, or to finish an interrupted replacement of its AOF.
       boolean isNew = hasLogged("dump.rdb") || !startedWithCompleteAof;
       require(isNew && events.since(startedNanos, TIGHT_DISK), "does not start");
     }
@@ -308,8 +307,8 @@ final class Member {
 
   private void lostUnsyncedData() {
     if (startedAfterCleanExit) {
-      // The power failure may revert the AOF's metadata to its state at the last clean exit. The
-      // server then forgets the replication ID that it got after that exit.
+      // The server started after a clean exit, and then got a new replication ID. That ID may not
+      // have been fsynced to the AOF's metadata, so a power failure can lose it.
       events.mark(LOST_HISTORY);
     }
     events.mark(LOST_TAIL);

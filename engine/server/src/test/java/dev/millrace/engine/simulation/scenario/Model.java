@@ -36,7 +36,7 @@ final class Model {
     String against(Expected expected, Reference scratch) throws IOException;
   }
 
-  /** The model's dataset at one offset. */
+  /** The data that a server should hold at one replication offset. */
   static final class Expected {
     final Reference dataset = new Reference();
     private @Nullable Map<String, String> keys;
@@ -92,8 +92,9 @@ final class Model {
   }
 
   /**
-   * Records something that was observed on a server at the given replication ID and offset. {@link
-   * #verify} checks it after the run. An offset inside a command or transaction fails immediately.
+   * Queues a comparison between a server's data and the data expected at the given replication ID
+   * and offset. {@link #verify} runs the comparison after the simulation. This method throws
+   * immediately if the offset is inside a command or transaction.
    *
    * @param what the prefix of the failure message
    */
@@ -113,7 +114,10 @@ final class Model {
         .add(new Observation(check, where, offset, claim));
   }
 
-  /** Checks all observations. Runs outside the simulation. */
+  /**
+   * Compares all replies and datasets recorded by {@link #observe} with the expected data. Call
+   * this method after the simulation has ended.
+   */
   void verify() throws IOException {
     Expected expected = new Expected();
     try (Reference dataset = expected.dataset;

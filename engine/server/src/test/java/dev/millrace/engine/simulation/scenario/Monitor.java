@@ -129,10 +129,9 @@ final class Monitor {
   private void checkAof(Info info, long requestNanos) {
     AofFiles files = AofFiles.of(member);
     boolean hasAof = !member.events.since(requestNanos, NO_AOF, FILE_REMOVED);
-    // The checks below compare the offsets in INFO with the AOF files. They are valid only if the
-    // server has not replaced those files since it replied to INFO. So skip replicas, where a full
-    // sync or rollback can replace the files at any time. Also skip a master that was promoted
-    // during a full sync or rollback, until it has recreated its AOF.
+    // Compare the offsets in INFO with the AOF files, unless the server may have replaced those
+    // files since it replied. A replica can replace them at any time, in a full sync or rollback. A
+    // master also replaces them if it was promoted in the middle of one of those operations.
     boolean isRenewing =
         member.events.since(requestNanos, RENEWAL)
             || (info.is("aof_rewrite_in_progress", "1")

@@ -67,9 +67,10 @@ final class Operator {
   }
 
   /**
-   * Makes a replica writable, sends it one write, and makes it read-only again. Skips a replica
-   * that may have been the master earlier. Other clients may still be connected to such a server,
-   * and their writes could succeed while it is writable.
+   * Makes a replica writable, sends it one write, and makes it read-only again.
+   *
+   * <p>Does nothing if the replica may be a demoted master. The workload's clients could still be
+   * connected to it, and it would accept their writes too.
    */
   private void writeLocally(Member member) {
     if (member.masterAddress() == null || member.events.since(member.startedNanos(), ROLE_CHANGE)) {
@@ -209,9 +210,10 @@ final class Operator {
   }
 
   /**
-   * Promotes a server with REPLICAOF NO ONE. A delayed replica refuses that command while it still
-   * has writes to apply. This method then tells the replica either to stop at its current offset or
-   * to catch up, and retries.
+   * Promotes a server with REPLICAOF NO ONE.
+   *
+   * <p>A replica with {@code repl-apply-delay} refuses promotion while it has unapplied writes. In
+   * that case, this method tells it at random to skip or to apply those writes, and then retries.
    */
   private void promote(Member member) {
     member.callWithRetry(

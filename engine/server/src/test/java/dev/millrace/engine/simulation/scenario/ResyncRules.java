@@ -97,8 +97,8 @@ final class ResyncRules {
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
-      // The full sync has finished, so record the replica as caught up. Any further full sync must
-      // then be justified by a new fault.
+      // The full sync has finished, so record the replica as caught up. Faults from before this
+      // sync can no longer excuse another full sync.
       caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
       member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
@@ -120,8 +120,8 @@ final class ResyncRules {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
           mayHaveDiverged(replica)
               || master.events.since(since, FULL_SYNC)
-              // Also accept a full sync if the replica is at offset 0. Nothing was written under
-              // its replication ID, and a master does not remember unused IDs.
+              // A replica at offset 0 may need a full sync too. Its replication ID has no writes,
+              // and the master forgets such IDs.
               || decision.group().contains(" at 0; held: ");
       // FIRST_SYNC means that the replica has no offset to resume from. This is expected if the
       // replica is new, or if its previous full sync or rollback was interrupted.
@@ -155,8 +155,8 @@ final class ResyncRules {
               // A crashed replica may have lost data that it had acknowledged. It then asks for
               // that data again, but the master may already have deleted it.
               || replica.events.since(since, DOWN)
-              // An earlier full sync of this replica has not finished. When that sync began, the
-              // master stopped keeping the AOF segments that the replica would need to resume.
+              // The replica started a full sync earlier and never finished it. Since that attempt,
+              // the master has been free to delete the AOF segments needed for a partial resync.
               || fullSyncNanos.getOrDefault(replica, -1L) > since
               || isGraceOver(master, replica, Long.parseLong(decision.group("end")));
       default -> false;
@@ -165,8 +165,8 @@ final class ResyncRules {
 
   private boolean mayHaveDiverged(Member replica) {
     long since = caughtUpNanos.getOrDefault(replica, 0L);
-    // A replica that has accepted writes from clients may later become the master, through a
-    // promotion or a restart. It then discards its old replication IDs, so the other servers cannot
+    // LOCAL_WRITE means that a client wrote directly to a replica. If a promotion or restart makes
+    // that replica the master, it discards its old replication IDs. The other servers then cannot
     // partially resync from it.
     return (deployment.since(0, LOCAL_WRITE) && deployment.since(since, ROLE_CHANGE, DOWN))
         || deployment.since(since, FORCED_PROMOTION, LOST_HISTORY)
@@ -176,10 +176,9 @@ final class ResyncRules {
 
   private boolean isGraceOver(Member master, Member replica, long offset) {
     LastSeen last = lastSeen.get(replica);
-    // The check below needs the time and offset at which this master last saw the replica online.
-    // If those are unknown, assume that the grace period is over. Assume the same if the master has
-    // since received a full sync itself, because the recorded offset then belongs to a different
-    // replication stream.
+    // A master keeps its AOF for a disconnected replica during aof-retention-grace. Assume that
+    // this period is over if we do not know when this master last saw the replica. Also assume so
+    // if the master has since received a full sync, which invalidates the offset that we recorded.
     if (last == null
         || !last.master().equals(master)
         || master.events.since(last.nanos(), FULL_SYNC)) {

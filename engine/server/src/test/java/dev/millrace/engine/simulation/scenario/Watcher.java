@@ -26,9 +26,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Observes one server's executor, and reports the server's writes and data to the {@link Model}. It
- * samples the dataset periodically, and after each startup, sync and promotion. When the server
- * exits, it also checks what a stock Redis would load from the AOF.
+ * Reports one server's writes and samples of its dataset to the {@link Model}, which verifies them.
+ * A sample is taken periodically, and after each startup, sync and promotion.
+ *
+ * <p>When the server exits, this class also checks what an unmodified Redis would load from the
+ * server's AOF.
  */
 final class Watcher {
 
@@ -88,8 +90,8 @@ final class Watcher {
     if (end != Member.End.POWER_CUT
         && end != Member.End.WIPE
         && member.startedNanos() > attachedNanos) {
-      // The process died before it finished starting. Leave promisedOffset unchanged, because the
-      // next process must recover the data that this one should have recovered.
+      // The server died during startup. Its next startup must still recover the same data, so leave
+      // promisedOffset unchanged.
       return;
     }
     if (end == Member.End.WIPE) {

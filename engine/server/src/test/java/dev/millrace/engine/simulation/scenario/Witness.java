@@ -58,9 +58,8 @@ final class Witness {
   private final Map<Threat, Long> safe = new EnumMap<>(Threat.class);
 
   /**
-   * The writes that the master has acknowledged since it last started. The master must write them
-   * to its AOF. The list is cleared when the master can no longer guarantee that, for example
-   * because its AOF was disabled.
+   * The acknowledged writes that must reach the master's AOF. The list is cleared when the master
+   * restarts, and when that guarantee ends, for example because the AOF is disabled.
    */
   private final List<Write> logged = new ArrayList<>();
 
@@ -79,8 +78,8 @@ final class Witness {
   }
 
   /**
-   * Asks {@link #run} to stop. It first completes one more write, to verify that no earlier write
-   * was lost.
+   * Asks the write loop in {@link #run} to stop. The loop first completes a final {@code SET ...
+   * GET}, whose reply shows whether an earlier write was lost.
    */
   void finish() {
     finishNanos = world.nanos();
@@ -149,9 +148,9 @@ final class Witness {
       logged.clear();
       return;
     }
-    // Even on a slow disk, the master accepts a write only if all writes older than
-    // KILL_WINDOW_NANOS are in the AOF. It has just accepted one, so those older writes must now
-    // survive a kill.
+    // The master accepts no writes while its AOF lags by more than 10 ms. It has accepted this
+    // write. So writes acknowledged at least 10 ms before we sent this one are in the AOF, and must
+    // survive SIGKILL.
     raise(Threat.KILL, loggedBefore(sentNanos - KILL_WINDOW_NANOS));
     logged.add(new Write(number, world.nanos()));
     if (master.settings.is("appendfsync", "always")) {
@@ -224,9 +223,11 @@ final class Witness {
   }
 
   /**
-   * Records that all writes older than {@code windowNanos} must survive the given kind of failure.
-   * The age of a write counts from its acknowledgement. This guarantee does not apply after a
-   * recent disk fault or reconfiguration, or while the AOF is being replaced.
+   * Requires old writes to survive the given kind of failure. A write is old if it was acknowledged
+   * at least {@code windowNanos} ago.
+   *
+   * <p>Does nothing after a recent disk fault or reconfiguration, or while the AOF is being
+   * replaced.
    */
   private void raiseByAge(Member master, Threat threat, long windowNanos) {
     if (!master.events.within(
@@ -243,8 +244,8 @@ final class Witness {
   }
 
   /**
-   * Records that the writes made so far may be missing from the master's disk. The master must
-   * still have them in memory while it runs, but is allowed to lose them in a restart.
+   * Stops requiring that past writes survive a restart of the master, because they may be missing
+   * from its disk. A running master must still have them in memory.
    */
   void resetDiskGuarantees() {
     if (deployment.master().events.isOngoing(DOWN)) {

@@ -1,11 +1,12 @@
 /**
- * Scenarios and checks for the simulation of real servers. {@code ServerScenario} is the entry
- * point. It picks random {@code Settings}, and then runs a {@code Workload}, {@code Faults} and an
- * {@code Operator} concurrently.
+ * Simulation tests that run the real server code under random faults. {@code ServerScenario} is the
+ * entry point. It picks a random configuration ({@code Settings}). It then runs client traffic
+ * ({@code Workload}), fault injection ({@code Faults}) and admin commands ({@code Operator})
+ * concurrently.
  *
  * <p>{@code Witness}, {@code Monitor} and {@code ResyncRules} check the servers during the run, and
- * {@code Ending} checks them afterwards. Each check verifies a documented guarantee, and lists the
- * {@code Event}s under which that guarantee is weaker.
+ * {@code Ending} checks them afterwards. Each check verifies a documented guarantee. It also lists
+ * the {@code Event}s that weaken the guarantee, such as a full disk.
  */
 @NullMarked
 package dev.millrace.engine.simulation.scenario;
