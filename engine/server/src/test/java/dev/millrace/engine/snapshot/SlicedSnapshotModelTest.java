@@ -76,7 +76,7 @@ class SlicedSnapshotModelTest {
   @Tag("long")
   @ParameterizedTest
   @MethodSource("moreSeeds")
-  void moreRandomRunsShouldSaveTheDatasetAsOfTheSnapshotPoint(long seed) throws Exception {
+  void shouldSaveAPointInTimeSnapshotForMoreRandomSeeds(long seed) throws Exception {
     shouldSaveTheDatasetAsOfTheSnapshotPoint(seed);
   }
 

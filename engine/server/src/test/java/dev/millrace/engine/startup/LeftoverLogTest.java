@@ -88,7 +88,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void shouldPreferTheAofIfItIsNewerOrAppendonlyIsSet() throws Exception {
+  void shouldKeepTheAofIfTheRdbIsNotNewerOrIfAppendonlyIsYes() throws Exception {
     redisLog("appendonlydir/appendonly.aof.1.incr.aof");
     // Startup uses the save time stored in the RDB, not the file's modification time.
     rdb(AOF_MTIME, FOREIGN, 14);
@@ -122,7 +122,7 @@ class LeftoverLogTest {
   }
 
   @Test
-  void shouldPreferAnRdbThatWasSavedLaterInTheSameSecond() throws Exception {
+  void shouldCompareRdbAndAofTimestampsWithMillisecondPrecision() throws Exception {
     Config config = configured();
     DiskLogSettings.open(Environment.SYSTEM, config).close();
     Path rdb = Files.createFile(directory.resolve("dump.rdb"));

@@ -230,7 +230,7 @@ class RedisLogTest {
   }
 
   @Test
-  void shouldRenameARedisAofOnlyWhenAppendonlyIsEnabled() throws Exception {
+  void shouldLeaveARedisAofUntouchedUntilAppendonlyIsEnabled() throws Exception {
     useOriginal();
     Path log = directory.resolve("appendonlydir");
     Map<String, String> before = contents(log);

@@ -33,7 +33,7 @@ class StateFileWriterTest {
   }
 
   @Test
-  void shouldBatchChangesMadeDuringAWrite() {
+  void changesMadeWhileTheFileIsBeingWrittenShouldBeSavedInOneBatch() {
     save("first");
     long second = save("second");
     save("third");

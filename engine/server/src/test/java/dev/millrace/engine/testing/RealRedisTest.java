@@ -43,7 +43,7 @@ class RealRedisTest {
   }
 
   @Test
-  void shouldKeepAGivenDirectoryAndPassArguments(@TempDir Path directory) {
+  void shouldPersistToACustomDirectoryAndDbfilenameAcrossRestarts(@TempDir Path directory) {
     try (RealRedis redis = RealRedis.startIn(directory, "--dbfilename", "x.rdb")) {
       redis.client().text("SET", "k", "v");
       redis.client().text("SAVE");

@@ -122,7 +122,7 @@ class StockLoaderTest {
   }
 
   @Test
-  void removingTheSafeguardFromTheManifestShouldMakeRedisLoadWrongData() throws IOException {
+  void redisShouldLoadWrongDataIfTheDeliberatelyInvalidManifestLineIsRemoved() throws IOException {
     writeReplicaAof(3, SimulatedServer::kill);
     String manifest = new String(files.get(StockLoader.MANIFEST), StandardCharsets.US_ASCII);
     files.put(
