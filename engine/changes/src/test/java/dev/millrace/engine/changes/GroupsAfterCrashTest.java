@@ -25,8 +25,8 @@ class GroupsAfterCrashTest {
       RespClient client = server.client();
       client.text("XGROUP", "CREATE", KEY, "g", 0);
       client.text("EVAL", "for i = 1, ARGV[1] do redis.call('SET', 'k', i) end", 0, CHANGES);
-      // The server records each delivered entry in the consumer group journal. Read so many entries
-      // that it cannot record them all at once.
+      // The server records each delivered entry in the consumer group journal. We read thousands of
+      // entries here, which is more than the server can record in one step.
       List<String> ids = read(client, CHANGES - 10);
       List<Object> ack = new ArrayList<>(List.of("XACK", KEY, "g"));
       ack.addAll(ids.subList(3, ids.size()));

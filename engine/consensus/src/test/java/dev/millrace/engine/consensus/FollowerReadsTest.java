@@ -47,8 +47,8 @@ class FollowerReadsTest {
 
       group.partition(follower);
       group.partition(1 - follower);
-      // Until its read lease expires, the follower may still return the last acknowledged value.
-      // Wait until it stops doing so.
+      // The partitioned follower may keep serving reads until its read lease expires. Wait until
+      // GET no longer returns the value.
       String reply =
           await()
               .atMost(Duration.ofSeconds(20))

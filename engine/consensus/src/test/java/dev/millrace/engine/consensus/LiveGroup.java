@@ -126,8 +126,8 @@ final class LiveGroup implements AutoCloseable {
   }
 
   /**
-   * Waits until there is a leader with at least {@code copies} in-sync followers. Returns the index
-   * of the leader.
+   * Waits until there is a leader with at least {@code inSyncReplicas} in-sync followers. Returns
+   * the index of the leader.
    */
   int awaitLeader(int inSyncReplicas) {
     int[] found = {-1};

@@ -247,8 +247,8 @@ class VotersTest {
       // The fourth voter has not been added yet, so removing it would change nothing. The request
       // still requires a quorum.
       eventually(() -> assertThat(change(voters.get(0), "REMOVE", fourth)).contains(NO_MAJORITY));
-      // This ADD sends the voter list to the new voter, and then fails because there is no quorum.
-      // The second ADD below must succeed, although the new voter already has that list.
+      // Adding the fourth voter fails here, because there is no quorum. As a side effect, that
+      // voter has already received the voter list. This must not make the retry below fail.
       eventually(() -> assertThat(change(voters.get(0), "ADD", fourth)).contains(NO_MAJORITY));
       voters.get(1).restart();
       voters.get(2).restart();

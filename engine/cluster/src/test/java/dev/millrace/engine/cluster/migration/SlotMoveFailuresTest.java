@@ -38,8 +38,9 @@ class SlotMoveFailuresTest {
   @Test
   void shouldCopyTheKeysAgainAfterFlushallOnTheTarget() {
     try (TwoMasters cluster = new TwoMasters(LiveServer::startLean, LiveServer::startLean)) {
-      // Give the target a replica and kill it. The migration then cannot finish until CLUSTER
-      // FORGET removes that replica, which gives us time to run FLUSHALL.
+      // We need time to run FLUSHALL during the migration. A migration waits for the target's
+      // replicas, so add a replica and kill that replica. The migration then stalls until the
+      // CLUSTER FORGET below.
       ProcessPeer replica = cluster.replica(cluster.second, LiveServer::startLean);
       String replicaId = replica.client().text("CLUSTER", "MYID");
       await()

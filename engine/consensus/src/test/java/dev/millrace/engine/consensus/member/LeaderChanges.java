@@ -35,7 +35,8 @@ final class LeaderChanges {
     world.advance(6_000);
     world.require(world.isInSync(slow), "it returns when it is fast");
 
-    // A new leader must also remove the slow follower.
+    // Change the leader, and slow the follower down again. The new leader must also remove it from
+    // the in-sync replicas.
     SimulatedNode first = node(0);
     node(2).takeOver();
     world.advance(2_000);
@@ -128,9 +129,9 @@ final class LeaderChanges {
   }
 
   /**
-   * Restarts the leader with older data, so that both followers are ahead of it and at the same
-   * offset. Normally no node could now be elected, because the followers have {@code
-   * replica-priority 0}. The group must elect a leader anyway.
+   * Checks that the group elects a leader even if every node would normally be ineligible. The
+   * leader restarts with older data, so it is behind its followers. Both followers are at the same
+   * offset, but have {@code replica-priority 0}.
    */
   Simulation restartBehindUnelectableNodes() {
     world.voters.isReliable = true;
@@ -183,8 +184,8 @@ final class LeaderChanges {
       world.advance(1_500);
       world.partition(List.of());
       world.advance(1_500);
-      // Partition the other follower, so that it misses some writes. Then kill the leader and the
-      // follower that serves the reads. The node that lacks those writes becomes the leader.
+      // Make a failover discard writes that {@code reader} has received. First partition node 2, so
+      // that it misses those writes. Then kill the other two nodes, so that node 2 is elected.
       SimulatedNode leader = node(0);
       reader = node(1);
       world.partition(List.of(world.nodes().indexOf(node(2))));

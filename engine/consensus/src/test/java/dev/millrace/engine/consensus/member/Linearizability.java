@@ -69,8 +69,8 @@ public final class Linearizability {
     Event at = head.after;
     while (head.after != null) {
       if (at == null || at.isEnd) {
-        // An operation must take effect before its response, but this one has no place in the order
-        // chosen so far. Backtrack by undoing the last choice.
+        // Dead end: the search has reached the response of an operation that is not linearized yet.
+        // An operation cannot take effect after its response, so backtrack one step.
         if (steps.isEmpty()) {
           return false;
         }

@@ -8,13 +8,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules of {@link Member} that a simulation can disable. Each rule has a scenario that must
- * fail when the rule is disabled.
+ * The rules of the consensus protocol ({@link Member}) that a simulation can disable to inject a
+ * bug. Each rule has a scenario that must fail without the rule.
  *
- * <p>The protocol also has two fallbacks. First, the voters record the commit offset, and refuse to
- * elect a node with a lower offset. Second, a restarted node waits for the other nodes to report
- * their offsets before it becomes the leader. These fallbacks would let many scenarios pass anyway,
- * so the simulation disables them together with the rule under test.
+ * <p>Two safeguards would hide many of these bugs, so the simulation disables them too:
+ *
+ * <ul>
+ *   <li>The voters refuse to elect a node that is behind the recorded commit offset.
+ *   <li>Before a restarted node becomes the leader, it waits for the other nodes to report their
+ *       offsets.
+ * </ul>
  */
 enum Rules {
   /** All rules are enabled. */
@@ -61,7 +64,7 @@ enum Rules {
     return scenario.apply(new Simulation(seed, without));
   }
 
-  /** Creates the voters' state machine with this rule disabled. */
+  /** Creates a voter state machine that ignores the protocol rule named by this enum constant. */
   Register register() {
     return new Register() {
       @Override
@@ -79,7 +82,7 @@ enum Rules {
     };
   }
 
-  /** Creates a node with this rule disabled. */
+  /** Creates a node that ignores the protocol rule named by this enum constant. */
   Member member(long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     return new Member("main", timeoutMillis, identity, host, voters) {
       @Override
@@ -163,10 +166,10 @@ enum Rules {
 
       @Override
       long confirmed(Follower follower) {
-        // In these three cases, the leader does not wait for the follower's fsync. In the first
-        // case, that is the injected bug. The other two inject a different bug, which lets a
-        // follower join the in-sync replicas too early. That bug shows only if a follower with a
-        // slow disk can join, and waiting for its fsync would prevent that.
+        // Make the leader skip the wait for the follower's fsync. For A_LEASE_NEEDS_AN_FSYNC, this
+        // is the injected bug itself. The other two cases test what happens if a follower with a
+        // slow disk joins the in-sync replicas too early. Waiting for the fsync would keep that
+        // follower out.
         return switch (Rules.this) {
           case A_LEASE_NEEDS_AN_FSYNC,
               WAITED_FOR_BEFORE_IT_IS_A_MEMBER,

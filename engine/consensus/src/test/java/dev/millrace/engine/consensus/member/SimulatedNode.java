@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * uses the production code for the reply gate and for sending and tracking ACKs.
  */
 final class SimulatedNode extends SimulatedProcess implements PlainHost {
-  /** The commit offset while the node is down: nothing commits, so clients get no replies. */
+  /** Used while the node is down. Reports nothing as committed, so clients get no replies. */
   private static final CommitOffset.Source DOWN =
       new CommitOffset.Source() {
         @Override

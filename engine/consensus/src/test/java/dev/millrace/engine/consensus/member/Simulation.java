@@ -30,8 +30,8 @@ final class Simulation {
   int minReplicas;
 
   /**
-   * The index of a node to which clients send only reads, or -1 for none. Scenarios use this to
-   * expose stale reads, which a write could hide because it waits for its commit.
+   * The index of a node to which clients send only reads, or -1 for none. This helps to expose
+   * stale reads: a client that sent a write would wait for the commit instead of reading.
    */
   int onlyReadAt = -1;
 
@@ -136,9 +136,9 @@ final class Simulation {
   }
 
   /**
-   * Advances time until there is a leader, for at most 10 s. A restarted node waits longer than 10
-   * s for unreachable in-sync replicas. So if the election needs that wait to time out, this method
-   * returns without a leader.
+   * Advances time until there is a leader, but gives up silently after 10 s. That is too short if a
+   * restarted node is waiting for an unreachable in-sync replica, because the node's timeout is
+   * longer.
    */
   void awaitLeader() {
     for (int i = 0; i < 10 && nodes.stream().noneMatch(SimulatedNode::leads); i++) {

@@ -172,8 +172,8 @@ final class Situations {
 
   /**
    * After a power cut, one node is restored from a very recent volume snapshot and starts before
-   * the others. The voters cannot tell that this node lacks writes, because the commit offset that
-   * they last recorded is older than the snapshot.
+   * the others. The node lacks the latest writes, but the voters cannot detect this: their own
+   * record of the commit offset is even older than the snapshot.
    */
   Simulation restoreRecentSnapshot() {
     startAloneOnRecentSnapshot();
@@ -183,9 +183,9 @@ final class Situations {
   }
 
   /**
-   * Like {@link #restoreRecentSnapshot}, but the other nodes stay down longer. The restored node
-   * waits for them to report their offsets, times out, and may become the leader. When the others
-   * return, they must keep their newer writes.
+   * After a power cut, one node is restored from a snapshot, as in {@link #restoreRecentSnapshot}.
+   * Here the other nodes stay down so long that the restored node stops waiting for them, and may
+   * become the leader. When they restart, they must keep the writes that the snapshot lacks.
    */
   Simulation restoreRecentSnapshotAlone() {
     SimulatedNode restored = startAloneOnRecentSnapshot();
@@ -223,9 +223,9 @@ final class Situations {
 
   private SimulatedNode startAloneOnRecentSnapshot() {
     world.begin();
-    // Wait until at least two nodes are in sync. Below, we restore one node from a very recent
-    // snapshot. The group can detect the missing writes only by comparing that node with another
-    // in-sync node.
+    // One node is about to be restored from a snapshot, and will lose its latest writes. Only a
+    // comparison with another in-sync node can reveal the loss, so wait until two nodes are in
+    // sync.
     for (int i = 0; i < 100 && world.nodes().stream().filter(world::isInSync).count() < 2; i++) {
       world.advance(100);
     }

@@ -17,12 +17,13 @@ import java.util.stream.Collectors;
  *
  * <ul>
  *   <li>A master votes at most once per epoch, and never in the epoch in which it was elected.
- *   <li>An election needs a majority, and has at most one winner per epoch. This holds only among
- *       nodes that agree on the set of masters: during a partition, a replaced master and its
- *       successor may both vote.
+ *   <li>An election needs a majority, and has at most one winner per epoch.
  *   <li>Epochs never decrease, including on disk.
  *   <li>A coordinated manual failover loses no writes.
  * </ul>
+ *
+ * <p>During a partition, a shard's old and new master may both vote. The election invariant
+ * therefore applies only among nodes that agree on which nodes are masters.
  */
 final class Promises {
   private record Ballot(SimulatedNode voter, long epoch) {}
@@ -172,8 +173,8 @@ final class Promises {
     SimulatedNode other = elected.putIfAbsent(new Election(epoch, masters), subject);
     InvariantViolation.unless(
         other == null, "%s and %s are elected in epoch %d", other, subject, epoch);
-    // The new master must not vote in the epoch in which it was elected. To check this, pretend
-    // that it voted for itself. Any real vote in this epoch is then reported as a double vote.
+    // The winner of an election must not vote in the same epoch. Record a dummy vote for the
+    // winner, so that a real vote would fail the check for double voting.
     votes.put(new Ballot(subject, epoch), subject);
   }
 

@@ -228,9 +228,11 @@ final class Replacements {
   }
 
   /**
-   * Restores a master from a snapshot in which it was still a replica. The node therefore restarts
-   * as a replica of its former master, which has since moved to another shard. The restored node
-   * must keep its data instead of following that master.
+   * Checks that a restored node keeps its data instead of syncing from another shard.
+   *
+   * <p>Node B is a replica of node A when B's snapshot is taken. B then becomes the master, and A
+   * moves to another shard. Finally, B is restored from the snapshot, so it restarts as a replica
+   * of A.
    */
   void restoreAfterTheFormerMasterHasLeft() {
     List<SimulatedNode> shard = shard();

@@ -8,13 +8,13 @@ import java.util.BitSet;
 import java.util.function.Consumer;
 
 /**
- * Simulates one slot import, and sends its requests in the same order as the real server. The
- * slot's only data is a counter. The source pauses writes, and then sends that counter to the
- * target.
+ * Simulates the migration of one slot from a source node to a target node. Requests are sent in the
+ * same order as in the real server. The slot holds just one counter, which the source sends to the
+ * target after pausing writes.
  *
- * <p>This class deliberately claims the slot too early, to test that {@link Handoffs} refuses such
- * claims. It waits neither until the epochs for the handoff are reserved, nor until the target's
- * replicas have the data.
+ * <p>A real target claims the slot only after a majority of the masters have seen its new epoch,
+ * and its replicas have the data. This class waits for neither, to test that {@link Handoffs}
+ * refuses an early claim.
  */
 final class SimulatedImport {
   private static final int RESENT_AFTER_MILLIS = 200;

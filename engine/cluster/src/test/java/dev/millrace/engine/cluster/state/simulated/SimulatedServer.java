@@ -55,8 +55,9 @@ final class SimulatedServer implements Host {
   private boolean holdsWrites;
 
   /**
-   * The ID of the last write that this server had when it was demoted. The first sync from the new
-   * master checks whether that write was lost, and resets this field to 0.
+   * Detects writes lost in a failover. When this server is demoted, it stores the ID of its last
+   * write here. The next sync checks whether the new master has that write, and resets the field to
+   * 0.
    */
   private int lastWriteAsMaster;
 
