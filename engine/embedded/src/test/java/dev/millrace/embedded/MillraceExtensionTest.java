@@ -101,7 +101,7 @@ class MillraceExtensionTest {
   }
 
   @Test
-  void testClassesThatCallTheServerAccessorShouldShareOneServer() {
+  void subclassesShouldGetTheSameServerFromAnInheritedExtensionField() {
     run(FirstByAccessor.class, SecondByAccessor.class);
 
     assertThat(USED).hasSize(2).containsOnly(USED.getFirst());

@@ -53,7 +53,7 @@ class SkippedFiltersTest {
   }
 
   @Test
-  void l5_startupShouldFailIfAnAofCommandModifiesASkippedBloomFilter() throws IOException {
+  void l5_startupShouldFailIfTheAofWritesToAnUnsupportedBloomFilter() throws IOException {
     writeAofWithUnknownFilter("*3\r\n$6\r\nBF.ADD\r\n$1\r\nf\r\n$1\r\nx\r\n");
     assertThatThrownBy(() -> InProcessServer.start(directory, SKIPPING).close())
         .hasStackTraceContaining("'BF.ADD'")

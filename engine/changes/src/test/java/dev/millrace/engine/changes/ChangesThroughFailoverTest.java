@@ -63,7 +63,7 @@ class ChangesThroughFailoverTest {
   }
 
   @Test
-  void shouldRejectForeignAndFutureEntryIds() {
+  void shouldRejectEntryIdsFromAnUnrelatedServerOrBeyondTheStreamEnd() {
     master.text("SET", "a", 1);
     replica.text("SET", "b", 1);
 

@@ -72,7 +72,7 @@ class ReadersTest {
   }
 
   @Test
-  void aRestartShouldInvalidateReaderPositionsInsideASnapshot() {
+  void resumingAPartlyReadSnapshotShouldFailAfterAServerRestart() {
     node.text("MSET", "a", 1, "b", 2);
     node.prune();
     List<Change> snapshot = node.read("0", 10);

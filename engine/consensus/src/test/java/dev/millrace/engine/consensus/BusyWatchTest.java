@@ -32,7 +32,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void shouldSendNoBusyNoticeWhileTheExecutorResponds() {
+  void aResponsiveNodeShouldNotTellPeersThatItIsBusy() {
     for (int i = 0; i < 50; i++) {
       tick();
       advance(100);
@@ -41,7 +41,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void busyNoticesShouldStopOnceACommandExceedsTheBusyThreshold() {
+  void heartbeatsShouldStopWhenACommandExceedsTheBusyReplyThreshold() {
     advance(10_000);
     tick();
     advance(10_000);
@@ -60,7 +60,7 @@ class BusyWatchTest {
   }
 
   @Test
-  void busyNoticesShouldStopAfterFiveSecondsIfTheBusyThresholdIsZero() {
+  void aHungNodeShouldStopHeartbeatsAfterFiveSecondsIfBusyReplyThresholdIsZero() {
     thresholdMillis = 0;
     tick();
     advance(20_000);

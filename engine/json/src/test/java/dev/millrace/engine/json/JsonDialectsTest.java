@@ -201,7 +201,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void fphaWritesFromAnOlderMillraceShouldKeepIntegersUnchanged() {
+  void jsonSetFromAnOlderMillraceShouldNotConvertIntegersToFloats() {
     try (JsonRunner json = new JsonRunner()) {
       json.following(JsonDialect.MILLRACE)
           .play("SET k $ [70000] FPHA FP16 -> +OK\nGET k -> [70000]");
@@ -235,7 +235,7 @@ class JsonDialectsTest {
   }
 
   @Test
-  void jsonMsetFromAnOlderMillraceShouldSeeItsOwnEarlierWrites() {
+  void jsonMsetFromAnOlderMillraceShouldApplyItsUpdatesSequentially() {
     try (JsonRunner json = holding("{}").following(JsonDialect.MILLRACE)) {
       json.play("MSET k $.a {} k $.a.b 1 -> +OK\nGET k -> {\"a\":{\"b\":1}}");
     }

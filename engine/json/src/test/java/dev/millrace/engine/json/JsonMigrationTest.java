@@ -115,7 +115,7 @@ class JsonMigrationTest {
   }
 
   @Test
-  void onlyAmbiguousCommandsShouldRequireJsonSourceDialect() throws IOException {
+  void loadingAnAofShouldRequireTheDialectSettingOnlyForAmbiguousJsonCommands() throws IOException {
     Files.write(
         directory.resolve("appendonly.aof"),
         stream("JSON.SET k $ [1];JSON.NUMINCRBY k $[?(@>0)] 1;" + EMPTIED));

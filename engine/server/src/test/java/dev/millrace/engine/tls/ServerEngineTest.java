@@ -407,7 +407,7 @@ class ServerEngineTest {
   }
 
   @Test
-  void handshakeBurstsShouldUseBoringSslIfClientsAreCompatible() throws Exception {
+  void reconnectStormsShouldUseBoringSslIfItSupportsAllClientKeyTypes() throws Exception {
     X509Bundle authority = authority("second").buildSelfSigned();
     trust(authority);
     Tls auto = read("tls-engine", "auto");

@@ -47,7 +47,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldMarkTheDisplacedNodeFailedOnceAQuorumAgrees() {
+  void aNodeThatLostItsAddressShouldBeMarkedFailedOnceAQuorumAgrees() {
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     assertThat(displaced.hasFailed()).isFalse();
 
@@ -57,7 +57,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldDeclareTheDisplacedNodeFailedIfNoQuorumFormsInTime() {
+  void aNodeThatLostItsAddressShouldEventuallyBeMarkedFailedWithoutAQuorum() {
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);
 
@@ -65,7 +65,7 @@ class AddressesTest {
   }
 
   @Test
-  void aMinorityPartitionShouldNotDeclareTheDisplacedNodeFailed() {
+  void aMinorityPartitionShouldNotMarkANodeFailedForLosingItsAddress() {
     member.failures.suspect(third);
     member.failures.displaced(displaced, Member.TIMEOUT_MILLIS);
     member.failures.displaced(displaced, 3 * Member.TIMEOUT_MILLIS);
@@ -83,7 +83,7 @@ class AddressesTest {
   }
 
   @Test
-  void shouldTryTheLastAddressAgainAfterARestart() throws NodesFileException {
+  void aRestartShouldRestoreTheLastKnownAddressOfAPeer() throws NodesFileException {
     Node read = requireNonNull(member.restarted().nodes.find(displaced.id()));
 
     assertThat(read.address()).isEqualTo(taken);

@@ -69,7 +69,7 @@ class ClaimsTest {
   }
 
   @Test
-  void aStartingNodeShouldClaimOrImportEverySlotInWhichItHasKeys() {
+  void startupShouldMarkSlotsWithLocalKeysAsOwnedOrImporting() {
     member.host.slotsWithKeys.set(1);
     member.host.slotsWithKeys.set(9);
     member.claims.compareWithKeys();

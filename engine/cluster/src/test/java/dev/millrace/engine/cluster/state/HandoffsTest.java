@@ -70,7 +70,7 @@ class HandoffsTest {
   }
 
   @Test
-  void theTargetShouldRecheckSlotOwnershipIfTheSourceBumpsItsEpoch() {
+  void aSlotImportShouldRecheckOwnershipIfTheSourceNodeBumpsItsEpoch() {
     long epoch = reserveEpochs();
     assertThat(claim()).isTrue();
     pongFrom(third);
@@ -96,7 +96,7 @@ class HandoffsTest {
   }
 
   @Test
-  void theEpochBumpAfterAHandoffTimeoutShouldNotOverrideANewerElection() {
+  void aSlotMigrationTimeoutShouldNotBumpTheEpochPastALaterElection() {
     handoffs.pause(1, Member.slots(0), 1_000);
     handoffs.reserve(1, 4, 1_000);
     member.known.observeEpoch(7);

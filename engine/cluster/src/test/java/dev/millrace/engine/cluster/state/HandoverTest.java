@@ -113,7 +113,7 @@ class HandoverTest {
   }
 
   @Test
-  void aForcedFailoverShouldBeReadyImmediately() {
+  void aForcedFailoverShouldNotWaitForTheMaster() {
     handover.force();
     assertThat(handover.isReady()).isTrue();
   }
@@ -127,7 +127,7 @@ class HandoverTest {
   }
 
   @Test
-  void onlyClusterFailoverTakeoverShouldPromoteAStuckReplica() {
+  void clusterFailoverShouldRequireTakeoverIfReplicationIsStuck() {
     member.roles.follow(member.master("b", 1, 1));
     member.host.stuck = true;
     assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))

@@ -119,7 +119,7 @@ class MasterDataTest {
   }
 
   @Test
-  void shouldReplaceARestoredMasterThatFollowsARemovedNode() {
+  void shouldStartAFailoverIfTheMasterClaimsToBeAReplicaOfARemovedNode() {
     Node removed = member.master("d", 1);
     member.known.forget(removed);
 
@@ -132,7 +132,7 @@ class MasterDataTest {
   }
 
   @Test
-  void aReplicaShouldStayInItsShardUntilTheSlotsHaveANewOwner() {
+  void shouldFollowTheMasterToAnotherShardOnlyAfterItsSlotsAreReassigned() {
     member.host.slotsWithKeys.set(1);
     member.receiveReplicaPong(master, voter, 6, 2);
     member.roles.checkMaster();
@@ -149,7 +149,7 @@ class MasterDataTest {
   }
 
   @Test
-  void theFirstSyncShouldCompleteOnlyWhenConnectedAndCaughtUp() {
+  void aNewReplicaShouldCountAsSyncedOnlyWhenConnectedAndCaughtUp() {
     master.offset = 100;
     requireNonNull(master.outbound()).pongsReceived++;
     member.host.offset = 99;

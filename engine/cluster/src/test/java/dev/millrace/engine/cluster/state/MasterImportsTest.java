@@ -28,7 +28,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldDropOnlyTheUnfinishedImportsOfAValkeyMaster() {
+  void aPromotedReplicaOfValkeyShouldDeleteOnlyPartlyImportedSlots() {
     imports.onSyncSlots("ESTABLISH SOURCE c NAME one SLOTSRANGE 2 3 5 5");
     imports.onSyncSlots("ESTABLISH SOURCE c NAME two SLOTSRANGE 4 4");
     imports.onSyncSlots("FINISH STATE SUCCESS NAME two");
@@ -37,7 +37,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldDropOnlyTheUnfinishedImportsOfARedisMaster() {
+  void aPromotedReplicaOfRedisShouldDeleteOnlyPartlyImportedSlots() {
     imports.onSyncSlots("CONF ASM-TASK one:c:b:import:none:4-4");
     imports.onSyncSlots("CONF ASM-TASK one:c:b:import:completed:4-4");
     imports.onSyncSlots("CONF ASM-TASK two:c:b:import:accumulate-buffer:2-3 5-5");
@@ -47,7 +47,7 @@ class MasterImportsTest {
   }
 
   @Test
-  void promotionShouldKeepOwnedSlotsAndKeyByKeyImports() {
+  void aPromotedReplicaShouldKeepSlotsThatItOwnsOrImportsWithSetslot() {
     imports.onSyncSlots("ESTABLISH SOURCE c NAME one SLOTSRANGE 1 3");
     member.known.openSlots.masterImports(2, source.id());
 

@@ -43,7 +43,7 @@ class ReplicaMigrationTest {
   }
 
   @Test
-  void shouldRestartTheDelayIfTheLostReplicaBrieflyRecovers() {
+  void shouldRestartTheMigrationDelayIfAnOrphanedMasterBrieflyHasAReplica() {
     assertThat(masterAfter(DELAY_MILLIS)).isEqualTo(master);
     lost.set(NodeFlag.FAILED, false);
     assertThat(masterAfter(1)).isEqualTo(master);

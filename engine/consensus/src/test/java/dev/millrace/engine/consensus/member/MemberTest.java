@@ -222,7 +222,7 @@ class MemberTest {
   }
 
   @Test
-  void aReturningNodeShouldFollowAnUpToDateLeader() {
+  void aRestartedNodeShouldFollowANewLeaderThatLacksNoWrites() {
     electOtherWithoutThisNode(50);
     Member member = restarted(50);
     ticks(member, 3);
@@ -297,7 +297,7 @@ class MemberTest {
   }
 
   @Test
-  void aForcedTakeoverOnTheLeaderShouldRecreateAGroupThatTheVotersLost() {
+  void aForcedTakeoverOnTheLeaderShouldRecreateTheGroupOnWipedVoters() {
     Member member = node("");
     ticks(member, 15);
     String id = group().id();

@@ -88,7 +88,7 @@ class DeploymentTest {
   }
 
   @Test
-  void shouldRejectEntriesWithoutADeploymentIdUntilTheSenderIsVerified() {
+  void appendEntriesShouldRequireADeploymentIdUnlessTheSenderRunsAnOldRelease() {
     ownId = "ours";
     assertThat(append(B, NONE)).isEqualTo(Code.ABORTED);
     deployment.replied(B, "ours");

@@ -24,7 +24,7 @@ class MembershipRulesTest {
   }
 
   @Test
-  void shouldAllowRemovingOnlyTheUnreachableVoter() {
+  void shouldAllowRemovingAVoterOnlyIfAQuorumRemainsReachable() {
     List<VoterReport> all =
         List.of(
             VoterReport.of(A, VoterState.LEADER),

@@ -117,12 +117,12 @@ class LostDataTest {
   }
 
   @Test
-  void shouldNotDemoteAServerThatStartedLongAfterTheFailover() {
+  void anOldMasterWithNewDataShouldNotBeDemotedIfItStartsLongAfterAFailover() {
     assertThat(rejoinsAfterAFailover(90_000, "master_replids_known:1 " + SAVES)).isFalse();
   }
 
   @Test
-  void shouldKeepARestartedMasterThatContinuesItsReplicationHistory() {
+  void shouldNotFailOverIfTheMasterRestartsWithItsReplicationHistoryIntact() {
     master.extraInfo = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1001\r\n";
     restartMaster("b".repeat(40), 1_000);
     world.advance(20_000);
@@ -130,7 +130,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldKeepARestartedMasterWithASimilarKeyCount() {
+  void shouldNotFailOverIfTheMasterRestartsWithAboutAsManyKeysAsItsReplicas() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0,avg_ttl=0\r\ndb3:keys=200,expires=0\r\n";
     full.extraInfo = keys;
     emptied.extraInfo = keys;
@@ -153,7 +153,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldKeepAnEmptyMasterWhenAllowEmptyMasterIsSet() {
+  void theAllowEmptyMasterOptionShouldPreventAFailoverAfterDataLoss() {
     assertThat(world.call("set", "m", "allow-empty-master", "yes")).isEqualTo(Answers.OK);
     world.events.clear();
     restartMaster("b".repeat(40), 0);
@@ -174,7 +174,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldAcceptTheEmptyMasterIfNoQuorumAgreesInTime() {
+  void anEmptyMasterShouldLeaveSdownIfSentinelsReachNoQuorumInTime() {
     world.call("set", "m", "quorum", "2");
     restartMaster("b".repeat(40), 0);
     world.advance(19_000);
@@ -184,7 +184,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldSendTheGuardCommandOnlyToMillraceReplicas() {
+  void shouldEnableEmptyMasterProtectionOnlyOnMillraceReplicas() {
     full.extraInfo = "millrace_version:0.1.0\r\n";
     world.advance(10_000);
     assertThat(full.received).contains("MILLRACE GUARD 20000");
@@ -196,7 +196,7 @@ class LostDataTest {
   }
 
   @Test
-  void shouldKeepAMasterMigratedFromRedisToMillrace() {
+  void shouldNotReportDataLossIfARedisMasterRestartsAsMillrace() {
     String keys = "# Keyspace\r\ndb0:keys=700,expires=0\r\n";
     full.extraInfo = keys;
     emptied.extraInfo = keys;
