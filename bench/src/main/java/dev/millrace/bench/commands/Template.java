@@ -21,7 +21,7 @@ import java.util.stream.Stream;
  * <p>Owned by: the benchmark's main thread.
  */
 final class Template {
-  /** The number of keys that the dataset has for each kind of small value. */
+  /** How many keys of each kind (strings, small hashes and so on) {@code dataset.txt} creates. */
   static final int KEYS = 10_000;
 
   private static final Pattern WORD = Pattern.compile("'([^']*)'|(\\S+)");

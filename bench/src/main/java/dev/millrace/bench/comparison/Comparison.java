@@ -40,7 +40,7 @@ public final class Comparison {
     return rounds.size();
   }
 
-  /** Whether this contender took part. */
+  /** Whether the server with this title was measured on this workload. */
   public boolean has(String contender) {
     return rounds.getFirst().containsKey(contender);
   }

@@ -53,9 +53,8 @@ final class CpuQuota implements Closeable {
               .map(line -> line.split(":", 3))
               .filter(group -> version == Version.V1 ? listsCpu(group[1]) : group[1].isEmpty())
               .map(group -> Path.of(group[2]))
-              // On cgroup v2, create the new cgroup next to ours instead of inside it. Ours
-              // contains processes, so it cannot enable controllers for child cgroups unless it is
-              // the root.
+              // In cgroup v2, a non-root cgroup that contains processes cannot enable controllers
+              // for its children. So create the new cgroup as a sibling of this process's cgroup.
               .map(path ->
                   version == Version.V2 && path.getParent() != null ? path.getParent() : path)
               .findFirst();

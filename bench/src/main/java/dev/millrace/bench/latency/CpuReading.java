@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
  */
 record CpuReading(ThreadTimes threads, long processMicros, long childrenMicros) {
   /**
-   * The smallest CPU time that is reported for threads that have exited. We compute that time as
-   * the process total minus the time of the live threads. The total comes from two counters with a
-   * resolution of 10 ms, so a smaller result may be a rounding error.
+   * The CPU time of exited threads is ignored below this threshold, because it may be a rounding
+   * error. We compute it as the process total minus the live threads, and the total comes from two
+   * counters with a resolution of 10 ms.
    */
   private static final long ENDED_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(30);
 

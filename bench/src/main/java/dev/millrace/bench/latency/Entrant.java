@@ -25,8 +25,8 @@ final class Entrant implements Saver, Closeable {
   private static final LoadRun NO_LEAD_IN = () -> new Run(0, 0, 0);
 
   /**
-   * Before each measurement, the load runs unmeasured for at most this long. That lets the server
-   * finish the preceding INFO command and adapt to the load.
+   * The maximum length of the warm-up before each measurement. The warm-up lets the server adapt to
+   * the load. It also keeps the benchmark's own INFO request out of the measurement.
    */
   private static final long LEAD_IN_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -141,8 +141,8 @@ final class Entrant implements Saver, Closeable {
     CpuReading before = CpuReading.of(process);
     Run run = runOrExplain(loadRun);
     Thread.sleep(SETTLE_MILLIS);
-    // Read the CPU time first, because saves() sends an INFO that would distort it. One INFO costs
-    // about as much CPU time as an idle server uses in a second.
+    // Read the CPU time before calling saves(), which sends INFO. That would distort the result:
+    // one INFO costs about as much CPU time as an idle server uses in a second.
     CpuReading after = CpuReading.of(process);
     if (saves().anySince(saves)) {
       // Wait for the background save, because a child process's CPU time is counted only after it

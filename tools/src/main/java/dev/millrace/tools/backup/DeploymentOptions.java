@@ -45,8 +45,8 @@ final class DeploymentOptions {
   }
 
   /**
-   * Normalizes an address. Appends the host name to a loopback address, which would otherwise be
-   * the same on every machine.
+   * Normalizes an address. A loopback address is the same on every machine, so this adds the
+   * machine's name: {@code localhost:6379} becomes {@code 127.0.0.1:6379@myhost}.
    */
   private static String qualified(Address address) {
     String text =

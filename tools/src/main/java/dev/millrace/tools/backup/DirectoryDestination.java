@@ -36,8 +36,8 @@ final class DirectoryDestination implements Destination {
   public void acquire(Admission admission) throws IOException {
     Files.createDirectories(path);
     var _ = admission.decide();
-    // Check that the AOF directory is not locked either. A server locks only that directory, and so
-    // does version 0.2.0 of the backup tool.
+    // A server or version 0.2.0 of the backup tool may be using these files. Both lock only the AOF
+    // directory, so test that lock before taking our own.
     BackupDirectory.lock(path.resolve(Branch.DIRECTORY)).close();
     lock = BackupDirectory.lock(path.resolve(BackupOwner.FILE));
   }

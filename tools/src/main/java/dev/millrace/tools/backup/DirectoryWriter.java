@@ -28,17 +28,19 @@ import java.util.zip.CheckedOutputStream;
 
 /**
  * Appends the replication stream to a backup in a directory. Each segment has an index file with
- * its checksums. Only the last segment and its index grow. The manifest is rewritten as a whole,
- * and a restore does not need it. The writes happen in this order:
+ * its checksums. Only the last segment and its index grow. The writes happen in this order:
  *
  * <ol>
- *   <li>Write the bytes and fsync them. A crash now leaves bytes without a checksum, which the next
- *       run truncates.
+ *   <li>Write the bytes and fsync them. After a crash here, the next run truncates them, because
+ *       they have no checksum.
  *   <li>Append their checksum to the index and fsync it. The bytes are now part of the backup.
- *   <li>To start a new segment, create its index. A crash now leaves an empty last segment.
- *   <li>Seal the previous index. The seal says that another segment follows, so a reader notices if
- *       a copy of the backup lacks that segment.
+ *   <li>To start a new segment, create its index. A crash here leaves an empty last segment.
+ *   <li>Seal the previous index, which records that another segment follows. A reader can then
+ *       detect a missing last segment.
  * </ol>
+ *
+ * <p>This class also writes an AOF manifest, replacing the whole file each time. A restore does not
+ * need the manifest.
  *
  * <p>Owned by: one thread.
  */

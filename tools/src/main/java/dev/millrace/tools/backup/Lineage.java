@@ -25,9 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   /**
-   * The most that a failover is assumed to lose, in milliseconds of writes. If a server lacks more
-   * of the backup's last writes than this, we treat it as a separate copy of the dataset, and not
-   * as the new master after a failover.
+   * We assume that a failover loses at most the last 60 seconds of writes. A server that lacks more
+   * of the backed-up writes is treated as a separate copy of the dataset, not as the new master.
    */
   private static final long LOST_MILLIS_MAX = 60_000;
 
@@ -35,8 +34,8 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
     InfoText info = server.info("replication");
     Map<String, Long> validUpTo = new HashMap<>(ServerHistory.of(server, info).validUpTo());
     if (info.text("role").equals("slave")) {
-      // Treat the replica's current replication ID as valid at every offset. Otherwise a replica
-      // that merely lags behind the backup would appear to have diverged from it.
+      // A replica may lag behind the backup. That must not look like a divergence, so pretend that
+      // the replica has every write under its current replication ID.
       validUpTo.put(info.text("master_replid"), Long.MAX_VALUE);
     }
     return new Lineage(Set.of(), new ServerHistory(validUpTo));
@@ -59,10 +58,11 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
   }
 
   /**
-   * Whether the running servers hold a dataset from the backup, so that their writes continue where
-   * its backup ends.
+   * Whether the running servers hold the given backed-up dataset. A cluster must share a node ID
+   * with it. A single server must share its replication history, apart from the last writes that a
+   * failover may lose.
    *
-   * @param dataset the replication IDs or cluster node IDs that identify that dataset in the backup
+   * @param dataset the dataset's replication IDs or cluster node IDs
    */
   boolean continues(Location backup, List<String> dataset) throws IOException {
     if (history == null || !backup.shards().isEmpty()) {

@@ -16,12 +16,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out when the master wrote each replication offset, using a separate connection.
+ * Collects timestamps that say when the master reached each replication offset. It uses a separate
+ * connection, and has two sources:
  *
- * <p>There are two sources. A Millrace master records timestamps itself, and reports them through
- * MILLRACE TIMES. This class also takes samples: it reads the server's current offset together with
- * its clock. For a stock Redis, samples are the only source. For any master, two samples with the
- * same offset prove that nothing was written between them.
+ * <ul>
+ *   <li>MILLRACE TIMES returns the timestamps that a Millrace master has recorded. Stock Redis
+ *       lacks this command.
+ *   <li>TIME and INFO return any master's current time and offset. Such a pair is a "sample". Two
+ *       samples with the same offset prove that nothing was written between them.
+ * </ul>
  *
  * <p>Owned by: one thread.
  */
@@ -55,7 +58,10 @@ final class MasterClock implements AutoCloseable {
     this.fetchFrom = known.offset();
   }
 
-  /** The server's offset at the first sample; -1 before that. */
+  /**
+   * Returns the replication offset that the server had when it was first polled successfully, or -1
+   * if that has not happened yet.
+   */
   long firstSampledOffset() {
     return firstSampledOffset;
   }
@@ -104,8 +110,10 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Fetches timestamps with MILLRACE TIMES and queues them, up to the offset and time of the given
-   * sample. Returns false if the queue fills up first.
+   * Fetches the server's recorded timestamps with MILLRACE TIMES, and queues them.
+   *
+   * @param sample the offset and time at which to stop
+   * @return false if the queue filled up before that point
    */
   private boolean readRecorded(RespConnection server, TimeMark sample) throws IOException {
     while (waiting.size() < WAITING_MAX) {
@@ -137,12 +145,12 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Adds a timestamp that the server recorded.
+   * Queues a timestamp from MILLRACE TIMES, unless it may be inaccurate.
    *
-   * <p>If the server was still a replica then, the timestamp says when it received the write. We
-   * need such timestamps to date the last writes before a failover. But we use one only if it
-   * closely follows the previous timestamp. A longer gap may mean that the replica was disconnected
-   * and received the write late.
+   * <p>A master's timestamps are always accepted. A replica's timestamps are needed too, to date
+   * the last writes before a failover. But a replica records when a write arrives, which can be
+   * much later if the replica was disconnected. So a replica's timestamp is accepted only if it
+   * closely follows the previous timestamp.
    */
   void addRecorded(TimeMark mark) {
     long pauseMillis = mark.millis() - last.millis();
@@ -154,8 +162,8 @@ final class MasterClock implements AutoCloseable {
   }
 
   /**
-   * Queues a sample if it is the first one in its second, and skips it otherwise. If the offset has
-   * changed since the last queued timestamp, also queues the last sample of the previous second.
+   * Queues a sample of the server's time and offset. To thin out the samples, this keeps only the
+   * first of each second. While the offset is advancing, it also keeps the last of each second.
    */
   private void addSample(TimeMark sample) {
     if (firstSampledOffset < 0) {

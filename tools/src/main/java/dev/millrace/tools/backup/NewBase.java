@@ -17,9 +17,11 @@ interface NewBase extends AutoCloseable {
     void writeTo(OutputStream out) throws IOException;
 
     /**
-     * Returns the position in the RDB file at which this transfer starts, or null if the transfer
-     * is not resumable. {@link #writeTo} writes only the bytes from that position on. If a
-     * resumable transfer breaks, the {@link BackupTarget} keeps the bytes received so far.
+     * Returns where in the RDB file this transfer starts. {@link #writeTo} writes the rest of the
+     * file. If the transfer breaks, the {@link BackupTarget} keeps the received bytes so that it
+     * can resume.
+     *
+     * @return null if the transfer is not resumable
      */
     default @Nullable BasePart start() {
       return null;
@@ -30,8 +32,8 @@ interface NewBase extends AutoCloseable {
   long store(Dataset dataset) throws IOException;
 
   /**
-   * Adds the stored snapshot to the backup. Returns false if no segment begins at the snapshot's
-   * offset.
+   * Makes the snapshot part of the backup, after {@link #store} has written it. The backup must
+   * have a segment that begins at the snapshot's replication offset. Returns false if it has none.
    */
   boolean adopt() throws IOException;
 

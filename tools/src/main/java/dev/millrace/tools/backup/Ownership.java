@@ -18,8 +18,8 @@ import java.util.function.Consumer;
  */
 final class Ownership {
   /**
-   * Asks the servers which dataset they hold. This is needed only if the deployment's name and
-   * addresses do not show that it owns the backup.
+   * Asks the servers being backed up which dataset they hold. Called only if their deployment name
+   * or addresses do not identify them as the backup's owner.
    */
   @FunctionalInterface
   interface Servers {
@@ -54,9 +54,9 @@ final class Ownership {
   }
 
   /**
-   * Acquires exclusive write access, and records this deployment as the backup's owner. Throws if
-   * this deployment is not allowed to write to the backup. A rejected deployment holds the lease or
-   * lock only briefly, if at all.
+   * Locks the backup for writing, and records this deployment (the servers being backed up) as its
+   * owner. Throws if the deployment may not write to this backup. Ownership is checked before and
+   * after locking, so a rejected deployment holds the lock only briefly, if at all.
    */
   void acquire(boolean mayStandBy, Consumer<String> report)
       throws IOException, InterruptedException {
@@ -101,8 +101,8 @@ final class Ownership {
                 .formatted(destination, own.label()));
       }
     } else if (isUnnamed) {
-      // The backup holds no data yet, so simply replace the recorded owner. An earlier run may have
-      // recorded a mistyped address.
+      // The backup is still empty, so we may become its owner. Otherwise an earlier run with a
+      // mistyped server address would lock us out.
       return new Claim(own, Contention.STAND_BY, "");
     }
     throw new FatalBackupException(
@@ -111,8 +111,8 @@ final class Ownership {
   }
 
   private Claim takeOver(BackupOwner recorded) throws IOException {
-    // Check that our servers are reachable before we take the backup away from its current writer.
-    // The call throws if they are not.
+    // Do not take over from another backup process if we cannot reach the servers to back up. This
+    // call throws in that case.
     var _ = servers.lineage();
     return new Claim(
         own,

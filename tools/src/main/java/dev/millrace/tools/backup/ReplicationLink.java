@@ -109,9 +109,9 @@ final class ReplicationLink implements AutoCloseable {
       configure("capa", "eof");
     }
     configure("capa", "psync2");
-    // Ask for zstd only if the master is Millrace, the only server that accepts REPLCONF sync-less.
-    // With Valkey, we could store corrupt data before noticing: a zstd frame has its checksum at
-    // the end, and Valkey keeps its frames open.
+    // Ask only a Millrace master for zstd. We recognize Millrace because no other server accepts
+    // REPLCONF sync-less. Valkey's zstd is unsafe for a backup: the checksum comes at the end of a
+    // frame, and Valkey keeps its frames open. We could therefore store corrupt data unnoticed.
     if (compress && configure("sync-less", "0")) {
       configure("capa", "zstd");
       configure("capa", "millrace");
@@ -170,9 +170,8 @@ final class ReplicationLink implements AutoCloseable {
       throw e;
     }
     BasePart start = BasePart.announcedBy(first, sync.offset(), offered);
-    // If we asked only for the RDB, keepalives are safe only in a resumable transfer. A master that
-    // does not support resuming closes the socket early, and a keepalive would then cause a TCP
-    // reset.
+    // In an rdb-only sync, send keepalives only if the master supports resumable transfers. Other
+    // masters close the socket early, and a keepalive would then cause a TCP reset.
     if (isDatasetOnly && start != null) {
       keepAlive();
     }
@@ -200,9 +199,8 @@ final class ReplicationLink implements AutoCloseable {
         new Payload(header, onWait, start == null ? mode::disklessTimedOut : () -> {});
 
     try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-      // In a resumable transfer, a "$EOF:" header means that the data is compressed. Do not guess
-      // from the first bytes: the transfer may start in the middle of an RDB, where any bytes can
-      // look like a compression header.
+      // A resumable transfer is compressed if its header starts with "$EOF:". We cannot detect
+      // compression from magic bytes, because the transfer may start in the middle of the RDB.
       ReadableByteChannel rdb =
           start == null
               ? decoded

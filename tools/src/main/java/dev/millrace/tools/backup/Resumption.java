@@ -13,12 +13,13 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position from which a backup can resume with a partial resync. A backup normally resumes at
- * its end. If it has diverged from the master, it resumes at the divergence point.
+ * The replication ID and offset from which a backup requests a partial resync. This is normally the
+ * end of the backup. If the backup holds writes that the master lacks, it is the point up to which
+ * both agree.
  *
  * @param id the replication ID to send in PSYNC
- * @param divergence the point at which a new backup history must start; null if the current history
- *     continues
+ * @param divergence the point at which the backup must start a new {@link Branch}; null to continue
+ *     the current one
  */
 record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergence) {
 
@@ -43,9 +44,10 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
   }
 
   /**
-   * Returns the position from which the backup can resume, or null if a full sync is needed.
+   * Returns the position from which the backup can request a partial resync, or null if a full sync
+   * is needed.
    *
-   * @param branch the newest backup history in the target
+   * @param branch the backup's newest {@link Branch}
    */
   static @Nullable Resumption of(
       BackupTarget target, Branch branch, ServerHistory history, Consumer<String> report) {

@@ -15,9 +15,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * {@code millrace backup settle}: records that the keys of a {@link LostShard}, a shard that left
- * the cluster, are no longer needed. Restores to later times then skip that shard instead of
- * failing.
+ * {@code millrace backup settle}: tells a cluster backup that the keys of a {@link LostShard} are
+ * no longer needed. A lost shard has left the cluster, so a restore to a later time normally fails.
+ * After this command, restores skip the shard instead.
  */
 @Command(
     name = "settle",

@@ -29,9 +29,9 @@ final class ShardBackup {
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
-   * How many times {@link #refuseIfJustDemoted} rejects a master that has become a replica. The
-   * attempts are one second apart. After the last one, the backup replicates from that server
-   * anyway.
+   * If the master is demoted to a replica, the backup waits for a new master for this many
+   * connection attempts, one second apart. Then it replicates from the demoted server. See {@link
+   * #refuseIfJustDemoted}.
    */
   private static final int SUCCESSOR_ATTEMPTS = 5;
 
@@ -108,9 +108,9 @@ final class ShardBackup {
     if (before != null && before.base().equals(after.base())) {
       return after.position() > before.position();
     }
-    // The master sent a new snapshot instead of resuming one. That counts as progress if we had
-    // nothing to resume. It also counts if our partial snapshot came from an earlier run, because
-    // the master may have deleted that snapshot since then.
+    // The master started a new snapshot. Receiving part of it is progress only if we did not expect
+    // to resume an old one. Either we had none, or ours came from an earlier run and the master may
+    // have deleted it since.
     return after.isResumed() && (before == null || before.equals(ofEarlierRun));
   }
 
@@ -178,9 +178,9 @@ final class ShardBackup {
   }
 
   /**
-   * Throws for the first few connection attempts after the master has become a replica, which gives
-   * the backup time to find the new master. The old master receives the new master's first writes
-   * late, so following it would give those writes late timestamps.
+   * Throws if the server has just been demoted to a replica, so that the backup has time to find
+   * the new master. The demoted server receives new writes late, so its timestamps would be wrong.
+   * After a few attempts, the server is accepted anyway.
    */
   private void refuseIfJustDemoted(RespConnection server) throws IOException {
     if (!server.info("replication").text("role").equals("slave")) {
@@ -251,9 +251,10 @@ final class ShardBackup {
   }
 
   /**
-   * Starts or completes the download of a new base snapshot, and returns whether a snapshot was
-   * added. With {@code --once}, a failure is thrown. Otherwise it is only reported, and the backup
-   * continues.
+   * Adds a new base snapshot to the backup if its download has finished. Otherwise starts a
+   * download if one is due. A failure is only reported, unless {@code --once} is set.
+   *
+   * @return whether a snapshot was added
    */
   private boolean renewBase(Session session, ReplicationLink.WaitCallback onWait)
       throws IOException {

@@ -1,10 +1,13 @@
 package dev.millrace.tools.backup;
 
 /**
- * Chooses between a diskless and a disk-based full sync from a stock Redis master. Diskless is the
- * default. However, the master aborts a diskless sync if the backup stops reading for {@code
- * repl-timeout}, and keepalives do not prevent that. The next attempt then asks for a disk-based
- * sync, which has no such limit. Thread-safe.
+ * Chooses whether to ask a stock Redis master for a diskless or a disk-based full sync.
+ *
+ * <p>Diskless is the default. But if the backup stops reading for {@code repl-timeout}, the master
+ * aborts a diskless sync, even if the backup sends keepalives. A disk-based sync has no such
+ * timeout, so it is the fallback.
+ *
+ * <p>Thread-safe.
  */
 final class SyncMode {
   private volatile boolean needsFile;
@@ -14,16 +17,16 @@ final class SyncMode {
   }
 
   /**
-   * Switches to disk-based sync. Called when a diskless sync fails after the backup has stopped
-   * reading for a while, which suggests that the master timed out.
+   * Makes the next full sync disk-based. Called when the master appears to have aborted a diskless
+   * sync because the backup stopped reading for too long.
    */
   void disklessTimedOut() {
     needsFile = true;
   }
 
   /**
-   * Switches back to diskless sync. Called when the master sent no RDB, which may mean that the
-   * master cannot write the RDB file to its disk.
+   * Makes the next full sync diskless. Called when the master fails to send an RDB, because the
+   * cause may be a problem with the master's disk.
    */
   void rdbNotSent() {
     needsFile = false;

@@ -38,8 +38,10 @@ final class UploadQueue {
   private volatile @Nullable FatalBackupException fatal;
 
   /**
-   * Queues a write. {@code heldBytes} is the size of the local data that is kept until the write
-   * has run.
+   * Queues a write to the bucket.
+   *
+   * @param heldBytes how much local data the write holds while it waits. This counts toward the
+   *     queue's size
    */
   void add(Task task, long heldBytes) {
     Entry entry = new Entry(task, Math.max(heldBytes, ENTRY_BYTES_MIN));

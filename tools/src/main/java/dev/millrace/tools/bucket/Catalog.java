@@ -11,16 +11,18 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Lists the files in the bucket that make up the backup of one server or shard. It does not list
- * the tail objects, which are the incremental uploads of the open segment. Immutable.
+ * Lists the files in a bucket that make up the backup of one server or shard. Immutable.
+ *
+ * <p>The newest segment is uploaded piece by piece while it grows. Those pieces are called tails.
+ * Readers find them by name, so the catalog does not list them.
  *
  * <p>The stored catalog is the only backup data that is ever overwritten, always by a conditional
  * write. It is never deleted.
  *
  * @param writer the only writer that may change the catalog, in the form GENERATION-ID. GENERATION
  *     increases with each new writer, and ID is random
- * @param sequence a number that is part of the name of every tail object of this catalog. A reader
- *     with an older catalog looks for an older number, so it ignores newer tail objects
+ * @param sequence a number in each tail's name that ties the tail to this catalog. Readers ignore
+ *     tails with another number
  * @param branches the backup histories, oldest first
  * @param trash the name prefixes of objects that await deletion, each with the time at which it
  *     became obsolete
@@ -40,8 +42,8 @@ public record Catalog(
   }
 
   /**
-   * Returns the name prefix of this catalog's tail objects. Those are the incremental uploads that
-   * continue the stream after the last listed segment.
+   * Returns the name prefix of the tail objects. They hold the newest bytes of the replication
+   * stream, which follow this catalog's last segment.
    */
   String tailPrefix() {
     return writer + "/tail-" + sequence + "-";
@@ -113,10 +115,10 @@ public record Catalog(
   }
 
   /**
-   * Returns a copy that records the result of a {@link Sweeper} run.
+   * Returns a copy of this catalog without the trash entries that the {@link Sweeper} has deleted.
    *
-   * @param emptied the trash entries whose objects were deleted. They are removed from the trash
-   *     list. An entry that was added again during the run has a newer timestamp, and stays
+   * @param emptied the deleted entries. Both name and timestamp must match, so an entry that was
+   *     added again in the meantime is kept
    */
   Catalog afterSweep(Map<String, Long> emptied, String failure) {
     Map<String, Long> left = new TreeMap<>(trash);

@@ -57,9 +57,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Takes over the backup by writing a new catalog. That catalog names this writer and has the next
-   * generation number, so the previous writer can no longer change it. It also lists the previous
-   * writer's incremental uploads.
+   * Takes over the backup from the previous writer. Stores a new catalog with this writer's ID and
+   * the next generation number, which fences the previous writer. Any uploaded pieces of an
+   * unfinished segment are added to the catalog.
    *
    * @return the bucket's contents before the takeover
    */
@@ -94,9 +94,9 @@ public final class CatalogWriter {
   }
 
   /**
-   * Applies a catalog change that starts a new backup history or replication ID. The caller must
-   * finish the open segment first, because this change would lose the segment's incremental
-   * uploads.
+   * Stores a catalog change that adds a {@link StoredBranch} or a replication ID. The caller must
+   * first finish the current segment with {@link #putSegment}. Otherwise the pieces of it that are
+   * already uploaded would be lost.
    */
   public void redirect(UnaryOperator<Catalog> change) throws IOException {
     Check.that(contents.tails().isEmpty(), "the tails would be lost");

@@ -116,8 +116,8 @@ public final class Downloads implements Closeable {
                 download(contents.bucket(), part, range);
               }
               if (mode == Mode.RESUMABLE) {
-                // Fsync now, while other parts are still downloading. This saves time, because the
-                // restore has to fsync its snapshot in the end anyway.
+                // The restore must fsync the downloaded snapshot anyway. Doing it after each part
+                // saves time, because the fsync overlaps with the other downloads.
                 copy.force(false);
               }
               done.add(part.name());
@@ -140,8 +140,8 @@ public final class Downloads implements Closeable {
   }
 
   /**
-   * The region of a local file into which one stored file is downloaded. If the backup uses only
-   * the beginning of the stored file, the region ends there and the remaining bytes are dropped.
+   * Writes a download into a region of a local file. Bytes that do not fit in the region are
+   * dropped, because a backup may use only the beginning of a stored file.
    */
   private record Range(FileChannel copy, long position, long length) implements Part.Sink {
     @Override

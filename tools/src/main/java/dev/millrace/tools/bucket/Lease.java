@@ -30,8 +30,8 @@ public final class Lease {
   public enum Outcome {
     ACQUIRED,
     /**
-     * Another process holds the lease, which has not expired. That process may have crashed,
-     * because this attempt saw no renewal.
+     * Another process holds the lease, which has not expired. We saw no renewal, so we do not know
+     * whether that process is still alive.
      */
     HELD,
     /**
@@ -61,8 +61,9 @@ public final class Lease {
   }
 
   /**
-   * Acquires the lease if it is free or has expired. The holder's clock may be wrong, so the lease
-   * also expires once this process has seen no renewal for a whole lease duration.
+   * Acquires the lease if it is free or has expired. Expiry is measured from the holder's last
+   * renewal. The holder's clock may be ahead, so we use the time at which we first saw that renewal
+   * if it is earlier.
    */
   public Outcome tryAcquire() throws IOException {
     ObjectStore.Content found = bucket.find(NAME);

@@ -8,13 +8,13 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The {@link Catalog} entry of a branch, which is one unbroken backup history. A branch has at
- * least one base snapshot and one replication ID. Its replication stream begins at the first
- * snapshot and has no gap (law L2). A new stream file begins at the offset of every snapshot.
+ * A {@link Catalog} entry that describes a branch: a base snapshot and the replication stream that
+ * follows it without a gap (law L2). A branch may also hold later snapshots. A new stream file
+ * begins at each snapshot's offset.
  *
- * @param ownFrom the offset at which this branch diverged from the previous one. Earlier bytes are
- *     the same in both
- * @param ids the replication IDs, keyed by the offset at which each took effect
+ * @param ownFrom the offset at which this branch diverged from the previous branch. Both have the
+ *     same bytes before it
+ * @param ids one or more replication IDs, keyed by the offset at which each took effect
  */
 public record StoredBranch(
     long identity,
@@ -74,9 +74,9 @@ public record StoredBranch(
   }
 
   /**
-   * Creates a branch that diverges from this one. The new branch reuses this branch's files: the
-   * snapshot at {@code baseOffset}, and the stream from there up to the divergence point. It does
-   * not inherit the timestamps of those stream files.
+   * Creates a branch that shares this branch's data up to the offset {@code divergence}. The new
+   * branch refers to the existing files, starting with the snapshot at {@code baseOffset}. Its
+   * entries for the shared stream files have no timestamps.
    */
   public StoredBranch fork(long newIdentity, long baseOffset, long divergence, ReplicationId id) {
     StoredFile base =

@@ -11,17 +11,17 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file of a backup in a bucket, stored as one or more {@link Part}s. It is a base snapshot, a
- * segment, or a tail (an incremental upload of the open segment). Several branches of a backup can
- * share a file.
+ * A backup file, stored in a bucket as one or more {@link Part}s. It is a base snapshot, a segment,
+ * or a tail (a piece of a segment that is still growing). Several {@link StoredBranch}es can share
+ * a file.
  *
  * @param stem the common prefix of the file's object names
  * @param start the replication offset of the snapshot, or of the first stream byte
- * @param end the offset up to which the branch uses the file. For a snapshot, it equals {@code
- *     start}
+ * @param end the replication offset at which this branch stops reading the file; equals {@code
+ *     start} for a snapshot
  * @param bytes the uncompressed length
- * @param times the range of the file's timestamps, which are stored in its first part. For a
- *     snapshot, this is the time at which it was taken
+ * @param times the period that the file covers, or the time at which the snapshot was taken. The
+ *     individual timestamps are stored in the first part
  */
 public record StoredFile(String stem, long start, long end, long bytes, @Nullable TimeSpan times) {
   private static final String MARK = "(\\d{1,18})([mr])(-?\\d{1,18})";

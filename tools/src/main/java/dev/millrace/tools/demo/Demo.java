@@ -323,9 +323,9 @@ final class Demo {
   }
 
   /**
-   * Throttles the writes that the disconnected replica misses to half of the master's transfer
-   * rate. The replica will then replay them faster than they were written, so its lag in seconds
-   * shrinks.
+   * Throttles writes while the replica is disconnected. The limit is half of {@code
+   * repl-transfer-max-rate}, so that the replica later replays the writes faster than they were
+   * made. Otherwise its lag in seconds would not shrink.
    */
   private void pace(long writtenBytes, long beganNanos) throws InterruptedException {
     if (sizes.transferBytesPerSecond() > 0) {

@@ -36,8 +36,8 @@ final class MillraceProgram {
     }
     command.add("-cp");
     command.add(System.getProperty("java.class.path", ""));
-    // This property names a file of JVM flags. They come last, so they override the flags and the
-    // class path above.
+    // The launcher script passes us a file with the server's JVM flags. Add it after the inherited
+    // flags and class path, so that it overrides them.
     String flagsFile = System.getProperty("millrace.server.flags", "");
     if (!flagsFile.isEmpty()) {
       command.add("@" + flagsFile);

@@ -191,9 +191,9 @@ public final class RetryingStore implements ObjectStore {
         long periodNanos =
             Math.min(
                 retryPeriod.toNanos(), hasReplied ? Long.MAX_VALUE : FIRST_RETRY_PERIOD.toNanos());
-        // One hung request can use up the whole retry period, so the first timeout is always
-        // retried.
-        // For example, SeaweedFS hangs a GET if the object is deleted at the same moment.
+        // A single hung request can use up all the time allowed for retries, so always retry after
+        // the first timeout. Such hangs do occur: on SeaweedFS, a GET hangs if it races with a
+        // DELETE.
         boolean isFirstTimeout = now - sentNanos >= periodNanos && ++timeouts == 1;
         if (failure.kind() != Kind.UNAVAILABLE
             || Thread.currentThread().isInterrupted()

@@ -9,8 +9,8 @@ import java.time.Duration;
  */
 final class TransferDeadline {
   /**
-   * Objects of at least this size get the adaptive timeout. Smaller objects use the configured
-   * timeout.
+   * For objects of at least this size, the timeout grows when the network is slow. Smaller objects
+   * always use the configured timeout.
    */
   static final int LARGE_BYTES = 256 << 10;
 
@@ -47,8 +47,8 @@ final class TransferDeadline {
    * detects a dead connection sooner.
    */
   synchronized void completed(long bytes, Duration taken) {
-    // Estimate how long the worst case would take at this speed: four parallel transfers of 8 MiB,
-    // or 128 * LARGE_BYTES in total. Reset the timeout if the configured value allows for that.
+    // The heaviest load is four parallel transfers of 8 MiB (128 * LARGE_BYTES in total). Go back
+    // to the configured timeout if it is long enough for that load at the speed just measured.
     if (taken.multipliedBy(128L * LARGE_BYTES).dividedBy(bytes).compareTo(configured) < 0) {
       multiplier = 1;
     }
