@@ -33,8 +33,8 @@ class EngineArchitectureTest {
   private static final String E = "dev.millrace.engine.";
 
   /**
-   * The subsystem packages, lowest layer first, as in ARCHITECTURE.md. Only packages in this list
-   * may depend on a package in this list.
+   * The packages of the server's subsystems, lowest layer first, as in ARCHITECTURE.md. No other
+   * package may depend on them.
    */
   private static final List<String> SUBSYSTEMS =
       List.of(
@@ -254,7 +254,8 @@ class EngineArchitectureTest {
               E + "following..",
               E + "startup..",
               E + "statefile..")
-          // These classes are exempt: they use a path only as a label, or read /proc.
+          // These classes may create their own Path objects. They use such a path only as a label
+          // or to read /proc, never to open a data file.
           .and()
           .haveNameNotMatching(".*\\.(Bases|LogMaker|LogDirectories|AgeFile)")
           .should()

@@ -8,7 +8,7 @@ public enum Form {
   WHOLE,
   BY_SLOTS;
 
-  /** The key hashing for this layout. */
+  /** Returns the hash function for keys, which differs between standalone and cluster mode. */
   public KeyHashing hashing() {
     return this == BY_SLOTS ? SlotHashing.KEYS : KeyHashing.PLAIN;
   }

@@ -74,7 +74,11 @@ final class KeyspaceFixture implements AutoCloseable {
     keyspace.onEvicted((database, a, n) -> evicted.add(database.index() + ":" + text(a, n)));
   }
 
-  /** Copies the text off-heap. It stays valid until the next call with the same {@code place}. */
+  /**
+   * Copies the text into an off-heap buffer, and returns the buffer's address.
+   *
+   * @param place which buffer to use, 0 or 1. The address is valid until that buffer is used again
+   */
   long stage(int place, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
     if (staged[place] != 0) {

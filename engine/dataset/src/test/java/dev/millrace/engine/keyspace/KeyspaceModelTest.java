@@ -63,7 +63,8 @@ class KeyspaceModelTest {
           ? "k".repeat(255 + n % 3) + n
           : n % 31 == 0
               ? "key:" + n + "#".repeat(80)
-              // Half of the short keys use hash tags, so they share six hash slots.
+              // Give half of the short keys a hash tag. There are only six tags, so many keys share
+              // a hash slot.
               : n % 2 == 0 ? "{" + n % 12 + "}:" + n : "key:" + n;
     }
 
@@ -272,7 +273,8 @@ class KeyspaceModelTest {
     }
 
     void check() {
-      // In cluster mode, an assertion in this call also recounts the bytes of all tables.
+      // In cluster mode, tableBytes() also checks itself: it asserts that its running total equals
+      // the actual size of the hash tables.
       assertThat(fixture.keyspace.tableBytes()).isLessThanOrEqualTo(fixture.keyspace.usedBytes());
       for (int i = 0; i < DATABASES; i++) {
         Map<String, Content> expected = new HashMap<>(model.get(i));

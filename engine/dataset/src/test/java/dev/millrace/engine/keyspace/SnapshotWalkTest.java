@@ -213,7 +213,8 @@ class SnapshotWalkTest {
     fixture.clock.nanosPerRead = 100;
     SnapshotWalk walk = startSnapshot();
     assertThat(walk.advance(Integer.MAX_VALUE, 50)).isTrue();
-    // In cluster mode each slot has its own table, so one step may visit only empty buckets.
+    // In cluster mode, the first step of the snapshot may find no keys. Each hash slot has its own
+    // table, and the step may visit only empty buckets.
     long least = fixture.form == Form.WHOLE ? 16 : 0;
     assertThat(walk.emittedEntries()).as("one step of buckets").isBetween(least, 300L);
     finish(walk);

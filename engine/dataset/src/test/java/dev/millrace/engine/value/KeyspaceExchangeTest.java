@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Tests swapping two keyspaces together with their memory. */
+/**
+ * Tests {@link Keyspace#exchange}, in which one keyspace takes over the entries and the off-heap
+ * memory of another.
+ */
 @ParameterizedClass
 @EnumSource(Form.class)
 class KeyspaceExchangeTest {
@@ -96,8 +99,8 @@ class KeyspaceExchangeTest {
     assertThat(served.keyspace.lazyFree().isIdle()).isTrue();
     incoming.memory.abandon();
     incoming.types.close();
-    // The remaining keyspace now owns entries that the discarded one allocated. Check that it can
-    // overwrite and free them.
+    // The "served" keyspace has taken over the entries of "incoming". Check that it can overwrite
+    // and free them, although it did not allocate them.
     for (int i = 0; i < 3000; i++) {
       served.set(i % 2, "new:" + i, "y".repeat(i % 300));
       served.set(3, "more:" + i, "z");

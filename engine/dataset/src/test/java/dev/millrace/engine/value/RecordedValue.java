@@ -93,7 +93,8 @@ public final class RecordedValue implements ValueSink, ValueSource, AutoCloseabl
       fail();
       return;
     }
-    // Use a new region each time, so that the previous string's address becomes invalid.
+    // Allocate a new buffer for each string and free the old buffer. This deliberately invalidates
+    // the address of the previous string.
     region.close();
     region = new Region(Math.max(1, text.length));
     Memory.put(region.address(), text, 0, text.length);

@@ -30,7 +30,11 @@ public final class ValueFixture implements AutoCloseable {
     return keyspace.database(0);
   }
 
-  /** Copies the text into a scratch slot and returns its address. */
+  /**
+   * Copies the text into an off-heap buffer, and returns the buffer's address.
+   *
+   * @param slot which of the fixture's buffers to overwrite
+   */
   public long stage(int slot, String text) {
     byte[] bytes = text.getBytes(StandardCharsets.ISO_8859_1);
     long at = stage + (long) slot * SLOT_BYTES;

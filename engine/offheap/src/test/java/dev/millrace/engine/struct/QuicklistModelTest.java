@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Compares a quicklist with a list of strings, using checked memory. */
+/**
+ * Applies the same operations to a quicklist and a Java list, and compares their contents. An
+ * invalid off-heap memory access fails the test.
+ */
 class QuicklistModelTest {
   private static final int STEPS = 6_000;
 
@@ -31,7 +34,7 @@ class QuicklistModelTest {
   void closeWithoutLeaks() {
     list.freeDetached();
     while (list.freeSome(7)) {
-      // Free incrementally until done.
+      // Each call frees a part of the list. Repeat until nothing is left.
     }
     memory.close();
     text.close();

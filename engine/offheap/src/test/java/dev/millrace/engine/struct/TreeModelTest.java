@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares the tree with a TreeSet under random changes, using checked memory. */
+/**
+ * Applies the same random changes to the B+tree and a TreeSet, and compares their contents. An
+ * invalid off-heap memory access fails the test.
+ */
 class TreeModelTest {
   private static final int STEPS = 30_000;
 
@@ -53,8 +56,8 @@ class TreeModelTest {
       this.random = new SplittableRandom(seed);
       this.fixture = fixture;
       this.tree = fixture.tree;
-      // The number of distinct prefixes (sort keys) depends on the seed, so that items tie always,
-      // often, or almost never.
+      // The tree sorts items by a number called the prefix. Vary how many prefixes there are: with
+      // 1, all items tie; with 50, many do; with 2^40, almost none do.
       this.prefixes = seed % 3 == 0 ? 1 : seed % 3 == 1 ? 50 : 1L << 40;
     }
 

@@ -82,7 +82,7 @@ final class AdminFixture implements AutoCloseable {
     options.addAll(List.of(more));
     both = new SideBySide(RealRedis.start(options.toArray(new String[0])), "", 1, sessions);
     try {
-      // The same defaults that RealRedis applies.
+      // Disable persistence in Millrace, because RealRedis disables it in Redis.
       options.addAll(List.of("--save", "", "--appendonly", "no"));
       new ConfigLoader(config, "Millrace")
           .load(ServerArguments.parse(options), new ByteArrayInputStream(new byte[0]));

@@ -30,8 +30,8 @@ class ClientArchitectureTest {
           .onlyDependOnClassesThat(
               resideInAnyPackage("dev.millrace.engine.client", "java..", "org.jspecify.annotations")
                   .or(equivalentTo(SocketLayer.class))
-                  // The client may use these types, because the simulation replaces clocks and
-                  // sockets through them.
+                  // These types are allowed, because simulation tests use them to give the client
+                  // fake clocks and sockets.
                   .or(belongToAnyOf(Machine.class, Environment.class, Network.class))
                   // CoreAffinity is allowed, because it is a no-op outside the executor thread.
                   .or(equivalentTo(CoreAffinity.class))

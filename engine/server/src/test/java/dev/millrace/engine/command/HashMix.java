@@ -144,8 +144,8 @@ final class HashMix {
     options.add(List.of(make.anyOf("COUNT"), count));
     Object cursor = make.chance(10) ? make.anyOf("abc", "-0", "", "1.5", "+0") : "0";
     Object[] command = make.command(List.of("HSCAN", key, cursor), options);
-    // make.command() sometimes drops the last argument, which may be the COUNT value. Skip such a
-    // command, unless the key holds a string and HSCAN therefore fails anyway.
+    // The random generator sometimes drops the last argument. Run the HSCAN only if it still has
+    // its COUNT value, or if it will fail anyway because the key holds a string.
     if (List.of(command).contains(count)
         || both.ourReply(client, "TYPE", key).equals("+string\r\n")) {
       compareAll(client, command);

@@ -122,9 +122,10 @@ class HotCommandsTest {
   }
 
   /**
-   * Encodes a series of sorted set commands on the given key. The commands also use the key's name
-   * as a member of the set. A long name therefore exceeds the listpack limit, and forces the set
-   * into its large encoding.
+   * Returns a series of sorted set commands as RESP.
+   *
+   * @param key the name of the sorted set, and also of one of its members. Pass a long name to get
+   *     a set that cannot be a listpack
    */
   private static byte[] sortedSet(String key) {
     ByteArrayOutputStream out = new ByteArrayOutputStream();

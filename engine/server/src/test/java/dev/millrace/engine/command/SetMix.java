@@ -13,8 +13,9 @@ import java.util.random.RandomGenerator;
  */
 final class SetMix {
   /**
-   * The keys that the commands use. Most hold sets (two numeric, one large), but "string" is
-   * regularly reset to a string and "rare" is often absent.
+   * The keys that the commands use. Most hold sets, and the sets "numbers" and "more" contain
+   * mostly integers. The key "string" is regularly reset to a string. The key "rare" is often
+   * absent.
    */
   static final List<String> KEYS =
       List.of("a", "b", "numbers", "more", "large", "\0bin\t", "string", "rare");

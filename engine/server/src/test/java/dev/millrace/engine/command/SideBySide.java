@@ -44,7 +44,10 @@ public final class SideBySide implements AutoCloseable {
     this(redis, new CommandRunner(seed), label, clients);
   }
 
-  /** Takes ownership of the given Redis and runner. */
+  /**
+   * Uses a Redis server and a {@link CommandRunner} that the caller has created. {@link #close}
+   * closes both.
+   */
   public SideBySide(RealRedis redis, CommandRunner runner, String label, int clients) {
     this.redis = redis;
     this.runner = runner;

@@ -58,7 +58,7 @@ class SortedSetsBesideRedisTest {
       for (int i = 0; i < 9; i++) {
         both.same(0, "ZADD", "z", i % 3 == 0 ? "0" : "-0", "m" + i);
       }
-      both.same(0, "ZADD", "z", 7, "x".repeat(65)); // too long for the listpack encoding
+      both.same(0, "ZADD", "z", 7, "x".repeat(65)); // this member is too long for a listpack
       both.same(0, "ZRANGE", "z", "0", "-1", "WITHSCORES");
       for (Object[] range :
           new Object[][] {{0, -1}, {3, -1}, {3, 5}, {7, 9}, {"-inf", "inf", "BYSCORE"}}) {

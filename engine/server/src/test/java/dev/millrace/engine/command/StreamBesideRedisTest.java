@@ -133,7 +133,7 @@ class StreamBesideRedisTest {
         replica.setMillis(master.nowMillis() + 50);
         for (List<String> effect : master.takeStreamArguments()) {
           if (effect.size() == 2 && effect.get(1).matches("MULTI|EXEC")) {
-            continue; // queued commands would all run in the last selected database
+            continue; // inside MULTI, all commands would run in the database selected last
           }
           replica.client().select(Integer.parseInt(effect.getFirst()));
           String reply = replica.client().wire(effect.subList(1, effect.size()).toArray());

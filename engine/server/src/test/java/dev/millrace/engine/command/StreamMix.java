@@ -338,7 +338,8 @@ final class StreamMix {
 
   private String minIdle() {
     String odd = make.integer();
-    // Avoid short idle times, whose results depend on timing.
+    // Avoid a small min-idle-time. Depending on timing, one server could claim an entry that the
+    // other does not.
     boolean isShort = odd.matches("[1-9][0-9]{0,5}");
     return make.chance(15) && !isShort ? odd : make.anyOf("0", "0", "-1", "1000000000");
   }

@@ -95,9 +95,8 @@ class StreamsBesideRedisTest {
   }
 
   /**
-   * Masks the entries-read and lag fields of an XINFO reply. This is needed once entries-read has
-   * overflowed: the master does not propagate the overflowed value, so the replica reports
-   * different numbers.
+   * Masks the entries-read and lag fields of an XINFO reply. These fields differ between master and
+   * replica if entries-read overflows, because the master does not propagate the overflowed value.
    */
   private static String withoutCounts(String info) {
     return info.replaceAll("(entries-read\r\n)\\S+(\r\n\\$3\r\nlag\r\n)\\S+", "$1?$2?");

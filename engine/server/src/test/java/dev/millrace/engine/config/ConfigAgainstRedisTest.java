@@ -171,8 +171,8 @@ class ConfigAgainstRedisTest {
               "9223372036854775808",
               "-9223372036854775808",
               "007");
-      // Skip a directive if setting it has external side effects, such as binding a port. Also skip
-      // it if the reply to CONFIG SET depends on something other than the new value.
+      // Do not test CONFIG SET on these directives. Some have external side effects, such as
+      // binding a port. For the others, the value alone does not determine the reply.
       Set<String> skipped =
           Set.of(
               "bind",
@@ -410,7 +410,7 @@ class ConfigAgainstRedisTest {
         new ProcessBuilder(command).redirectOutput(ProcessBuilder.Redirect.DISCARD).start();
     try {
       process.outputWriter(StandardCharsets.ISO_8859_1).append(content).close();
-      // If Redis does not exit, it accepted the configuration as valid.
+      // Redis must reject the configuration and exit. A timeout here means that Redis accepted it.
       assertThat(process.waitFor(10, TimeUnit.SECONDS)).as("%s %s", arguments, content).isTrue();
       String theirs =
           new String(process.getErrorStream().readAllBytes(), StandardCharsets.ISO_8859_1);

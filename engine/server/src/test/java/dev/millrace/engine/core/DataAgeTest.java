@@ -13,9 +13,9 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the age of a replica's data, which tells how long ago the data was last known to be
- * current. The reported age may be too high, but never too low. It is measured with a single
- * monotonic clock.
+ * Tests how a replica computes the age of its data. For example, an age of 5 s means that the
+ * replica was last known to be up to date 5 s ago. The replica may overestimate the age, but must
+ * never underestimate it. All times come from one monotonic clock.
  */
 class DataAgeTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));

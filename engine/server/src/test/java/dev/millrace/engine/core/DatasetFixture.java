@@ -8,8 +8,8 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 
 /**
- * A dataset for tests that need no server. Its keys are numbers. Closing the fixture fails if
- * anything has leaked.
+ * A dataset for tests that run without a server. The fixture can fill it with numbered keys.
+ * Closing the fixture fails if memory has leaked.
  */
 public final class DatasetFixture implements AutoCloseable {
   public final Config config = new Config();

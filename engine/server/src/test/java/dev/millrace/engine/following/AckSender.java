@@ -3,7 +3,10 @@ package dev.millrace.engine.following;
 import dev.millrace.engine.following.link.ReplicaProgress;
 import java.util.List;
 
-/** Lets a simulated consensus node use the real {@link ReplicaProgress} to produce its ACKs. */
+/**
+ * Produces the REPLCONF ACK commands of a replica in the consensus simulation. It delegates to
+ * {@link ReplicaProgress}, the class that real replicas use.
+ */
 public final class AckSender {
   private final ReplicaProgress progress = new ReplicaProgress(() -> true);
 
@@ -13,8 +16,10 @@ public final class AckSender {
   }
 
   /**
-   * Records the replica's applied offset and fsynced offset, as the executor does after each loop
-   * iteration. Returns whether the replica should send an ACK now.
+   * Records the offsets up to which the replica has applied and fsynced the replication stream. A
+   * real server records them after each iteration of its executor loop.
+   *
+   * @return whether the replica should send an ACK now
    */
   public boolean advance(long applied, long durable) {
     boolean ackRequested = progress.applied(applied);

@@ -68,8 +68,8 @@ final class FollowerParts implements AutoCloseable {
   final List<String> applied = new ArrayList<>();
 
   /**
-   * Feeds commands from the AOF to the delayed replica. The fixture creates a new reader whenever
-   * delayed apply starts.
+   * The reader through which a delayed replica reads commands back from its own AOF. The fixture
+   * replaces the reader each time the delay is turned on.
    */
   LogReread reread;
 
@@ -162,8 +162,9 @@ final class FollowerParts implements AutoCloseable {
   }
 
   /**
-   * Simulates commands arriving at a delayed replica: appends them to the replication stream, and
-   * passes them straight to the AOF reader.
+   * Simulates a delayed replica receiving commands from its master. A real replica would write them
+   * to its AOF and read them back later. This fixture has no files, so it hands them directly to
+   * {@link #reread}.
    */
   void journal(String... sent) throws IOException {
     byte[] bytes = bytes(sent);

@@ -48,7 +48,10 @@ class RollbackTest extends TakeoverFixture {
   private long availableBytes = Long.MAX_VALUE;
   private Rejoin rejoin;
 
-  /** A plugin that provides the NOTE test command while a rollback replays the AOF. */
+  /**
+   * A plugin that defines the test command {@code NOTE word}. The test's AOF contains this command,
+   * so a rollback needs the plugin to replay the AOF.
+   */
   private final class Notes implements ServerPart {
     @Override
     public List<CommandGroup> commandsOn(SharedParts shared) {
@@ -100,7 +103,10 @@ class RollbackTest extends TakeoverFixture {
     return new MasterHistory(masterHistory, 0, sharedUpTo + 1000, false);
   }
 
-  /** Calls {@link Rejoin#choosePosition} on a separate thread, as the master link does. */
+  /**
+   * Calls {@link Rejoin#choosePosition} on a separate thread. In a real server, the thread of the
+   * master link makes this call.
+   */
   private CompletableFuture<Position> rejoinAsync(MasterHistory master) {
     return rejoinAsync(link, master);
   }
@@ -200,8 +206,8 @@ class RollbackTest extends TakeoverFixture {
     replicate("one");
     long divergenceOffset = parts.stream.offset();
     replicate("lost");
-    // Wait until the AOF is fully written. Otherwise the rollback would poll the AOF repeatedly,
-    // and the assertion below expects exactly one poll.
+    // The test counts rollback attempts by counting how often the AOF is polled. Wait until the AOF
+    // is fully written, so that one attempt polls it only once.
     await().until(() -> log.writtenOffset() == parts.stream.offset());
     rejoin = rejoinWith();
     for (int attempt = 0; attempt < 2; attempt++) {

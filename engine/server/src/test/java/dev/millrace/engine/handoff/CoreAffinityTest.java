@@ -14,9 +14,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests CPU pinning with the real OS scheduler. The tests use two threads, called the waker and the
- * follower. While the follower sleeps, the waker pins it to the waker's own core. On a single-core
- * machine, the tests expect no pinning at all.
+ * Tests CPU pinning with the real OS scheduler. One thread (the "waker") pins a sleeping thread
+ * (the "follower"), so that both run on the same core. On a single-core machine, the tests expect
+ * no pinning.
  */
 class CoreAffinityTest {
   private final String allCores = ownCores();

@@ -8,10 +8,11 @@ import java.util.regex.Pattern;
 /**
  * Lists the differences from Redis that the differential test accepts, each with its reason.
  *
- * <p>Behavior that Redis leaves unspecified needs no entry, because the templates in {@code
- * commands.txt} avoid it. They generate no lex ranges over members with different scores, no SORT
- * BY nosort on a set, and no OBJECT REFCOUNT (which exposes Redis's shared objects). If a command
- * returns random members, the test compares only how many it returns.
+ * <p>Behavior that Redis leaves unspecified is not listed, because the test avoids it. The command
+ * templates in {@code commands.txt} exclude three cases: lex ranges over members with different
+ * scores, SORT BY nosort on a set, and OBJECT REFCOUNT (which exposes Redis's shared objects).
+ *
+ * <p>If a command returns random members, the test compares only their count.
  */
 final class AcceptedDifferences {
   private static final List<String> MAY_RETURN_ENCODINGS = List.of("OBJECT", "EXEC", "EVAL");

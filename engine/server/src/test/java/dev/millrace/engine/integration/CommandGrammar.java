@@ -20,9 +20,8 @@ final class CommandGrammar {
   private static final int REPEATED_MAX = 4;
 
   /**
-   * Controls how often the generator produces a very long command. Normally it repeats a template
-   * element at most {@link #REPEATED_MAX} times. With a probability of 1/MANY, it allows up to
-   * {@link #MANY_MAX} repetitions.
+   * Controls how rare very long commands are. A repeatable argument normally appears at most {@link
+   * #REPEATED_MAX} times. In one of every MANY cases, the limit is {@link #MANY_MAX} instead.
    */
   private static final int MANY = 150;
 

@@ -284,8 +284,10 @@ class CompressedLinkTest {
   }
 
   /**
-   * Returns a script for a fake master. The master first sends a compressed RDB at offset 0, as
-   * Valkey does in a disk-based full sync. It then continues with the script passed to this method.
+   * Defines the behavior of a fake master. The master starts with a full sync at offset 0. It sends
+   * a compressed RDB, as Valkey does in a disk-based sync.
+   *
+   * @param stream what the master does after the full sync
    */
   private ScriptedMaster.Script fullSyncThen(ScriptedMaster.Script stream) throws IOException {
     byte[] empty = Arrays.copyOf("REDIS0010\377".getBytes(ISO_8859_1), 18);

@@ -89,8 +89,9 @@ class ConnectionDifferentialTest {
       for (int i = 0; i < SeededPipeline.FIRST_LARGE; i++) {
         compare(new SeededPipeline(1000L * setup, i), reference, tested);
       }
-      // A large pipeline takes seconds, so run only one per server configuration. Rotate through
-      // the kinds of disconnect, so that the configurations together cover them all.
+      // A large pipeline takes seconds, so run only one per server configuration. The
+      // configuration's index selects how the connection ends (QUIT, reset and so on), so that
+      // every ending is tested.
       int large = SeededPipeline.FIRST_LARGE + setup % Ending.values().length;
       compare(new SeededPipeline(1000L * setup, large), reference, tested);
       assertThat(millrace.log()).doesNotContain("unexpected error", "Closing client");

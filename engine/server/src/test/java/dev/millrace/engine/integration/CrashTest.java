@@ -68,9 +68,9 @@ class CrashTest {
   }
 
   /**
-   * A client that alternates two commands: it increments its counter, and then appends one byte to
-   * a key whose name contains the counter's new value. It waits for each reply. When the server is
-   * killed, the outcome of at most one command is therefore unknown.
+   * A client that writes in a loop. For example, the writer "w0" sends {@code INCR w0}, gets the
+   * reply 7, and then sends {@code APPEND w0:7 x}. It waits for each reply, so at most one command
+   * is in flight when the server is killed.
    *
    * <p>Owned by: the writer thread from {@link #start} until {@link #join}, and the test's thread
    * at all other times.

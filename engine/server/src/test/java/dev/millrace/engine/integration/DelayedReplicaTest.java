@@ -263,8 +263,9 @@ class DelayedReplicaTest {
       fill(master.client(), 7);
       awaitJournaled(master, replica);
       long base = baseAt(replica.logDirectory());
-      // A delayed replica can start an AOF rewrite only at a segment boundary. Stop it in the
-      // middle of a segment, so that the BGREWRITEAOF below has to wait.
+      // A delayed replica can start an AOF rewrite only at the boundary between two AOF segments.
+      // Make the replica stop applying commands in the middle of a segment, so that BGREWRITEAOF
+      // has to wait.
       replica.client().text("MILLRACE", "APPLY", "UNTIL", Long.toString(base + 5000));
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
       await().atMost(TIMEOUT).until(() -> state(replica).equals("held"));

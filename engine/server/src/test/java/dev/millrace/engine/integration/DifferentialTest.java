@@ -39,7 +39,10 @@ class DifferentialTest {
 
   private static final String SPARSE_BYTES = "300";
 
-  /** The encoding limits that the run cycles through. */
+  /**
+   * Three configurations of the size limits for listpacks, intsets and stream nodes. The test uses
+   * them in turn.
+   */
   private static final List<Map<String, String>> THRESHOLDS =
       List.of(
           Map.of(

@@ -40,9 +40,9 @@ class DualChannelTest {
       assertThat(first.text("PSYNC", "?", "-1")).isEqualTo("DUALCHANNELSYNC");
       try (RespClient second = RespClient.connect(master.port())) {
         String[] endOffFields = requestRdb(second);
-        // The master has taken its snapshot, but the replica has not requested the replication
-        // stream yet. The master must keep the writes made in this gap in its AOF, and send them
-        // after the second PSYNC.
+        // Write after the master has taken its snapshot, but before the replica requests the
+        // replication stream. The master must keep this write in its AOF, and send it when the
+        // replica sends PSYNC again.
         master.client().text("SELECT", "3");
         master.client().text("SET", "during", "sync");
         assertThat(first.call("REPLCONF", "set-rdb-client-id", "999999"))
@@ -184,7 +184,8 @@ class DualChannelTest {
                   assertThat(link.handshake()).isEqualTo("PSYNC ? -1");
                   link.send("+DUALCHANNELSYNC\r\n");
                   assertThat(link.handshake()).isEqualTo("PSYNC " + ID + " " + (OFFSET + 1));
-                  // No SELECT: the selected database comes from the RDB.
+                  // Send the SET without a SELECT before it. The replica must use the database that
+                  // the RDB records as selected.
                   link.send("+CONTINUE " + ID + "\r\n" + set);
                   hold.countDown();
                   link.readUntilClosed();

@@ -130,8 +130,9 @@ class ExecutorAffinityTest {
 
       for (int i = 0; i < 50; i++) {
         server.client().text("PING");
-        // Let a BLPOP time out. No event loop is waiting for the executor at that moment, so the
-        // executor unpins itself. Unpinning must not undo the affinity that taskset has set.
+        // Make the executor thread unpin itself from its core, and check that it keeps the affinity
+        // set by taskset. A BLPOP timeout causes the unpinning, because no event loop is waiting
+        // for the executor when the timeout fires.
         server.client().call("BLPOP", "none", "0.001");
         assertThat(coresByThread()).containsEntry(EXECUTOR, first);
       }

@@ -36,8 +36,8 @@ class FullSyncTest {
   private static final String ID = "a".repeat(40);
 
   /**
-   * Clients do not notice the loading of an RDB that is smaller than this setting. Tests lower the
-   * setting so that they can observe a load in progress.
+   * Clients get LOADING errors only if the RDB is larger than this setting. Tests lower the setting
+   * so that they can observe a load in progress.
    */
   private static final String EVENTS_INTERVAL = "--loading-process-events-interval-bytes";
 
@@ -129,7 +129,8 @@ class FullSyncTest {
       master.then(link -> sendValidRdbAfter(hold, link));
       replica.follow(master.port());
       await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
-      // The second sync has not delivered its RDB yet. No data from the corrupt RDB may be visible.
+      // The replica has rejected the corrupt RDB and is waiting for a new one. Clients must not see
+      // any data from the corrupt RDB.
       boolean kept = mode.equals("swapdb");
       assertThat(client.text("DBSIZE")).isEqualTo(kept ? "1" : "0");
       assertThat(client.text("GET", "old")).isEqualTo(kept ? "data" : "(nil)");
@@ -453,8 +454,8 @@ class FullSyncTest {
       master.client().text("INCR", "counter");
       Followers.awaitEqual(master, middle);
       Followers.awaitEqual(master, last);
-      // The middle server now has an AOF, which it created to serve its own replica. Force another
-      // full sync of the middle server, to test that case too.
+      // The replica "middle" started without an AOF, but created one to serve its sub-replica.
+      // Force another full sync of "middle", to check that it also works with that AOF.
       middle.client().text("REPLICAOF", "NO", "ONE");
       middle.client().text("SET", "own", "way");
       master.client().text("SET", "other", "way");

@@ -39,7 +39,10 @@ class HashTypeTest {
     }
   }
 
-  /** One run: several hashes, their expected contents, and an occasional concurrent snapshot. */
+  /**
+   * The state of one randomized test: several hashes, their expected contents, and any snapshot in
+   * progress.
+   */
   private static final class Run implements AutoCloseable {
     private static final String[] KEYS = {"a", "b", "c"};
     final long seed;
@@ -174,8 +177,8 @@ class HashTypeTest {
       assertThat(entry).isEqualTo(fixture.entry(key));
       Map<String, String> loaded = all(type, entry);
       assertThat(loaded).as(where()).isEqualTo(model.get(key));
-      // Reloading can turn a hashtable into a listpack, which is ordered. Give the model the same
-      // field order.
+      // Update the expected field order. The reloaded hash may now be a listpack, and for a
+      // listpack check() also compares the order of the fields.
       model.put(key, loaded);
     }
 

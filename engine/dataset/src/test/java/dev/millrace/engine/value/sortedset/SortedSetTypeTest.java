@@ -69,8 +69,8 @@ class SortedSetTypeTest {
       this.fixture = new ValueFixture(seed);
       this.type = fixture.types.sortedSets();
       this.cursor = type.cursor();
-      // The seed decides which sets use the listpack encoding: even large ones, only small ones, or
-      // none.
+      // Vary the listpack limit with the seed. At 5000 even large sorted sets are listpacks, at 16
+      // only small ones are, and at 0 none are.
       fixture.limits.zsetMaxListpackEntries = seed % 3 == 0 ? 5000 : seed % 3 == 1 ? 16 : 0;
     }
 

@@ -29,11 +29,11 @@ class ClaimOrderTest {
   private static final int ENTRIES = 600;
 
   /**
-   * The expected state of a pending entry.
+   * The expected state of a pending entry of the consumer group.
    *
    * @param millis the time of the last delivery, or 0 if XNACK has released the entry
-   * @param release the sequence number of the XNACK that released the entry, or Long.MAX_VALUE if
-   *     the entry is not released
+   * @param release 1 for the first entry that XNACK released, 2 for the second, and so on;
+   *     Long.MAX_VALUE if the entry is not released
    */
   private record Delivery(String consumer, long millis, long release) {}
 
