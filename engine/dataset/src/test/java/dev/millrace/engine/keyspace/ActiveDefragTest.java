@@ -75,7 +75,7 @@ class ActiveDefragTest {
   }
 
   @Test
-  void shouldExceedTheCpuLimitOnlyAboveMaxmemory() {
+  void defragMayExceedItsCpuLimitOnlyWhenMemoryUseIsAboveMaxmemory() {
     DefragPolicy limited = new DefragPolicy(true, MB, 10, 100, 1, 25, 16, 1000);
     assertThat(limited.effortPercent(900, 100, 1000)).isEqualTo(25);
     assertThat(limited.effortPercent(200, 1000, 1200)).isEqualTo(75);

@@ -124,7 +124,7 @@ class WatchesTest {
   }
 
   @Test
-  void flushingAKeyThatExpiredBeforeWatchShouldNotAbortExec() {
+  void flushdbShouldNotAbortExecIfTheKeyHadExpiredBeforeWatch() {
     fixture.set(0, "k", "v", fixture.clock.millis);
     fixture.clock.millis++;
     watch(watcher, 0, "k");

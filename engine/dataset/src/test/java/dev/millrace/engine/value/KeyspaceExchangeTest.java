@@ -68,7 +68,7 @@ class KeyspaceExchangeTest {
   }
 
   @Test
-  void anEmptyDatasetShouldAllocateOnlyTables() {
+  void anEmptyKeyspaceShouldUseMemoryOnlyForItsHashTables() {
     Holder empty = new Holder(form);
     assertThat(empty.memory.usedBytes()).isEqualTo(empty.keyspace.tableBytes());
     empty.keyspace.close();

@@ -91,7 +91,7 @@ class DuplexSocketTest {
   }
 
   @Test
-  void shouldConnectWhileOtherVirtualThreadsWaitForAClass() throws Exception {
+  void shouldConnectWhileVirtualThreadsAreBlockedOnClassInitialization() throws Exception {
     int cores = Math.min(Runtime.getRuntime().availableProcessors(), 64);
     CountDownLatch running = new CountDownLatch(cores);
     try (LocalPeer peer = new LocalPeer()) {

@@ -58,7 +58,7 @@ class FieldExchangeTest {
   }
 
   @Test
-  void hincrbyfloatShouldPropagateAnExpiryOnlyIfTheFieldHasOne() {
+  void hincrbyfloatShouldPropagateHpexpireatOnlyForAFieldWithATtl() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSETEX h PX 9 FIELDS 1 a 1");
       runner.takeStream();

@@ -32,7 +32,7 @@ class LabeledUnitsTest {
   }
 
   @Test
-  void commandsShouldShareAMigrationLabelButEachTransactionGetsItsOwn() {
+  void slotMigrationShouldBatchPlainCommandsButKeepTransactionsSeparate() {
     effects.withLabel(
         MigrationLabel.IN,
         this::append,
@@ -50,7 +50,7 @@ class LabeledUnitsTest {
   }
 
   @Test
-  void aMigrationLabelShouldCoverOnlyMigrationWritesEvenAfterAnException() {
+  void ordinaryWritesShouldNotBeLabeledAsSlotMigrationEvenAfterAnException() {
     effects.command(0, 2).argument("DEL").argument("before");
     effects.withLabel(MigrationLabel.OUT, this::append, this::unit);
     Runnable failing =

@@ -84,7 +84,7 @@ class PausesTest {
   }
 
   @Test
-  void diskBackpressureShouldDelayWritesWithoutPausingTheServer() {
+  void diskBackpressureShouldDelayWritesButNotBeReportedAsAPause() {
     pauses.forDisk(Held.ALL_WRITES);
     assertThat(reason(PUBLISH, 0)).isEqualTo(Reason.DISK);
     assertThat(pauses.isPaused(0)).isFalse();

@@ -95,7 +95,7 @@ class ConfigTest {
   }
 
   @Test
-  void aFailedConfigSetShouldRestoreADirectiveSetByBothNameAndAlias() {
+  void aFailedConfigSetShouldRollBackEvenIfItUsesTwoNamesForOneDirective() {
     assertThatThrownBy(
             () -> set("replica-priority", "1", "slave-priority", "2", "replica-priority", "3"))
         .hasMessageEndingWith("duplicate parameter");

@@ -136,7 +136,7 @@ class DataAgeTest {
   }
 
   @Test
-  void afterAFailoverTheAgeIncludesTimeSpentFollowingAPartitionedMaster() {
+  void timeSpentFollowingADeposedMasterShouldCountTowardsTheDataAge() {
     catchUpTo(50);
     nowMillis += 1000;
     catchUpTo(100);
@@ -150,7 +150,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeIsUnknownAfterCatchUpIfTheMasterOffsetCannotBePolled() {
+  void aCaughtUpReplicaShouldReportUnknownStalenessIfItCannotPollItsMaster() {
     catchUpTo(100);
     nowMillis += HOUR;
     age.onHandshakeSample(ofStockMaster(9000));
@@ -165,7 +165,7 @@ class DataAgeTest {
   }
 
   @Test
-  void stalenessDependsOnLagDurationIfTheMasterReportsNoAge() {
+  void aReplicaThatLagsTooLongShouldBeStaleEvenIfItsDataAgeIsUnknown() {
     receive(100);
     age.sampled(sample(new StreamPosition(ID, 200, UNKNOWN, UNKNOWN), 100));
     assertThat(age.isStale()).isFalse();
@@ -177,7 +177,7 @@ class DataAgeTest {
   }
 
   @Test
-  void anApplyDelayIncreasesTheAgeButDoesNotMakeTheReplicaStale() {
+  void aDelayedReplicaShouldNotCountAsStaleAlthoughItsDataIsOld() {
     catchUpTo(100);
     nowMillis += HOUR;
     age.updatePosition(history, 9000, 100);
@@ -200,7 +200,7 @@ class DataAgeTest {
   }
 
   @Test
-  void theAgeSurvivesARestartThatLosesUnsyncedWrites() {
+  void aRestartedReplicaShouldKnowItsDataAgeEvenIfItLostRecentWrites() {
     catchUpTo(100);
     nowMillis += 1000;
     catchUpTo(200);
@@ -226,7 +226,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aChainedReplicaNeverUnderestimatesTheAge() {
+  void aSubReplicaShouldNeverUnderestimateTheAgeOfItsData() {
     SplittableRandom random = new SplittableRandom(62);
     DataAge subReplica = newAge();
     long start = nowMillis;
@@ -262,7 +262,7 @@ class DataAgeTest {
   }
 
   @Test
-  void aHandshakeWithoutAgeInformationKeepsTheKnownAge() {
+  void aReplicaShouldRememberItsDataAgeIfTheMasterHandshakeReportsNoAge() {
     catchUpTo(100);
     nowMillis += HOUR;
 

@@ -66,7 +66,7 @@ class ExpirySearchTest {
   }
 
   @Test
-  void l4_activeExpiryShouldPropagateDeletionsBeforeASnapshotCanStart() {
+  void l4_anActiveExpiryCycleShouldPropagateItsDeletionsBeforeItReturns() {
     search.tick(nowMillis);
     assertThat(keysAtPropagation).isZero();
   }

@@ -18,7 +18,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void aStuckReplicaShouldRefusePromotionUntilReplicationResumes() {
+  void aReplicaShouldRefusePromotionWhileItCannotApplyAReplicatedCommand() {
     condition.stuck("why", 7);
     assertThat(allowed()).isEqualTo("serve save");
     condition.advanced();
@@ -47,7 +47,7 @@ class ReplicaConditionTest {
   }
 
   @Test
-  void aReplicaThatSkippedItsFullSyncShouldNeedANewSnapshotWhenPromoted() {
+  void aPromotedReplicaShouldNeedANewAofBaseIfItNeverLoadedTheMastersKeys() {
     condition.replaced(Origin.NO_KEYS);
     assertThat(allowed()).isEqualTo("serve save promote");
     assertThat(condition.matchesHistory()).isFalse();

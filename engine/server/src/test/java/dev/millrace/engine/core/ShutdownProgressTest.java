@@ -10,13 +10,13 @@ class ShutdownProgressTest {
   private final ShutdownProgress shutdown = new ShutdownProgress();
 
   @Test
-  void aShutdownShouldWaitForReplicasBeforeTheExitStage() {
+  void aShutdownShouldNotSkipWaitingForReplicas() {
     assertThatThrownBy(() -> shutdown.enter(Stage.EXITING)).hasMessageContaining("replicas");
     assertThat(shutdown.isInProgress()).isFalse();
   }
 
   @Test
-  void aShutdownShouldBeAbortableUntilTheExitStage() {
+  void aShutdownShouldBeAbortableUntilTheServerStartsToExit() {
     shutdown.enter(Stage.AWAITS_REPLICAS);
     assertThat(shutdown.isWaiting()).isTrue();
     shutdown.enter(Stage.SERVING);

@@ -13,7 +13,7 @@ class StreamTimesTest {
   private final StreamTimes times = new StreamTimes();
 
   @Test
-  void writeAgesShouldStayAccurateOverAWholeDay() {
+  void shouldAccuratelyEstimateTheAgeOfWritesUpToOneDayOld() {
     SplittableRandom random = new SplittableRandom(49);
     TreeMap<Long, Long> exact = new TreeMap<>();
     long offset = 0;
@@ -40,7 +40,7 @@ class StreamTimesTest {
   }
 
   @Test
-  void idleTimeBeforeAWriteShouldNotMakeTheWriteLookOlder() {
+  void theAgeOfAWriteShouldNotIncludeTheIdleTimeBeforeIt() {
     times.add(100, 0);
     times.add(100, 20_000);
     times.add(100, 50_000);
@@ -53,7 +53,7 @@ class StreamTimesTest {
   }
 
   @Test
-  void theUpperAgeBoundShouldStayTightWhenSamplesArriveOutOfOrder() {
+  void shouldComputeTheMaximumAgeOfAnOffsetFromOutOfOrderTimestamps() {
     SplittableRandom random = new SplittableRandom(62);
     long[] newest = new long[200];
     Arrays.fill(newest, -1);

@@ -34,7 +34,7 @@ class AgeFileTest {
   }
 
   @Test
-  void theSavedAgeIgnoresTheWallClockUnlessTheMachineRebooted() throws IOException {
+  void withoutARebootAWallClockJumpShouldNotChangeTheSavedDataAge() throws IOException {
     DataAge.Saved saved = new DataAge.Saved(ID, List.of(new Mark(7, -3), new Mark(9, 12)));
     try (AgeFile file = open()) {
       assertThat(file.read()).isNull();

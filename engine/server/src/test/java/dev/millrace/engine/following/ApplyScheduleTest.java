@@ -50,7 +50,7 @@ class ApplyScheduleTest {
   }
 
   @Test
-  void theDelayShouldBeDisabledByCatchUpAndRestoredByResume() {
+  void theCatchupCommandShouldSuspendTheReplicaDelayUntilTheResumeCommand() {
     schedule.catchUp();
     assertThat(due(10_000)).isEqualTo(END);
     schedule.resume();

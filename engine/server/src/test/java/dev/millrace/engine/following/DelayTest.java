@@ -94,7 +94,7 @@ class DelayTest {
   }
 
   @Test
-  void delayedApplyShouldStayOnUntilPendingCommandsAreApplied() throws IOException {
+  void aReplicaShouldLeaveDelayedModeOnlyAfterApplyingAllPendingCommands() throws IOException {
     assertThat(delay.needsReconfigure(false)).isFalse();
     delay.reconfigure(false);
     assertThat(delay.isOn()).isFalse();

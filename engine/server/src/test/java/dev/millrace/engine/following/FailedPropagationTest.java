@@ -14,7 +14,7 @@ class FailedPropagationTest {
   private final FailedPropagation failed = new FailedPropagation(settings, () -> exits++);
 
   @Test
-  void shouldExitOnlyIfPanicIsConfiguredAndTheReplicaIsReadOnly() {
+  void aPropagationErrorShouldStopOnlyAReadOnlyReplicaConfiguredToPanic() {
     failed.run();
     assertThat(exits).as("by default").isZero();
     settings.propagationErrorBehavior.value(PropagationErrorBehavior.PANIC);

@@ -23,7 +23,7 @@ class FullSyncConditionsTest {
   }
 
   @Test
-  void replDisklessLoadShouldDecideWhetherToLoadInPlace() {
+  void theDisklessLoadSettingShouldDecideIfOldDataIsKeptDuringAFullSync() {
     assertThat(keepsOldDataset(DisklessLoad.DISABLED, 0, 1)).isFalse();
     assertThat(keepsOldDataset(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
     assertThat(keepsOldDataset(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();
@@ -44,7 +44,7 @@ class FullSyncConditionsTest {
   }
 
   @Test
-  void shouldLoadInPlaceAfterRunningOutOfMemory() {
+  void aFullSyncShouldDiscardOldDataFirstIfThePreviousLoadRanOutOfMemory() {
     room.onOutOfMemory();
     assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 1)).isFalse();
     assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 0, 1)).as("there is no other").isTrue();

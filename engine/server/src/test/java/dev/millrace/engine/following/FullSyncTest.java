@@ -128,7 +128,7 @@ class FullSyncTest extends TakeoverFixture {
   }
 
   @Test
-  void l5_anAbortedAofReplacementShouldKeepTheOldDataset() throws IOException {
+  void l5_shouldKeepTheOldDatasetIfAFullSyncAbortsWhileReplacingTheAof() throws IOException {
     SegmentedLog log = openLog();
     replicate("before");
     await().until(() -> log.writtenOffset() == parts.stream.offset());

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 class LinkFollowerTest {
   @Test
   @SuppressWarnings("NullAway") // position() does not use the null arguments
-  void aClosedMasterLinkShouldNotEnableTheApplyDelay() throws Exception {
+  void aCallbackFromAClosedMasterLinkShouldNotStartDelayedReplication() throws Exception {
     try (FollowerParts parts = new FollowerParts()) {
       parts.config.replication.replApplyDelay.value(3600);
       StreamOwnership stream =

@@ -201,7 +201,7 @@ class RollbackTest extends TakeoverFixture {
   }
 
   @Test
-  void aFailedReplayShouldKeepTheAofAndNotBeRetried() throws IOException {
+  void aFailedRollbackShouldLeaveTheAofIntactAndNotBeRetried() throws IOException {
     SegmentedLog log = openLog();
     replicate("one");
     long divergenceOffset = parts.stream.offset();

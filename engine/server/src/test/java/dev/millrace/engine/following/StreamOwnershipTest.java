@@ -61,7 +61,7 @@ class StreamOwnershipTest {
   }
 
   @Test
-  void disablingReplSyncLessShouldCauseAFullSync() {
+  void aReplicaShouldRequestAFullSyncWhenTheOptionToSkipItIsTurnedOff() {
     parts.condition.replaced(Origin.NO_KEYS);
     assertThat(stream.psyncPosition(true).wantsFullSync()).isFalse();
     assertThat(stream.psyncPosition(false).wantsFullSync()).isTrue();

@@ -55,7 +55,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void aSleepingThreadShouldBePinnedUntilReleased() throws Exception {
+  void shouldPinASleepingThreadToOneCoreAndUnpinItAgain() throws Exception {
     assertThat(affinity.bindHere()).isEqualTo(hasSeveralCores);
     assertThat(followersCores()).matches(CoreAffinityTest::isOneCore);
     assertThat(ownCores()).as("the waker").isEqualTo(allCores);
@@ -85,7 +85,7 @@ class CoreAffinityTest {
   }
 
   @Test
-  void releaseCurrentThreadShouldNotUnpinOtherThreads() throws Exception {
+  void unpinningTheCurrentThreadShouldLeaveOtherThreadsPinned() throws Exception {
     affinity.bindHere();
 
     CoreAffinity.releaseCurrentThread();

@@ -184,7 +184,7 @@ class AbsentReplicaTest {
   }
 
   @Test
-  void anAnnouncedAddressShouldNotAddFieldsOrLinesToInfo() {
+  void infoShouldSanitizeTheAddressThatAReplicaAnnounces() {
     try (InProcessServer master = InProcessServer.start(directory, "--appendonly", "no")) {
       resyncAndDisconnect(master, "a,port=9\r\nrole:slave <b>", 1);
       assertThat(master.infoField("replication", "role")).isEqualTo("master");

@@ -286,7 +286,7 @@ class ChangedCommandsTest {
   @Tag("long")
   @ParameterizedTest
   @FieldSource("TRANSCRIPTS")
-  void theExpectedRepliesShouldMatchARealRedis8(String lines) throws IOException {
+  void aRealRedis8ShouldGiveTheRepliesThatTheseTestsExpect(String lines) throws IOException {
     try (RealRedis redis = LaterPeers.REDIS_8.start("--aclfile", aclFile.toString());
         Transcript transcript = new Transcript(redis, aclFile)) {
       transcript.play(lines);

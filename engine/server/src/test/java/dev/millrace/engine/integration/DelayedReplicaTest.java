@@ -104,7 +104,7 @@ class DelayedReplicaTest {
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   @Simulated
-  void theApplyUntilLimitShouldSurviveAnImmediateCrash(boolean byTime) {
+  void aStopOffsetOrStopTimeShouldSurviveACrashRightAfterItIsSet(boolean byTime) {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica =
         SimulatedServer.start("repl-apply-delay " + LONG, "appendfsync always");
@@ -134,7 +134,7 @@ class DelayedReplicaTest {
 
   @Test
   @Simulated
-  void aForcedShutdownShouldExitWithAnErrorIfAPromotionIsNotYetOnDisk() {
+  void aPromotedReplicaShouldExitWithAnErrorIfForcedToStopBeforeSavingItsData() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + LONG);
     master.client().text("SET", "k", "v");
@@ -384,7 +384,7 @@ class DelayedReplicaTest {
   }
 
   @Test
-  void errorsShouldNameTheSettingThatIsMissing() {
+  void errorsShouldNameTheSettingsThatDelayedReplicationRequires() {
     try (InProcessServer server = InProcessServer.start("--appendonly", "no")) {
       RespClient client = server.client();
       assertThat(RespClient.render(client.call("CONFIG", "SET", "repl-apply-delay", "5")))

@@ -38,7 +38,7 @@ class HotKeysTest {
   }
 
   @Test
-  void aMalformedCommandInsideMillraceOnceShouldNotBeCounted() {
+  void hotkeysShouldIgnoreAMalformedCommandWrappedInTheOnceCommand() {
     run("HOTKEYS START METRICS 1 NET");
     run("MILLRACE ONCE session 1 ZUNIONSTORE to 9 from");
     assertThat(run("HOTKEYS GET")).endsWith("by-net-bytes, []]]");

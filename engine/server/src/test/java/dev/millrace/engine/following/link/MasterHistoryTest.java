@@ -29,7 +29,7 @@ class MasterHistoryTest {
   }
 
   @Test
-  void secondReplOffsetShouldBeParsedAsTheFirstDivergentByte() {
+  void thePreviousReplicationIdShouldEndOneByteBeforeSecondReplOffset() {
     assertThat(MasterHistory.of(info(B.toString(), "101")))
         .isEqualTo(
             new MasterHistory(
