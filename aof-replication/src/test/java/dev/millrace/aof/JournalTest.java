@@ -323,8 +323,8 @@ class JournalTest {
       drain();
       AtomicInteger failing = new AtomicInteger(3);
       store.syncHitsEnospc = name -> name.startsWith("stream-") && failing.getAndDecrement() > 0;
-      // Trigger a failing fsync. With appendfsync always, the write triggers it. With everysec, the
-      // switch to a new segment does.
+      // Cause an fsync, which will fail. "appendfsync always" fsyncs after the write, and
+      // "everysec" fsyncs on the switch to a new segment.
       append(stream.next());
       control(StreamEvent.Kind.ROLL, "");
       await().pollInSameThread().until(() -> ring.flush() && durable.get() == stream.end());

@@ -109,7 +109,7 @@ class LogRecoveryTest {
     MemoryStore store = fixture.store.copy();
     LogFixture next = new LogFixture(store, fixture.ledger.reopened(), LogFixture.OPTIONS);
     next.write(stream.next());
-    // Reopen with the ledger from before the restart, as if all later records had been lost.
+    // Reopen with an old ledger, which lacks all records written since the restart.
     SegmentedLog log = reopen(store.copy(), fixture.ledger.reopened());
     assertThat(log.recovery().end()).isEqualTo(stream.end());
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(stopped);
@@ -298,7 +298,7 @@ class LogRecoveryTest {
     return Arrays.copyOf(Arrays.copyOf(whole, from), whole.length);
   }
 
-  /** Asserts that a truncated AOF needs aof-load-truncated yes, and then loads with a warning. */
+  /** Asserts that a truncated AOF loads only with aof-load-truncated yes, and logs a warning. */
   private void expectLostEnd(LogFixture fixture, MemoryStore store, long expected)
       throws IOException {
     String when = "an end at " + expected;
@@ -314,7 +314,7 @@ class LogRecoveryTest {
     assertThat(log.recovery().report())
         .anyMatch(line -> line.contains("aof-load-truncated is yes"));
     assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(expected);
-    // New writes reuse the offsets of the lost data, whose checksums must now be ignored.
+    // New writes reuse the truncated offsets. They must not be checked against the old checksums.
     LogFixture next = new LogFixture(store.copy(), ledger.reopened(), LogFixture.OPTIONS);
     assertThat(next.log.recovery().report()).as(when).isEmpty();
     next.write(TestStream.select(1));
@@ -410,7 +410,7 @@ class LogRecoveryTest {
         .contains("somebody-elses.txt");
   }
 
-  /** Seals the last segment but creates no next one, as a crash of an older release could. */
+  /** Seals the last segment without opening a new one. Older releases could crash in this state. */
   static void sealWithoutSuccessor(LogFixture fixture) throws IOException {
     byte[] manifest = fixture.store.get(MANIFEST);
     fixture.writer.roll(0);
@@ -495,7 +495,7 @@ class LogRecoveryTest {
   void shouldReplaceTheAofAtomicallyDespiteACrashAtAnyStep() throws IOException {
     ReplicationHistory theirs =
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(9)));
-    // The new AOF begins either inside an old segment or exactly at an old segment's start.
+    // If collide is true, the replacement AOF starts at the same offset as an old segment.
     for (boolean collide : new boolean[] {false, true}) {
       for (int step = 0; ; step++) {
         TestStream old = new TestStream(2);
@@ -517,7 +517,7 @@ class LogRecoveryTest {
           assertThat(log.history().validUpTo(fixture.log.history().id())).isEqualTo(old.end());
           assertThat(LogFixture.replayed(log, 0)).isEqualTo(old.bytes());
         }
-        // Recovery must leave none of the temporary files that replacing the AOF creates.
+        // Replacing the AOF creates temporary restart-* files. None may remain after recovery.
         assertThat(left.files()).noneMatch(name -> name.startsWith("restart-"));
         if (finished) {
           assertThat(replaced).isTrue();

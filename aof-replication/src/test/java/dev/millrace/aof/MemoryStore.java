@@ -57,8 +57,8 @@ final class MemoryStore implements SegmentStore {
   }
 
   /**
-   * A change to a file: a write of the bytes at the position or, if they are null, a truncation
-   * there.
+   * A write of {@code bytes} at {@code position} in a file. If {@code bytes} is null, the file is
+   * truncated at that position instead.
    */
   private static final class Write {
     private final int position;

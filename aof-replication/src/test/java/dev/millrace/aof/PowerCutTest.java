@@ -128,7 +128,7 @@ class PowerCutTest {
         durable[0] = fixture.log.durableOffset();
         if (random.nextBoolean()) {
           adoptBase(fixture, BASE_BYTES);
-          // A second base at the same offset replaces the first.
+          // Take another base snapshot at the same offset. It replaces the one just taken.
           adoptBase(fixture, OTHER_BASE_BYTES);
         }
         fixture.write(stream.add(TestStream.select(0)));

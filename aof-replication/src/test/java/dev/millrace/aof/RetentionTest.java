@@ -122,8 +122,8 @@ class RetentionTest {
     assertThat(kept)
         .extracting(BaseInfo::offset)
         .containsExactly(stream.end(), stream.end() / 3 * 2);
-    // As the retention size shrinks, the segments before the old snapshot are deleted first. The
-    // snapshot itself is next, and the segments after it are last.
+    // Lower the retention size in steps. Files must be deleted in this order: the segments before
+    // the older snapshot, that snapshot, and the segments after it.
     long sinceFormer = stream.end() / 3 + kept.getLast().bytes();
     fixture.log.configure(fixture.log.options().withRetention(sinceFormer, Long.MAX_VALUE));
     fixture.log.retire();

@@ -293,8 +293,8 @@ class SegmentCompressionTest {
   @Test
   void l5_startupDeletesCompressedSegmentsFromBeforeAFullSync() throws IOException {
     compressedHistory(SMALL);
-    // Simulate a full sync by an older release, which does not delete the old compressed segments.
-    // The new AOF starts exactly where they end, so they appear to belong to it.
+    // Older releases leave stale compressed segments behind after a full sync. Simulate stale
+    // segments that end exactly where the new AOF starts, and so look like part of it.
     ledger.append(new LedgerRecord.Restarted(log.bases().getFirst().offset(), 0));
     ledger.sync();
     MemoryStore disk = store.copy();

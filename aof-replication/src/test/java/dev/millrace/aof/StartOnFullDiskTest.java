@@ -57,8 +57,8 @@ class StartOnFullDiskTest {
   private static void assertOpensOnFullDisk(MemoryStore store, MemoryLedger first)
       throws IOException {
     MemoryLedger ledger = first;
-    // Delete the temporary manifest before filling the disk. Otherwise startup would delete it, and
-    // the disk would no longer be full.
+    // Startup deletes a leftover temporary manifest, which frees disk space. Delete that file now,
+    // so that the disk stays full.
     store.delete("temp_" + MANIFEST);
     store.setCapacity(store.used() + 1);
     long end = -1;

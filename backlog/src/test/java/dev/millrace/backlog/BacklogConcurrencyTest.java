@@ -102,8 +102,8 @@ class BacklogConcurrencyTest {
       if (random.nextInt(4) != 0) {
         backlog.publish();
       }
-      // The backlog may exceed its limit by one append (3000 bytes), because readers concurrently
-      // acquire and release the holds that prevent trimming.
+      // Reader threads can block trimming at any moment. So allow the backlog to exceed its size
+      // limit by one append (3000 bytes).
       assertThat(backlog.held().lengthBytes()).isLessThanOrEqualTo(backlog.limitBytes() + 3000);
       if (!backlog.hasRoom(3000)) {
         backlog.publish();

@@ -167,15 +167,16 @@ class BacklogLawsTest {
       BacklogReader reader = requireNonNull(backlog.openReader(0));
       while (backlog.hasRoom(BLOCK)) {
         BacklogTest.fill(backlog, BLOCK);
-        // Retain the block until the reader has it. Otherwise publish() would trim it at once.
+        // With a retention size of 0, publish() would trim the new block before it can be read. So
+        // raise the retention size temporarily.
         backlog.retain(2 * BLOCK);
         backlog.publish();
         slices.add(requireNonNull(reader.next(BLOCK)));
         backlog.retain(0);
         assertThat(slices.size()).as("never stopped").isLessThan(50);
       }
-      // Allow twice the limit, because memoryBytes() counts both the live backlog and the trimmed
-      // blocks that readers still reference. Those blocks alone can exceed the limit by one block.
+      // memoryBytes() includes the trimmed blocks that readers still reference. Those can take up
+      // to limitBytes() plus one block, on top of the live backlog. So allow twice the limit.
       assertThat(backlog.memoryBytes()).isLessThanOrEqualTo(2 * backlog.limitBytes());
       reader.close();
       slices.forEach(BlockSlice::release);

@@ -99,7 +99,7 @@ class BacklogModelTest {
     private void publish() {
       backlog.publish();
       published = backlog.appendedOffset();
-      // From now on, the backlog is allowed to trim the bytes below this offset.
+      // The backlog must keep the newest bytes, up to its retention size. It may trim older ones.
       retainedFrom = Math.max(retainedFrom, published - retain);
     }
 

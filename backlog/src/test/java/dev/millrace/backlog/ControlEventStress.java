@@ -29,8 +29,8 @@ public class ControlEventStress {
   private final EventPoller<StreamEvent> poller = ring.addPoller();
 
   /**
-   * Publishes three events. If the consumer frees the slot meanwhile, the third event must not
-   * overtake the queued second event.
+   * Publishes three events to a ring with one slot. The second event may have to wait in the
+   * overflow queue. The third must not overtake it, even if the slot becomes free.
    */
   @Actor
   public void executor() {

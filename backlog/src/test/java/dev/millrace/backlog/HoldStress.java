@@ -35,7 +35,7 @@ public class HoldStress {
     backlog.retain(0);
   }
 
-  /** Tries to hold the block. */
+  /** Tries to acquire a {@link Hold}, which prevents the block from being trimmed. */
   @Actor
   public void holder() {
     hold = backlog.tryHold(0);

@@ -44,8 +44,8 @@ class PaceTest {
     assertThat(waiting.sleepers()).isZero();
     ring.publish(ring.next());
     ring.publish(ring.next());
-    // The consumer thread sleeps for the batching delay, and then takes both events. After a second
-    // delay without events, it blocks until it is signalled.
+    // Wait until the consumer thread blocks. Before that, it sleeps for the batching delay, takes
+    // both events, and sleeps once more without finding a new event.
     await().until(() -> waiting.sleepers() == 1);
     assertThat(reached).hasValue(1);
     assertThat(tookNanos.get()).isGreaterThan(SECOND / 20);
@@ -101,7 +101,8 @@ class PaceTest {
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     pace.wakeUp();
-    // hurry() ends the batching delay even though nothing has been published yet.
+    // wakeUp() ends the consumer's batching delay. There is no event yet, so the consumer then
+    // blocks.
     await().until(() -> waiting.sleepers() == 1);
     ring.publish(ring.next());
     waiter.join();

@@ -31,8 +31,8 @@ class ReplicationHistoryTest {
   void shouldAcceptThePreviousIdUpToTheDivergencePoint() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 1000);
     assertThat(history).isEqualTo(own(B, new Earlier(A, 1000)));
-    // The histories diverge at offset 1000, so a replica at that offset can still resume. Its PSYNC
-    // would ask for byte 1001, which matches Redis's second_repl_offset.
+    // The replication ID changed from A to B at offset 1000. A replica with ID A can resume up to
+    // that offset. (Redis would show second_repl_offset 1001, because PSYNC names the next byte.)
     assertThat(history.covers(A, 1000)).isTrue();
     assertThat(history.covers(A, 1001)).isFalse();
     assertThat(history.covers(B, 1001)).isTrue();
@@ -99,8 +99,8 @@ class ReplicationHistoryTest {
     assertThat(own.psyncId(11)).isEqualTo(B);
     assertThat(own.adopt(C, 10).earlier()).containsExactly(new Earlier(A, 10), new Earlier(B, 10));
     assertThat(own.adopt(C, 11).earlier()).containsExactly(new Earlier(B, 11), new Earlier(A, 10));
-    // An ID that came from the master is reported even before anything is written under it, because
-    // the master may no longer recognize our older IDs.
+    // Once a replica adopts its master's replication ID, it sends that ID in PSYNC, even if no
+    // write has arrived since. The master may no longer recognize the older IDs.
     assertThat(own.adopt(C, 11).psyncId(11)).isEqualTo(C);
     assertThat(ReplicationHistory.startingWith(A).psyncId(0)).isEqualTo(A);
   }

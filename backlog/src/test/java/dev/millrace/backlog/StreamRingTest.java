@@ -153,7 +153,8 @@ class StreamRingTest {
       }
       assertThat(taken).isEqualTo(StreamRing.WAITING_CONTROLS_MAX + 1);
       assertThat(ring.hasRoom()).isFalse();
-      // The rejected control event must have no effect.
+      // The last control event was rejected because the queue was full. The consumer must never see
+      // it.
       assertThat(ring.tryPublishAppended(taken, 0)).isFalse();
       slow.unblocked.countDown();
       drain(ring);

@@ -22,14 +22,20 @@ public class WakeUpStress {
   private final Sequence cursor = new Sequence(0);
   private final Sleepers sleepers = new Sleepers();
 
-  /** Mimics the wait strategy just before it parks. */
+  /**
+   * Acts as a consumer that is about to park: registers for a wake-up, and then checks the ring's
+   * cursor.
+   */
   @Actor
   public void waiter(II_Result result) {
     sleepers.enter();
     result.r1 = (int) cursor.get();
   }
 
-  /** Mimics a ring publishing: the cursor is set with a release store. */
+  /**
+   * Acts as a producer: advances the ring's cursor with a release store, and then wakes the parked
+   * consumers.
+   */
   @Actor
   public void publisher(II_Result result) {
     cursor.set(1);

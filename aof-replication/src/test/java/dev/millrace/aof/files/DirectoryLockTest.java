@@ -63,8 +63,8 @@ class DirectoryLockTest {
             throw new java.io.UncheckedIOException(e);
           }
         });
-    // The second process would normally give up within 1200 ms. It must keep waiting here, because
-    // the lock's owner is shutting down.
+    // The lock's owner is shutting down, so process 2 must still be waiting for the lock after 1200
+    // ms. Normally it would have failed by then.
     assertThatThrownBy(() -> next.get(1200, TimeUnit.MILLISECONDS))
         .isInstanceOf(java.util.concurrent.TimeoutException.class);
     first.close();

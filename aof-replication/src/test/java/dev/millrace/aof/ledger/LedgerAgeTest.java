@@ -71,8 +71,8 @@ class LedgerAgeTest {
     }
     assertThat(max).isLessThan(RECORDS_MAX);
 
-    // Compaction merges checkpoints, but together they must still cover every byte. Each one may
-    // span at most 1/200 of its age, so recent ones stay precise.
+    // After compaction, the checkpoints must still cover every byte of the AOF. Older checkpoints
+    // may be coarser: one that is 200 minutes old may cover up to one minute of writes.
     long now = BEGAN + YEAR_SECONDS * 1000L;
     long end = 0;
     for (LedgerRecord record : digest.records()) {

@@ -29,8 +29,8 @@ class LedgerGenerationTest {
     try (LedgerGeneration generation = LedgerGeneration.create(directory)) {
       generation.append(record);
       generation.complete();
-      // The directory must hold only the two files that we preallocated, at their original sizes.
-      // This fails if a new Chronicle version uses other names or larger files.
+      // Chronicle Queue must use only the two preallocated files, and must not grow them. A
+      // Chronicle upgrade that changes the file names or sizes fails this check.
       assertThat(fileSizes()).containsExactlyInAnyOrder(128L << 10, 1280L << 10);
     }
     List<LedgerRecord> read = new ArrayList<>();

@@ -86,7 +86,10 @@ record LatencyTables(Lineup lineup, List<Point> points) {
             format(figure == Figure.CPU_SHARE ? "%.2f" : "%,.0f", point.median(title, figure)));
   }
 
-  /** Formats the ratios, with quartiles if more than one round was measured. */
+  /**
+   * Formats table cells that show a server's latency and CPU usage relative to another server. Adds
+   * quartiles if more than one round was measured.
+   */
   private static String ratios(Point point, Function<Figure, Quartiles> ratio) {
     return cells(
         point,

@@ -41,8 +41,8 @@ record Level(double amount, Unit unit) {
   }
 
   /**
-   * Formats the level as a percentage, such as {@code 45 %}. Returns an empty string for a fixed
-   * rate.
+   * Formats this load level as a percentage, such as {@code 45 %}. Returns an empty string if the
+   * level was given in requests per second.
    */
   String share() {
     return unit == Unit.PERCENT

@@ -13,8 +13,8 @@ import java.util.random.RandomGenerator;
 /**
  * Measures the servers one at a time, in random order.
  *
- * <p>Any server may start a background save or an AOF rewrite during a measurement. If the measured
- * server does, that is part of its result. If another server does, the measurement is repeated.
+ * <p>A background save or AOF rewrite on the measured server counts toward its result. A save or
+ * rewrite on any other server disturbs the measurement, which is then repeated.
  *
  * <p>Owned by: the benchmark's main thread.
  */

@@ -124,7 +124,7 @@ public final class ConstantRate {
                 send(clients, requestsMax, start, 1e9 / perSecond, ended);
                 return null;
               } finally {
-                selector.wakeup(); // wake the receiver, in case no more replies arrive
+                selector.wakeup(); // let the receiver see that sending has finished
               }
             });
         long total = receive(selector, clients, micros, sender);

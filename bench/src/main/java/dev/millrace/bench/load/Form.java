@@ -62,7 +62,10 @@ public enum Form {
     return requests.stream().map(arguments -> String.join(" ", arguments)).toList();
   }
 
-  /** The n-th request's command and arguments, with {@code #} and {@code $} in them. */
+  /**
+   * Returns the n-th request's command and arguments. They still contain the placeholders {@code #}
+   * (key number) and {@code $} (value).
+   */
   List<String> arguments(int n) {
     return requests.get(n % requests.size());
   }

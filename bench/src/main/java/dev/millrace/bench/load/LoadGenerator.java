@@ -14,9 +14,11 @@ import java.util.Locale;
 import java.util.function.IntUnaryOperator;
 
 /**
- * The compiled load generator ({@code load.c}) and its key files. It is written in C because a
- * generator that uses more CPU than the server becomes the bottleneck, and because a JVM would run
- * its JIT compiler during the rounds.
+ * Compiles the load generator ({@code load.c}), and writes the files that list which keys it
+ * requests.
+ *
+ * <p>The generator is written in C for two reasons. It must use less CPU than the server, or it
+ * becomes the bottleneck. Also, a JVM would run its JIT compiler during the measurements.
  *
  * <p>Owned by: the benchmark's main thread.
  */

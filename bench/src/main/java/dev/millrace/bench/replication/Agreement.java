@@ -69,7 +69,7 @@ final class Agreement implements Callable<Integer> {
       this.form = form;
     }
 
-    /** The number of commands per write. */
+    /** The number of commands sent per write: 2 if a WAIT follows each SET, otherwise 1. */
     int commands() {
       return form == Form.SET_WAIT ? 2 : 1;
     }

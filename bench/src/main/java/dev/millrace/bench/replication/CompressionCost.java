@@ -50,7 +50,10 @@ final class CompressionCost implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  /** The result of one write peak, and the AOF's compression ratio afterwards. */
+  /**
+   * The throughput and latencies during a burst of writes, and the AOF's compression ratio
+   * afterwards.
+   */
   private record Peak(ShopLoad.Outcome outcome, double ratio) {
     double millisAt(double percentile) {
       return outcome.micros().getValueAtPercentile(percentile) / 1000.0;

@@ -31,8 +31,8 @@ enum LargeValue {
   private static final double BLOOM_ITEMS_PER_BYTE = 1 / 1.2;
 
   /**
-   * The number of items that {@link #fill} adds to a Bloom filter per {@link #ELEMENT_BYTES} of
-   * filter size. One item per 500 bytes is enough to touch every memory page of the filter.
+   * Controls how many items {@link #fill} adds to a Bloom filter: two for every {@link
+   * #ELEMENT_BYTES} bytes. That is enough to touch every memory page of the filter.
    */
   private static final int BLOOM_ITEMS_PER_ELEMENT = 2;
 

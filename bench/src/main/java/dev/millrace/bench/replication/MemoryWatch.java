@@ -47,11 +47,10 @@ final class MemoryWatch implements AutoCloseable {
   private volatile boolean ended;
 
   /**
-   * Starts sampling.
+   * Starts sampling the server's memory usage.
    *
-   * @param withChildren whether to also measure the combined memory of the process and its
-   *     children, once per second. For gigabytes of memory, each such measurement costs the kernel
-   *     tens of milliseconds
+   * @param withChildren whether to also measure the server together with its child processes, once
+   *     per second. If they use gigabytes of memory, each measurement takes tens of milliseconds
    */
   MemoryWatch(MeasuredServer server, boolean withChildren) throws IOException {
     this.server = server;
@@ -89,7 +88,7 @@ final class MemoryWatch implements AutoCloseable {
     return now;
   }
 
-  /** Resets the peaks to a fresh sample and returns it. */
+  /** Forgets the peak memory usage so far. Then takes a new sample and returns it. */
   synchronized Usage restart() throws IOException {
     highest = Usage.NONE;
     return sample(true);

@@ -158,7 +158,10 @@ final class Outage implements Callable<Integer> {
         contest.describeSettings(List.of()));
   }
 
-  /** Describes how this run was scaled, so that its results are not mistaken for a full run's. */
+  /**
+   * Lists the options that changed the benchmark's size or speed, so that the results are not
+   * mistaken for those of a default run.
+   */
   private String scaling() {
     List<String> changes = new ArrayList<>();
     for (String name : SCALE_OPTIONS) {

@@ -16,8 +16,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Measures how much of the replication stream fits into {@code aof-retention-size}, with and
- * without compression. The benchmark writes until the server starts deleting old data. It stops
- * when the deleted part of the stream reaches half of the retention size.
+ * without compression. The benchmark keeps writing until the server has deleted {@code
+ * aof-retention-size / 2} bytes of the stream.
  *
  * <p>Owned by: the main thread.
  */

@@ -17,9 +17,9 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
 /**
- * Sends {@link ShopWrites} in pipelines, at a fixed rate or at full speed. The writes are generated
- * once and sent in a cycle, so the clients need little CPU time. The cycle is so long that the
- * repetition does not improve compression.
+ * Sends {@link ShopWrites} in pipelines, at a fixed rate or at full speed. To save CPU time, the
+ * clients loop over a list of writes that is generated in advance. The list is long, so repeating
+ * it does not make the data easier to compress.
  *
  * <p>Owned by: the benchmark's main thread. Each client has its own thread.
  */
@@ -47,7 +47,7 @@ final class ShopLoad {
     writes = Stream.generate(new ShopWrites(sessions, SEED)::next).limit(DISTINCT_WRITES).toList();
   }
 
-  /** Writes every session once. */
+  /** Fills the server with one key for each user session of the simulated web shop. */
   void fill(PlainClient client) throws IOException {
     ShopWrites shop = new ShopWrites(sessions, SEED);
     client.fill(sessions, shop::session);

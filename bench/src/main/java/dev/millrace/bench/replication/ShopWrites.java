@@ -47,8 +47,8 @@ final class ShopWrites {
   void write(PlainClient client, long bytes) throws IOException {
     long end = offset(client) + bytes;
     for (long left = bytes; left > 0; left = end - offset(client)) {
-      // Send one command per 1000 remaining bytes. Every command is shorter than that, so this
-      // estimate does not overshoot.
+      // Estimate how many commands are still needed, at 1000 bytes each. Real commands are shorter,
+      // so the estimate is never too high.
       client.fill(Math.max(BATCH, left / 1000), _ -> next());
     }
   }

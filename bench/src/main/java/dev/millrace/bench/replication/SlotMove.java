@@ -301,9 +301,9 @@ final class SlotMove implements Callable<Integer> {
   /**
    * Returns one digest for the keys of all nodes. It stays the same when keys move between nodes.
    *
-   * <p>On an empty node, DEBUG DIGEST returns 0. On any other node, it XORs the digests of the keys
-   * with a digest of the database number. This method removes the database number from each node's
-   * result, and then XORs the results.
+   * <p>DEBUG DIGEST returns the XOR of a node's key digests and a digest of the database number.
+   * This method cancels out the database number, and XORs the results of all nodes. It skips empty
+   * nodes, whose digest is 0.
    */
   private static BigInteger digest(List<MeasuredServer> nodes) throws IOException {
     BigInteger all = BigInteger.ZERO;

@@ -177,8 +177,8 @@ final class SlowVolume implements Callable<Integer> {
               + ": no fsync was delayed. The server ignores LD_PRELOAD, or it did not fsync"
               + " during the peak.");
     }
-    // Subtract each writer's first pipeline. It may have reached the disk before throttling began,
-    // even though it was acknowledged afterwards.
+    // Count only the writes that certainly reached the disk while it was throttled. Each client's
+    // first pipeline may have been written earlier, so leave it out.
     long inFlight = (long) contest.connections() * NumberedWrites.PIPELINE;
     long recoveredBytes = (peak.acknowledged() - peak.lost() - inFlight) * valueBytes;
     if (volumeMegabytes > 0 && volume.limitedBytes() < recoveredBytes / 2) {

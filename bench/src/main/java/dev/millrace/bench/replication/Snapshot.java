@@ -157,8 +157,8 @@ final class Snapshot implements Callable<Integer> {
       writer.takeLongestMillis();
       long nanos = save(client);
       Thread.sleep(Contest.SETTLE_MILLIS);
-      // Add the copy-on-write memory, which the RSS of Redis does not show. After a page is copied,
-      // Redis has the copy and the forked child has the original, so the RSS stays the same.
+      // Redis forks to take a snapshot. Pages duplicated by copy-on-write use extra memory, but do
+      // not increase the parent's RSS, so add them separately.
       long growth =
           server.facts().residentPeakBytes()
               - before

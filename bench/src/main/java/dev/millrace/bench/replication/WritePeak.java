@@ -29,8 +29,9 @@ final class WritePeak implements AutoCloseable {
   private static final int HISTOGRAM_DIGITS = 3;
 
   /**
-   * The smallest gap between the unanswered requests whose latency is recorded when the server is
-   * killed. At very high rates, recording every one would take too long.
+   * When the server is killed, each client records the latency of its unanswered requests. At very
+   * high rates that would take too long, so it records at most one request per interval of this
+   * length.
    */
   private static final long UNANSWERED_INTERVAL_NANOS_MIN = 1_000_000;
 
@@ -47,7 +48,8 @@ final class WritePeak implements AutoCloseable {
   /**
    * The clients' results from {@link #beginMeasuring} until the server was killed.
    *
-   * @param lostNanos the length of the period in which the lost writes were acknowledged
+   * @param lostNanos the time from the first lost write to the last, measured by when they were
+   *     acknowledged
    */
   record Outcome(
       long nanos,
@@ -59,9 +61,9 @@ final class WritePeak implements AutoCloseable {
 
   private interface Request {
     /**
-     * Sends one or more requests and waits for their replies. Returns how many were answered.
+     * Sends one or more requests, waits for the replies, and returns the number of replies.
      *
-     * @param due the number of requests whose scheduled time has passed
+     * @param due how many requests are waiting to be sent, according to the fixed-rate schedule
      */
     long send(PlainClient client, long due) throws IOException;
   }

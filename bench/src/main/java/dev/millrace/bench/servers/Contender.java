@@ -31,9 +31,9 @@ public record Contender(String title, List<String> program, List<String> ownDire
   }
 
   /**
-   * Parses {@code TITLE=PATH}, optionally followed by space-separated arguments. Everything from
-   * the first {@code --option} on is taken as this server's own directives, which override the
-   * common ones.
+   * Parses {@code TITLE=PATH} with optional arguments, such as {@code Redis=redis-server
+   * --io-threads 4}. The directives begin at the first argument that starts with {@code --}. They
+   * override the directives that all servers share.
    */
   public static Contender parse(String text) {
     int equals = text.indexOf('=');
@@ -64,7 +64,11 @@ public record Contender(String title, List<String> program, List<String> ownDire
     return new Contender(otherTitle, program, all);
   }
 
-  /** The full command line, including the prefix. */
+  /**
+   * Builds the command line that starts the server.
+   *
+   * @param prefix a wrapper command such as {@code taskset -c 0}, or an empty list
+   */
   List<String> command(List<String> prefix, int port, Path directory, List<String> directives) {
     List<String> command = new ArrayList<>(prefix);
     command.addAll(program);

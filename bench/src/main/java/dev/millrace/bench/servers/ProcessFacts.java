@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  * <p>Immutable and thread-safe.
  */
 public final class ProcessFacts {
-  // Field numbers of /proc/PID/stat, minus 3. Parsing starts after the process name (field 2),
-  // which may contain spaces.
+  // Indexes of fields in /proc/PID/stat. Parsing starts at field 3, because field 2 (the process
+  // name) may contain spaces. Each index is therefore the field number minus 3.
   private static final int USER_TICKS = 14 - 3;
   private static final int SYSTEM_TICKS = 15 - 3;
   private static final int CHILDREN_USER_TICKS = 16 - 3;

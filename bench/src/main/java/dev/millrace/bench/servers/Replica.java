@@ -120,7 +120,8 @@ public final class Replica implements AutoCloseable {
   public void close() throws IOException {
     try (server;
         client) {
-      // Resume the process before stopping it, because a suspended process cannot handle SIGTERM.
+      // Closing the server sends SIGTERM. A suspended process cannot handle that signal, so resume
+      // it first.
       server.resume();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -20,7 +20,10 @@ final class JsonSizes {
 
   private static final int[] BYTES = {100_000, 1_000_000, 10_000_000};
 
-  /** The approximate JSON size of one record: an item, a price and five readings. */
+  /**
+   * The approximate size of one record in the generated JSON document. A record adds one entry to
+   * "items", one to "prices" and five to "readings".
+   */
   private static final int RECORD_BYTES = 100;
 
   /**

@@ -10,7 +10,7 @@ import java.util.List;
 /**
  * Memory usage per key, as reported by the server and by the OS.
  *
- * @param keys the number of keys or elements by which the total growth was divided
+ * @param keys the number of keys stored, or of elements if memory is measured per element
  * @param usedBytes growth of INFO's {@code used_memory} per key
  * @param allocatedBytes growth of INFO's {@code allocator_allocated} per key. This excludes
  *     Millrace's Java heap, which is not part of the dataset and fluctuates with garbage collection
@@ -32,10 +32,10 @@ record MemoryPerKey(long keys, double usedBytes, double allocatedBytes, double r
   }
 
   /**
-   * Populates a fresh server and divides its memory growth by {@code parts}.
+   * Fills a fresh server, and measures its memory usage per key or per element.
    *
-   * @param keys the expected number of keys afterwards
-   * @param parts the number of keys or elements to divide by
+   * @param keys the number of keys that the filled server must have
+   * @param parts the number of keys or elements stored; the memory growth is divided by this
    */
   static MemoryPerKey measure(
       Contender contender, List<String> prefix, long keys, long parts, Filler filler)

@@ -85,9 +85,9 @@ final class RoundOptions {
   }
 
   /**
-   * Returns how many rounds must be done by the end of the given start of the servers. The rounds
-   * are split evenly: with 28 rounds and 2 starts, this is 14 for the first start and 28 for the
-   * second.
+   * Returns the number of the last round to run before the servers are stopped. {@code --starts}
+   * spreads the rounds evenly over several server launches. With 28 rounds and 2 launches, this
+   * returns 14 for the first launch and 28 for the second.
    */
   int roundsUntil(int start, Workload workload) {
     return requireNonNullElse(rounds, workload.needsLongRuns() ? ROUNDS / 2 : ROUNDS)

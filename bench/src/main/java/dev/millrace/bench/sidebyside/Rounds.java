@@ -22,10 +22,10 @@ import java.util.random.RandomGenerator;
  */
 final class Rounds implements AutoCloseable {
   /**
-   * The samples of one round, by contender.
+   * The measurements of one round, by server.
    *
-   * @param replicated the same samples, with each duration extended by the time that the replicas
-   *     needed to catch up; empty if there are no replicas
+   * @param replicated the same measurements, but timed until the replicas have caught up; empty if
+   *     there are no replicas
    */
   record Round(Map<String, Sample> samples, Map<String, Sample> replicated) {}
 
@@ -40,8 +40,8 @@ final class Rounds implements AutoCloseable {
   private static final int LEAD_IN_DIVISOR = 10;
 
   /**
-   * The pause before reading the server's CPU time. It lets the server go idle, because the
-   * kernel's figure is exact only for sleeping threads.
+   * How long to wait for the server to go idle before reading its CPU time. The kernel reports
+   * exact CPU times only for sleeping threads.
    */
   private static final long SETTLE_MILLIS = 2;
 

@@ -99,8 +99,9 @@ record Workload(Traffic traffic, Generator generator) {
   }
 
   /**
-   * Whether this workload leaves the stored values unchanged. If it does not, the servers must be
-   * refilled afterwards, because the built-in generator checks the value that each GET returns.
+   * Whether this workload leaves the stored values unchanged. The built-in load generator expects
+   * GET to return the original values, so the servers must be refilled after a workload that
+   * changes them.
    */
   boolean preservesDataset() {
     return traffic.form() == Form.GET || (traffic.form() == Form.SET && generator == Generator.OWN);

@@ -63,8 +63,8 @@ class PreparedPagesTest {
     for (int round = 0; round < 100; round++) {
       pages.prepare(500 * CHUNK);
       pages.prepare(CHUNK);
-      // Each iteration waits a little longer, so that close() interrupts the background mapping at
-      // a different point.
+      // A background thread is now mapping the memory. Vary the delay, so that close() interrupts
+      // that work at a different point each time.
       LockSupport.parkNanos(round * 50_000L);
       pages.close();
       assertThat(Pages.mappedBytes()).as("after round %d", round).isEqualTo(mappedBefore);

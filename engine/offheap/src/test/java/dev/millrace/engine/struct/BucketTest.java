@@ -7,9 +7,10 @@ import org.junit.jupiter.api.Test;
 
 class BucketTest {
   /**
-   * The fingerprints (16 bits of a key's hash) to insert, including boundary values. Empty slots
-   * and overflow links also have fingerprint 0. So 0 comes last, and every lookup of it before then
-   * must find nothing.
+   * The fingerprints (16 bits of a key's hash) to insert, including boundary values.
+   *
+   * <p>Empty slots and links to overflow buckets look like fingerprint 0. The test inserts 0 last,
+   * to check that a lookup does not mistake them for an entry.
    */
   private static final long[] FINGERPRINTS = {
     0xffff, 0x8000, 0x7fff, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 0

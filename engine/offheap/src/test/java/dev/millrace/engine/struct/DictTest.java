@@ -173,7 +173,7 @@ class DictTest {
     for (int i = 0; i < 100_000; i++) {
       drawn[(int) DictFixture.key(dict.randomEntry(random))]++;
     }
-    // 1000 expected, standard deviation about 32.
+    // Each key should be picked about 1000 times, with a standard deviation of about 32.
     for (int times : drawn) {
       assertThat(times).isBetween(800, 1200);
     }

@@ -14,9 +14,11 @@ class HyperLogLogTest {
   private static final int SETS = 1_500;
 
   /**
-   * The largest standard error that the test accepts. The theoretical value is 1.04 / sqrt(16384) =
-   * 0.8125 %, so there is no margin. The measured error varies between seeds by 1 / sqrt(2 * SETS),
-   * or 1.8 % of its value. The test therefore uses a fixed seed.
+   * The largest standard error that the test accepts. It leaves no margin over the theoretical
+   * value, 1.04 / sqrt(16384) = 0.8125 %.
+   *
+   * <p>The test therefore needs a fixed seed. Between seeds, the result has a relative variation of
+   * 1 / sqrt(2 * SETS) = 1.8 %.
    */
   private static final double STANDARD_ERROR_MAX = 0.0081;
 

@@ -222,7 +222,7 @@ class ListpackTest {
         for (int i = random.nextInt(3); i >= 0 && cut > 0; i--) {
           bytes[random.nextInt(Math.min(cut, 200))] = (byte) random.nextInt();
         }
-        // An exactly sized block, so that checked memory catches any over-read.
+        // Allocate no spare bytes, so that a read past the listpack's end fails the bounds check.
         long copy = memory.allocate(Math.max(cut, 1));
         Memory.put(copy, bytes, 0, cut);
         if (ListpackValidation.isValid(copy, cut)) {
