@@ -71,7 +71,7 @@ class BaseDraftTest {
   }
 
   @Test
-  void aTemporaryAofShouldBecomeRecoverableOnlyAfterItsMarkerFileIsDeleted() throws IOException {
+  void anAofShouldNotBeRecoverableWhileItIsMarkedAsTemporary() throws IOException {
     MemoryStore store = new MemoryStore();
     SegmentedLog log =
         LogStart.forReplicas(

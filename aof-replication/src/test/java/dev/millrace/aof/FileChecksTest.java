@@ -103,7 +103,7 @@ class FileChecksTest {
   }
 
   @Test
-  void shouldDetectASnapshotModifiedDuringInstallation() throws IOException {
+  void shouldDetectASnapshotCorruptedWhileBeingAddedToTheAof() throws IOException {
     fixture.writer.roll(0);
     String base = new BaseName(stream.end()).fileName();
     store.observer =

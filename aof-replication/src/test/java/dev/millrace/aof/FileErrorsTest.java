@@ -68,7 +68,7 @@ class FileErrorsTest {
   }
 
   @Test
-  void shouldRecognizeAWrappedLackOfDescriptors() {
+  void shouldRecognizeTooManyOpenFilesInAWrappedException() {
     IOException cause = new FileSystemException("/a", null, "Too many open files");
     assertThat(FileErrors.isLackOfDescriptors(new IOException("cannot write", cause))).isTrue();
     assertThat(FileErrors.isLackOfDescriptors(new IOException("cannot write", new IOException())))

@@ -22,7 +22,7 @@ class JournalHealthTest {
   }
 
   @Test
-  void shouldRetryAfterAFileIsDeletedExternally() throws IOException {
+  void shouldRetryAnOperationThatFailsOnAMissingFile() throws IOException {
     runStepWithMissingFile(1);
     assertThat(attempts).hasValue(2);
   }

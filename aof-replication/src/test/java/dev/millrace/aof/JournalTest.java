@@ -140,7 +140,7 @@ class JournalTest {
   }
 
   @Test
-  void l2_durableWrittenAndAppendedOffsetsStayInOrder() {
+  void l2_bytesAreAppendedThenWrittenThenFsynced() {
     SplittableRandom random = new SplittableRandom(4);
     for (int i = 0; i < 3000; i++) {
       append(stream.next());
@@ -262,7 +262,7 @@ class JournalTest {
   }
 
   @Test
-  void shouldWriteTheManifestBeforeAnyDataAfterStartingOnAFullDisk() throws IOException {
+  void shouldDelayWritesUntilTheDiskHasRoomToRecreateTheManifest() throws IOException {
     append(stream.next());
     stop();
     ring.close();
@@ -344,7 +344,7 @@ class JournalTest {
   }
 
   @Test
-  void aFailedFsyncShouldBeFatalIfTheDataHasLeftTheBacklog() {
+  void aFailedFsyncShouldBeFatalIfTheDataCannotBeRewrittenFromTheBacklog() {
     log.configure(LogFixture.OPTIONS.withFsync(FsyncPolicy.NO));
     long before = durable.get();
     store.syncHitsEnospc = name -> name.startsWith("stream-");
@@ -397,7 +397,7 @@ class JournalTest {
   }
 
   @Test
-  void aTransferShouldSwitchFromDiskToBacklogWithoutGaps() throws IOException {
+  void aResyncShouldMissNoBytesWhenItSwitchesFromTheAofToTheBacklog() throws IOException {
     append(stream.add(TestStream.select(0)));
     for (int i = 0; i < 400; i++) {
       append(stream.next());

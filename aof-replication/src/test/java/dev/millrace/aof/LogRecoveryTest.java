@@ -83,7 +83,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_anOldIdShouldStayValidAcrossSeveralRestartsWithWrites() throws IOException {
+  void l5_anOldReplicationIdShouldSurviveRepeatedWritesAndRestarts() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     ReplicationId first = fixture.log.history().id();
@@ -102,7 +102,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_aReplicationIdShouldEndAtShutdownEvenIfLaterLedgerRecordsAreLost() throws IOException {
+  void l5_lostLedgerRecordsShouldNotChangeTheEndOffsetOfAnOldReplicationId() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -116,7 +116,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_aReplicationIdShouldEndAtShutdownEvenIfALaterWriteIsTorn() throws IOException {
+  void l5_aTornWriteShouldNotChangeTheEndOffsetOfAnOldReplicationId() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
     long stopped = stream.end();
@@ -548,7 +548,7 @@ class LogRecoveryTest {
   }
 
   @Test
-  void startupShouldIgnoreAnAofThatWasWrittenOnlyForReplicas() throws IOException {
+  void startupShouldNotLoadATemporaryAofCreatedForReplication() throws IOException {
     MemoryStore store = new MemoryStore();
     MemoryLedger ledger = new MemoryLedger(List.of());
     ReplicationHistory history =

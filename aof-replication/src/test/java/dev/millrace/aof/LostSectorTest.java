@@ -44,7 +44,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_aCommandThatFailsItsChecksumShouldBeTruncated() throws IOException {
+  void l5_shouldTruncateTheAofBeforeACommandThatFailsItsChecksum() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(LONG_SET)));
     long command = stream.end();
@@ -57,7 +57,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_shouldVerifyACommandWhoseChecksumIsInThePreviousSegment() throws IOException {
+  void l5_shouldDetectCorruptionIfACommandAndItsChecksumAreInDifferentSegments() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(LONG_SET)));
     fixture.writer.roll(0);
@@ -81,7 +81,7 @@ class LostSectorTest {
   }
 
   @Test
-  void shouldIgnoreAChecksumThatIsNotFollowedByItsCommand() throws IOException {
+  void recoveryShouldIgnoreTheChecksumOfACommandThatWasNeverWritten() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
     fixture.write(stream.add(TestStream.select(0)));
@@ -92,7 +92,7 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_aZeroedSectorWithoutAChecksumShouldBeReportedAtEveryStartup() throws IOException {
+  void l5_everyStartupShouldWarnAboutAZeroedSectorThatNoChecksumCovers() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     long command = stream.end();
     fixture.write(stream.add(LONG_SET));

@@ -56,7 +56,7 @@ class PartialBaseTest {
   }
 
   @Test
-  void l5_theChecksumAlsoCoversDataReceivedBeforeResuming() throws IOException {
+  void l5_aResumedSnapshotTransferDetectsCorruptionInThePartAlreadyOnDisk() throws IOException {
     PartialBase partial = PartialBase.createIn(store, base);
     append(partial, 1000);
     store.decay(store.list().getFirst(), 10);

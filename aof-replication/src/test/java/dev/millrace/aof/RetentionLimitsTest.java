@@ -135,7 +135,7 @@ class RetentionLimitsTest {
   }
 
   @Test
-  void aSegmentShouldBeKeptUntilItsHeadroomIsUsedUp() {
+  void aSegmentShouldNotBeDeletedEarlierThanPredicted() {
     int deleted = 0;
     for (long seed = 0; seed < 200; seed++) {
       SplittableRandom random = new SplittableRandom(seed);

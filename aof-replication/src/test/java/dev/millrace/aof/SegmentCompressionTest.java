@@ -74,7 +74,7 @@ class SegmentCompressionTest {
   }
 
   @Test
-  void storedFramesAreReadableByTheZstdCli(@TempDir Path directory) throws Exception {
+  void compressedSegmentsAreReadableByTheZstdCli(@TempDir Path directory) throws Exception {
     compressedHistory(LARGE);
     long end = log.segments().getFirst().range().end();
     try (SegmentSource source = source(log, 100)) {

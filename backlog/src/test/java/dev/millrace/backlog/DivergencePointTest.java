@@ -41,7 +41,7 @@ class DivergencePointTest {
   }
 
   @Test
-  void aReplicaThatIsAheadShouldDivergeAtTheFailoverOffset() {
+  void aReplicaAheadOfTheNewMasterShouldDivergeAtTheFailoverOffset() {
     ReplicationHistory ahead = ReplicationHistory.ofMaster(A);
     assertThat(DivergencePoint.of(ahead, 130, own(B, new Earlier(A, 120)), 500))
         .isEqualTo(new DivergencePoint(A, 120));

@@ -20,7 +20,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void shouldAcceptTheCurrentIdAtAnyOffset() {
+  void theCurrentReplicationIdShouldBeValidAtAnyOffset() {
     ReplicationHistory history = ReplicationHistory.startingWith(A);
     assertThat(history.covers(A, 0)).isTrue();
     assertThat(history.covers(A, Long.MAX_VALUE)).isTrue();
@@ -50,7 +50,7 @@ class ReplicationHistoryTest {
   }
 
   @Test
-  void truncationShouldCapTheEndOffsetOfEveryEarlierReplicationId() {
+  void oldReplicationIdsShouldBeValidOnlyUpToWhereTheStreamWasTruncated() {
     ReplicationHistory history = ReplicationHistory.startingWith(A).fork(B, 100).fork(C, 80);
     assertThat(history).isEqualTo(own(C, new Earlier(A, 80), new Earlier(B, 80)));
   }

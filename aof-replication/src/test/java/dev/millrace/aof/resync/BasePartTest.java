@@ -36,7 +36,7 @@ class BasePartTest {
   }
 
   @Test
-  void acceptsATransferThatStartsAtTheRequestedPositionOrAtZero() throws IOException {
+  void aReplicaAcceptsEitherTheRestOfItsPartialSnapshotOrAWholeNewOne() throws IOException {
     BasePart other = new BasePart(new BaseIdentity(ID, 700, 10, 1), 0);
 
     assertThat(read(HELD, HELD)).isEqualTo(HELD);

@@ -67,7 +67,7 @@ class ResumePolicyTest {
   }
 
   @Test
-  void aNewSnapshotIsSentIfTooMuchWasWrittenSinceTheInterruptedOne() {
+  void aSnapshotTransferIsNotResumedIfANewSnapshotIsCheaper() {
     end = 400 + 3 * GB / 2;
     assertThat(decide(BASE).rule()).isEqualTo(ResyncDecision.Rule.BASE_RESUMED);
     end++;

@@ -65,7 +65,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldSendASnapshotWhenTheOffsetIsGone() {
+  void shouldChooseAFullSyncIfTheRequestedOffsetIsNoLongerRetained() {
     expect(decide(OURS, 99), Outcome.FULL, Rule.BEFORE_LOG, ResyncPolicy.RETENTION_SETTING);
     expect(
         decide(OURS, 799, null, 0, 0), Outcome.FULL, Rule.BEFORE_BACKLOG, ResyncPolicy.LOG_SETTING);
@@ -118,7 +118,7 @@ class ResyncPolicyTest {
   }
 
   @Test
-  void shouldPreferTheBacklogRegardlessOfGapSize() {
+  void shouldResyncFromTheBacklogEvenIfASnapshotWouldBeSmaller() {
     assertThat(decide(OURS, 800, LOG, 1, 1).outcome()).isEqualTo(Outcome.FROM_BACKLOG);
   }
 }

@@ -64,7 +64,7 @@ class BlockMoverTest {
   }
 
   @Test
-  void shouldMoveBlocksOnlyToFreeWholeSlabs() {
+  void defragmentationShouldFreeMoreBytesThanItMoves() {
     fragment(18_000, 20_000);
     long before = memory.reservedBytes();
     blocks.replaceAll(mover::compact);

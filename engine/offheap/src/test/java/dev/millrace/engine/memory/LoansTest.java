@@ -77,7 +77,7 @@ class LoansTest {
 
   @ParameterizedTest
   @ValueSource(longs = {BYTES, 10 * MIB})
-  void l3_onlyBorrowedBlocksShouldSurviveDatasetReplacement(long bytes) {
+  void l3_discardingAnAllocatorShouldFreeAllMemoryExceptBorrowedBlocks(long bytes) {
     Borrowed kept = borrow(marked(bytes, 1));
     Borrowed freed = borrow(marked(bytes, 2));
     memory.free(freed.block);

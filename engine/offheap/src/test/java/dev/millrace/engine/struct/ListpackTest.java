@@ -203,7 +203,7 @@ class ListpackTest {
   @ParameterizedTest
   @ValueSource(longs = {2, 3})
   @Tag("long")
-  void additionalCorruptListpacksShouldBeRejectedOrSafeToIterate(long seed) {
+  void corruptListpacksFromMoreSeedsShouldBeRejectedOrSafeToIterate(long seed) {
     walkCorruptListpacks(seed);
   }
 
