@@ -34,8 +34,9 @@ final class Libraries {
   private final List<JsonObject> rules;
 
   /**
-   * Reads {@code components.json} from the {@code embedded} directory. That file lists undeclared
-   * jar contents: native libraries, and shaded classes without a {@code pom.properties}.
+   * Reads {@code components.json} from the {@code embedded} directory. The file lists code that
+   * jars contain but do not declare. This means native libraries, and shaded classes that have no
+   * {@code pom.properties}.
    */
   Libraries(Path embedded) throws IOException {
     this.embedded = embedded;
@@ -43,10 +44,10 @@ final class Libraries {
   }
 
   /**
-   * The third-party libraries in {@code bundled}.
+   * Returns the third-party libraries whose code is in the bundled jars.
    *
-   * @param declared the components that CycloneDX's Maven plugin has listed
-   * @param originals their jars
+   * @param declared the dependencies listed by CycloneDX's Maven plugin
+   * @param originals the original jars of those dependencies
    */
   List<Component> find(List<JsonObject> declared, List<Jar> originals, List<Jar> bundled)
       throws IOException {

@@ -7,8 +7,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Identifies the deployment that a backup belongs to. It is stored in the file or object {@code
- * deployment} at the backup's root. Millrace 0.2.0 neither writes nor reads that file.
+ * Identifies the deployment that a backup belongs to. This record is stored in the file {@code
+ * deployment} at the root of the backup, in a directory or a bucket. Millrace 0.2.0 ignores that
+ * file.
  *
  * <pre>
  *   since MILLIS
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * @param sinceMillis when this deployment became the backup's owner
  * @param name the value of {@code --deployment}; empty if the addresses identify the deployment
  * @param addresses the server addresses given to the backup processes, oldest first
- * @param formerIds the replication or node IDs of the backup's previous dataset, if that dataset
- *     was not proven to be related
+ * @param formerIds the previous owner's replication or node IDs, which let it reclaim the backup.
+ *     They are recorded when a server with apparently unrelated data takes the backup over
  */
 public record BackupOwner(
     long sinceMillis, String name, List<String> addresses, List<String> formerIds) {

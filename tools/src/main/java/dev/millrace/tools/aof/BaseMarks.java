@@ -75,8 +75,8 @@ final class BaseMarks implements RdbVisitor {
   }
 
   /**
-   * Whether the marker key prefix occurs in these bytes. This works on LZF-compressed keys too,
-   * because the prefix has no repetition to compress.
+   * Whether these bytes contain the name prefix of slot migration marker keys. The prefix is found
+   * even in an LZF-compressed key: it has no repeated sequence, so LZF leaves it unchanged.
    */
   static boolean containsPrefix(MemorySegment bytes) {
     int matched = 0;

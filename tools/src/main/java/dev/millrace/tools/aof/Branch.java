@@ -78,7 +78,8 @@ public abstract class Branch {
   public abstract long identity();
 
   /**
-   * The offset at which this history diverged from the previous one. Earlier bytes are duplicates.
+   * The offset at which this branch diverged from the previous branch. Before this offset, both
+   * branches have the same bytes.
    */
   public abstract long divergenceOffset();
 

@@ -91,12 +91,11 @@ public final class BranchTimes {
   }
 
   /**
-   * Returns the first timestamp that this {@link Branch} did not inherit from older data, or null.
-   * A timestamp qualifies if it is later than {@code earlierEndMillis}, or if it covers a new
-   * write.
+   * Returns the first timestamp of this {@link Branch} that is not inherited, or null.
    *
-   * <p>A master that was restored from old data also has that data's timestamps. If they counted,
-   * the master would seem to have been running, without writes, ever since that old time.
+   * <p>A master that is restored from old data inherits that data's timestamps. They would wrongly
+   * suggest that this master was already running back then. A timestamp counts as inherited unless
+   * it follows a new write or is later than {@code earlierEndMillis}.
    */
   @Nullable TimeMark firstAfter(long earlierEndMillis) throws IOException {
     long inherited = Math.max(branch.start(), branch.divergenceOffset());

@@ -103,9 +103,9 @@ public final class DirectoryBranch extends Branch {
     }
     starts.forEach(this::readIndex);
     for (LogInspector.Finding finding : inspector.missingFiles()) {
-      // The manifest lists a file that does not exist. Report that only if the file lies after the
-      // end of the data. Other missing files are normal if this directory was copied while the
-      // backup was running: they were pruned, or not yet copied.
+      // A file in the manifest is missing. Report it only if it would follow the last segment. A
+      // copy of a running backup can lack other files, because they were pruned or have not been
+      // copied yet.
       if (missingEnd.isEmpty() && finding.offset() >= end() && !starts.contains(finding.offset())) {
         missingEnd = finding.file() + " is missing";
       }
@@ -155,8 +155,8 @@ public final class DirectoryBranch extends Branch {
               ? ""
               : name + (fileEnd == start ? " is missing or empty" : " is shorter than its index");
       segments.add(new Segment(start, end, problem));
-      // A segment that was still being written may be shorter than its index says. That is normal
-      // in a copy of a running backup, so report it only if the segment is empty.
+      // A segment that is shorter than its index says is an error only if it is sealed or empty. An
+      // unsealed segment can be short because it was copied while the backup was still writing it.
       if (isShort && (index.sealed() || fileEnd == start)) {
         missingEnd = problem;
       } else {

@@ -124,8 +124,8 @@ public record DirectoryLocation(Path path) implements Location {
       return List.of();
     }
     ended.sort(Comparator.comparingLong(Dated::millis));
-    // Ignore the unfinished branch if a finished branch is newer. The unfinished one is then a
-    // leftover, from copying the backup while it was running.
+    // The current branch should be the newest one. If it is not, ignore it: it is a leftover from
+    // copying the backup while the backup was running.
     current.removeIf(stale ->
         stale.identity() != 0
             && ended.stream().anyMatch(one -> one.branch.identity() > stale.identity()));

@@ -16,9 +16,9 @@ import org.apache.datasketches.frequencies.FrequentLongsSketch;
  */
 final class FrequentKeys {
   /**
-   * The capacity of the sketch and of the name map. When the map is full, it drops the keys whose
-   * weight is within the sketch's error bound. This always frees at least 25 % of the map, because
-   * the sketch fills only 75 % of its capacity.
+   * The capacity of both the sketch and the map of key names. A full map keeps only the keys whose
+   * weight exceeds the sketch's maximum error. That frees at least 25 % of the map, because the
+   * sketch is never more than 75 % full.
    */
   private static final int SLOTS = 1 << 14;
 

@@ -126,9 +126,9 @@ public final class HistoryCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns the note to print next to the commands of a slot migration. A migration labels its
-   * commands by adding a special PING to the replication stream. Returns an empty string if the
-   * given PING argument is not such a label.
+   * Converts a PING argument to a note for the output, such as "# slot migration: in". Slot
+   * migrations use PING to label their transactions (see {@link MigrationLabel}). Returns an empty
+   * string for any other PING.
    */
   private static String migrationNote(String argument) {
     for (MigrationLabel label : MigrationLabel.values()) {

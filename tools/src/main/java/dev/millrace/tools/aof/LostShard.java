@@ -20,11 +20,11 @@ public record LostShard(Location backup, ShardList.Shard shard) {
   public static final String SETTLED = "settled";
 
   /**
-   * Returns the shards that had been lost by the given time.
+   * Returns the shards that left the cluster before the restore time and whose keys may be missing.
    *
-   * @param millis the restore time that the user requested
-   * @param reachedMillis the time to which the other shards are actually restored. In a restore to
-   *     the end of the backup, this is earlier than the requested time
+   * @param millis the requested restore time
+   * @param reachedMillis the actual restore time. It is earlier than the requested time if the
+   *     restore runs to the end of the backup
    */
   public static List<LostShard> allAt(Location backup, long millis, long reachedMillis)
       throws IOException {
@@ -40,15 +40,15 @@ public record LostShard(Location backup, ShardList.Shard shard) {
   }
 
   /**
-   * Whether a shard that left the cluster was settled at the given time, according to its {@link
-   * #SETTLED} file. A restore does not need the keys of a settled shard.
+   * Whether a restore to the given time can do without the keys of a shard that left the cluster.
+   * The shard's {@link #SETTLED} file records when its keys stopped being needed.
    */
   public static boolean isSettled(Location backup, ShardList.Shard shard, long millis)
       throws IOException {
     String text = backup.resolve(shard.name()).text(SETTLED);
     long since = text != null && text.matches("\\d{1,15}\n") ? Long.parseLong(text.strip()) : 0;
-    // Ignore the file if it was written for an earlier departure. A shard can leave the cluster,
-    // rejoin it, and then be lost.
+    // A shard can leave the cluster, rejoin it, and leave again. Ignore a "settled" file that was
+    // written before the shard last left.
     return shard.goneSince() <= since && since <= Math.max(millis, shard.goneSince());
   }
 

@@ -45,8 +45,10 @@ final class MigratedKeys {
   }
 
   /**
-   * Records the selected keys that MIGRATE removed from a shard shortly before the restore point.
-   * Each of them counts as missing until {@link #found} is called for it.
+   * Records the keys that MIGRATE moved out of a shard just before the restore point. Another shard
+   * should have them, so each counts as missing until it is passed to {@link #found}.
+   *
+   * @param selected tests whether a key is part of the restore
    */
   void expect(ShardMoves source, Predicate<byte[]> selected) {
     source.departures().keySet().stream()
@@ -101,9 +103,9 @@ final class MigratedKeys {
   }
 
   /**
-   * Throws if the restore would lose a migrated key. MIGRATE has removed the key from its source
-   * shard, and no shard has it at the restore point. This is accepted only if another shard may
-   * have received the key and then deleted it.
+   * Checks a key that MIGRATE moved, but that no shard has at the restore point. That is fine if
+   * the target shard could have received the key and then deleted it. Otherwise this throws,
+   * because the restore would lose the key.
    */
   private void requireArrival(String name) throws IOException {
     for (ShardMoves source : shards) {

@@ -97,9 +97,9 @@ record NewReplica(Login login, Address master) {
   }
 
   /**
-   * Writes the restored AOF's metadata (the ledger) as if a replica of the master had shut down
-   * cleanly. A server started on this AOF can then request a partial resync. If it starts as a
-   * master instead, it still takes a new replication ID (law L5).
+   * Writes the ledger, the metadata of the restored AOF. It records the master's replication ID and
+   * a clean shutdown, so that a replica started on this AOF can request a partial resync. A master
+   * started on this AOF still takes a new replication ID (law L5).
    */
   static void writeLedger(SegmentStore store, ReplicationId id, long end) throws IOException {
     long now = System.currentTimeMillis();

@@ -131,7 +131,8 @@ final class OwnedKeys implements AutoCloseable {
   }
 
   /**
-   * Visits the keys that the shard held but did not own: migration copies and their marker keys.
+   * Visits the keys that the shard stored but did not own. A slot migration creates two kinds:
+   * copies of another shard's keys, and the marker keys that identify those copies.
    */
   void forEachUnowned(int index, PastKeys.Reader reader) throws IOException {
     if (!shards.isEmpty()) {

@@ -87,9 +87,9 @@ final class RestoreTime {
   }
 
   /**
-   * Checks a shard that joined the cluster after the backup had started. Throws if the shard's own
-   * backup begins after the restore time. The shard may already have owned slots at the restore
-   * time, and the keys in those slots would be missing.
+   * Throws if a newly added shard had no backup yet at the restore time. The shard may already have
+   * owned slots then, so the restore could miss their keys. Shards that existed when the cluster
+   * backup started are not checked.
    */
   private static void requireBackupStarted(ShardList.Shard shard, Timeline timeline, long millis)
       throws IOException {

@@ -57,11 +57,12 @@ final class RestoredDirectory {
   /**
    * Writes the data directory.
    *
-   * @param keepExpired whether to remove the TTL of keys that have expired since the restore point
-   * @param excluded the keys to omit; must be empty if the directory is for a new replica
-   * @param master the master's replication ID if the directory is for a new replica; otherwise null
-   * @return the options with which the server must be started if the AOF has a non-default
-   *     directory or file name
+   * @param keepExpired whether to keep the keys that have expired since the restore point, by
+   *     removing their TTL
+   * @param excluded the keys to omit; must be empty when seeding a replica
+   * @param master the master's replication ID when seeding a replica; otherwise null
+   * @return the options that a server needs to find the AOF, if its directory or file name is not
+   *     the default
    */
   static String write(
       RestorePoint point,

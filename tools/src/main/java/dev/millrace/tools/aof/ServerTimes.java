@@ -15,9 +15,9 @@ import java.util.List;
  */
 record ServerTimes(DirectoryBranch branch) {
   /**
-   * Determines how far apart old checkpoints can be. The ledger merges checkpoints as they age,
-   * until the gap between them is up to 1/256 of their age. For example, checkpoints that are 256
-   * minutes old can be one minute apart.
+   * A checkpoint's age divided by this number gives the precision of its time. For example, a
+   * checkpoint that is 256 minutes old is precise to one minute. Precision drops with age because
+   * the ledger merges old checkpoints.
    */
   private static final long CHECKPOINT_AGE_DIVISOR = 256;
 

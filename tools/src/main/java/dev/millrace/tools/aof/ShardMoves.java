@@ -47,8 +47,8 @@ final class ShardMoves {
   enum Event {
     NONE,
     /**
-     * The shard marked its keys in the slot as copies of another shard's keys. It does so when it
-     * starts to import the slot, and when it loses the slot.
+     * The shard started to import the slot, or lost the slot. In both cases another shard owns the
+     * slot, so the local keys are marked as copies.
      */
     MARKED,
     /**
@@ -78,10 +78,10 @@ final class ShardMoves {
   private @Nullable MigrationLabel label;
 
   /**
-   * Scans the base snapshot and the replication stream for migration events.
+   * Scans the base snapshot and the replication stream for slot migrations.
    *
-   * @param isOnlyShard whether this is the only shard being restored. If so, the scan can skip the
-   *     parts of the stream in which no marker key exists
+   * @param isOnlyShard whether only this shard is being restored. If so, commands need to be
+   *     decoded only while the shard has a migration marker key ({@link CopyMarks})
    */
   ShardMoves(RestorePoint point, StreamKeys stream, boolean isOnlyShard) throws IOException {
     this.point = point;
@@ -109,8 +109,9 @@ final class ShardMoves {
 
   private void scanCommand(Request request, long millis) {
     if (request.is(0, PING)) {
-      // A migration labels its transactions with a PING. Keep that label until EXEC. Ignore further
-      // PINGs in the transaction, which may just carry the checksum of a long command.
+      // A slot migration starts each transaction with a PING, whose argument labels the writes up
+      // to EXEC. A second PING must not replace that label: it may just carry the checksum of a
+      // long command.
       label = label == null ? MigrationLabel.of(request) : label;
     } else if (request.is(0, EXEC)) {
       label = null;
@@ -165,15 +166,15 @@ final class ShardMoves {
     int slot = slot(request, key);
     writeMillis[slot] = millis;
     if (label != MigrationLabel.OUT) {
-      // If this write belongs to a slot import, the slot's keys are copies of another shard's keys.
-      // The marker keys do not always show this: FLUSHALL deletes them, and the import continues
-      // briefly afterwards.
+      // A write from a slot import shows that another shard still owns the slot, so the local keys
+      // are copies. Do not rely on the migration's marker keys alone: an import continues briefly
+      // after FLUSHALL has deleted them.
       copies.set(slot, label == MigrationLabel.IN);
     }
     if (request.is(0, RESTORE_ASKING)) {
-      // MIGRATE delivered this key, so SETSLOT IMPORTING ran earlier and deleted any copied keys in
-      // the slot. Stop marking the slot as a copy. A marker key covers a range of slots, and the
-      // others stay marked.
+      // This key arrived through MIGRATE. Before that, CLUSTER SETSLOT IMPORTING deleted any copies
+      // of another shard's keys in this slot. So remove just this slot from the ranges that are
+      // marked as copies.
       marks.values().forEach(slots -> slots.clear(slot));
       recordEvent(slot, Event.KEY_ARRIVED, millis);
     } else if (label == MigrationLabel.OUT && request.is(0, DEL)) {
@@ -191,9 +192,10 @@ final class ShardMoves {
   }
 
   /**
-   * Computes {@link #isFinalCopy} for each slot that is marked as a copy. This requires reading the
-   * stream beyond the restore point. Stops when all such slots are decided, or at missing or
-   * corrupt data.
+   * Finds the slots whose import was already complete at the restore point (see {@link
+   * #isFinalCopy}). Only later commands show this, so it reads the replication stream past the
+   * restore point. It stops when it has an answer for every copied slot, or at missing or corrupt
+   * data.
    */
   private void findFinalCopies() {
     BitSet unchanged = (BitSet) copies.clone();
@@ -214,8 +216,8 @@ final class ShardMoves {
         }
       }
     } catch (IOException corruptAfterThePoint) {
-      // The stream after the restore point is unreadable. isFinalCopy() stays false for the
-      // undecided slots, so a restore that depends on them will fail.
+      // Without the stream after the restore point, the remaining slot imports cannot be proven
+      // complete. A restore that needs that proof will fail later.
     }
   }
 
@@ -290,8 +292,8 @@ final class ShardMoves {
   }
 
   /**
-   * Whether this shard had already imported the slot completely at the restore point. We know that
-   * it had if it later became the slot's owner, with no write to the slot in between.
+   * Whether this shard had finished importing the slot at the restore point. True if the slot
+   * received no writes between the restore point and its handoff to this shard.
    */
   boolean isFinalCopy(int slot) {
     return finalCopies.get(slot);
@@ -312,8 +314,8 @@ final class ShardMoves {
   }
 
   /**
-   * Returns the keys that MIGRATE removed from this shard shortly before the restore point, each
-   * with the time of its removal.
+   * Maps each key that MIGRATE moved out of this shard to the time of the move. Covers only moves
+   * shortly before the restore point.
    */
   Map<String, Long> departures() {
     return departures;

@@ -6,12 +6,12 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Decides which shards supply the keys of a slot in a restore. Normally, all keys of a shard are
- * restored, except those marked as copies of another shard's keys.
+ * Decides from which shards a slot's keys are restored. Normally that is the slot's owner, and any
+ * copies that a slot migration left on other shards are skipped.
  *
- * <p>A migration adds two special cases. While a slot changes owner, its keys may be marked as
- * copies on both shards, or on neither. While MIGRATE moves a slot key by key, each of the two
- * shards owns some of the keys.
+ * <p>There are two special cases. At the moment of a slot handoff, both shards may appear to own
+ * the slot, or neither may. And while MIGRATE moves a slot key by key, each shard owns some of the
+ * keys.
  */
 final class SlotOwners {
   private SlotOwners() {}
@@ -33,8 +33,8 @@ final class SlotOwners {
     if (!owners.isEmpty()) {
       return owners;
     }
-    // No shard that has keys in the slot owns it. If one of them had finished importing the slot,
-    // use its keys: they equal the keys that the previous owner served.
+    // Only non-owners have keys in this slot. If one of them had finished importing the slot,
+    // restore from that shard, because it has the same keys as the previous owner.
     if (shards.stream().anyMatch(shard -> shard.isFinalCopy(slot))) {
       return holders.stream().filter(holder -> holder.isFinalCopy(slot)).toList();
     }
@@ -67,9 +67,9 @@ final class SlotOwners {
         if (holder.writeMillis(slot) <= handoff) {
           return true;
         }
-        // This shard wrote to the slot after the other shard took it over. If both shards have keys
-        // in the slot, they conflict. If the other shard has none, the slot may simply have moved
-        // back: migrating an empty slot leaves no trace in the replication stream.
+        // `holder` wrote to the slot after `other` became its owner. That is a conflict only if
+        // `other` has keys in the slot too. Otherwise the slot may have moved back to `holder`
+        // while it was empty, which the replication stream would not show.
         if (holders.contains(other)) {
           throw new IOException(
               "both "

@@ -45,9 +45,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns a message for each break in the backup's history, up to the given branch. At a break,
-   * either the master went back to an earlier offset, or an unrelated dataset replaced the data, as
-   * after a restore or a restart without data.
+   * Returns a message for each break in the backup's history, up to the given branch. There are two
+   * kinds of break. The master may have gone back to an earlier offset. Or its dataset may have
+   * been replaced, for example by a restore or by restarting empty.
    */
   public List<String> replacementsUpTo(Branch last) throws IOException {
     List<String> lines = new ArrayList<>();
@@ -77,9 +77,9 @@ public record Timeline(String name, List<Branch> branches) {
   }
 
   /**
-   * Returns the timestamp from which {@link #atTime} selects this {@link Branch}, or null if there
-   * is none. Branches can overlap in time, so this skips the timestamps up to the end of the
-   * earlier branches.
+   * Returns the timestamp at which the given {@link Branch} takes over from the earlier branches,
+   * or null. Skips timestamps that the branch inherited from them. {@link #atTime} uses the result
+   * to choose between branches that overlap in time.
    */
   public @Nullable TimeMark firstMarkOf(Branch branch) throws IOException {
     return branch.times().firstAfter(latestMillis(branches.subList(0, branches.indexOf(branch))));

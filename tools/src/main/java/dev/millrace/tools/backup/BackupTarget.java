@@ -100,12 +100,11 @@ interface BackupTarget extends AutoCloseable {
    * Returns the backup's last timestamp at or before this offset. The caller fetches only later
    * timestamps from the master.
    *
-   * <p>A new backup history has no timestamps yet. In that case, this returns the time at which the
-   * previous history ended, so the caller ignores any earlier timestamps that the master has for
-   * this offset. They could mislead, because the master may have restarted from an older copy of
-   * its data.
+   * <p>A new {@link Branch} has no timestamps yet, so this returns the end time of the previous
+   * branch instead. The master's older timestamps must not be used, because it may have restarted
+   * from an old copy of its data.
    *
-   * @param continued whether the stream continues the newest backup history
+   * @param continued whether the replication stream continues the newest branch
    */
   default TimeMark lastKnown(long offset, boolean continued) throws IOException {
     List<? extends Branch> branches = branches();

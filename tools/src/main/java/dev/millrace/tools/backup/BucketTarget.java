@@ -210,8 +210,8 @@ final class BucketTarget implements BackupTarget {
     int number = ++bases;
     Supplier<BaseUpload> fresh = () -> new BaseUpload(catalog.contents(), number, taken, report);
     return new NewBase() {
-      // The upload that close() must discard. Null if the upload must survive, either to be resumed
-      // later or because it is now part of the backup.
+      // close() discards this upload. The field is null if the upload must be kept: when it is part
+      // of the backup, or when it can be resumed later.
       private @Nullable BaseUpload own;
 
       @Override

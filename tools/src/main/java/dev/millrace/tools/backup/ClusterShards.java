@@ -139,9 +139,9 @@ final class ClusterShards {
   }
 
   /**
-   * Returns the last time at which the shard list was known to be complete, or 0 if it never was.
-   * That is the time of the previous {@link #update} or, right after a restart, the earliest time
-   * at which a current shard's backup ends.
+   * Returns when the shard list was last known to be complete; 0 if never. Normally that is the
+   * time of the previous {@link #update}. After a restart of this process, it is estimated: each
+   * current shard's backup has an end time, and the earliest one is used.
    */
   private long lastSeenMillis(List<Shard> shards) throws IOException {
     if (updatedMillis != 0) {

@@ -38,9 +38,9 @@ final class HourOfWrites {
         TimeMark before = page.get(i - 1);
         TimeMark mark = page.get(i);
         long second = mark.millis() / 1000 - first;
-        // If two timestamps lie in the same second, the bytes between their offsets were written in
-        // that second. Ignore a pair that ends at the AOF's first offset: that jump was caused by a
-        // full sync, not by writes.
+        // Two timestamps in the same second show how many bytes were written in that second. The
+        // exception is a jump to the AOF's first offset, which comes from a full sync and not from
+        // writes.
         boolean isBurst = before.millis() / 1000 == mark.millis() / 1000 && mark.offset() != oldest;
         if (isBurst && second >= 0 && second < SECONDS) {
           bytes[(int) second] += mark.offset() - before.offset();

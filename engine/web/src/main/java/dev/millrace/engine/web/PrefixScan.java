@@ -26,8 +26,8 @@ final class PrefixScan {
   private static final int ROWS = 10;
 
   /**
-   * How many timestamps to read ahead when looking for the first one of a given second. One is not
-   * enough, because several timestamps can have the same offset.
+   * The number of timestamps to read when searching for the start of a second. They are looked up
+   * by offset, and several can share one offset, so reading one is not enough.
    */
   private static final int NEARBY_MARKS = 16;
 
@@ -42,8 +42,7 @@ final class PrefixScan {
   /**
    * The replication offset at the start of a given second.
    *
-   * @param exact false if the writes after the offset have no timestamps, and so may belong to an
-   *     earlier second
+   * @param exact false if timestamps are missing, so that the true offset may be higher
    */
   private record Bound(long offset, boolean exact) {}
 
@@ -98,8 +97,8 @@ final class PrefixScan {
     }
     long offset = marks.getFirst().offset();
     if (second * 1000 > nowMillis) {
-      // The requested second is in the future, so use the end of the written data. The last
-      // timestamp would not do, because the newest writes may not have one yet.
+      // The requested second is in the future, so return the end of the AOF. Do not stop at the
+      // last timestamp, because the newest writes may have no timestamp yet.
       return new Bound(Math.max(offset, written), true);
     }
     long next =
@@ -128,7 +127,7 @@ final class PrefixScan {
         }
         SegmentPiece piece = source.next(Math.min(CHUNK_BYTES, to - source.offset()));
         if (piece == null) {
-          continue; // retry: the journal is opening the next segment
+          continue; // retry: the next AOF segment is still being opened
         }
         if (!piece
             .file()

@@ -89,8 +89,9 @@ record ReplicationMetrics(InfoReply info) implements Metrics.Source {
   }
 
   /**
-   * Returns the replica's {@code left_seconds} from INFO. The special value -1 becomes infinity,
-   * because it would otherwise trigger alerts that watch for low values.
+   * Returns the seconds until the replica is too far behind its master ({@code left_seconds} in
+   * INFO). INFO uses -1 for "never". This returns infinity instead, because -1 would trigger alerts
+   * on low values.
    */
   private static double leftSeconds(InfoReply replica) {
     double seconds = replica.decimal("left_seconds");

@@ -23,7 +23,7 @@ final class SharedQuery<T> {
    * One run of the task.
    *
    * @param task completes when the executor has run the task
-   * @param result the copy that HTTP requests wait for, which can time out earlier
+   * @param result a copy of that future with a timeout added; HTTP requests wait for this copy
    */
   private record Attempt<T>(CompletableFuture<T> task, CompletableFuture<T> result) {}
 

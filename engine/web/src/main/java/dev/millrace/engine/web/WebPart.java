@@ -37,8 +37,7 @@ public final class WebPart implements ServerPart {
 
   @Override
   public void initialize(PartContext context) throws IOException {
-    // The port is null if an embedding program started the server without declaring plugin
-    // directives.
+    // The port is null if declare() was never called, which can happen in an embedded server.
     if (port != null && port.intValue() != 0) {
       server =
           new WebServer(

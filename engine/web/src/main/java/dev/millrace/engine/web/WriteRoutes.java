@@ -70,10 +70,11 @@ final class WriteRoutes implements AutoCloseable {
   }
 
   /**
-   * Serves {@code /prefixes}. Returns the scan's result, or its progress if the scan takes too
-   * long. The client then polls with the {@code again} parameter. Only such a poll gets the result
-   * of a scan that has already finished. Other requests start a new scan, because the old result
-   * may be out of date.
+   * Serves {@code /prefixes} by scanning the AOF. If the scan is slow, the response shows only its
+   * progress, and the client polls by repeating the request with the {@code again} parameter.
+   *
+   * <p>A request without {@code again} never reuses a finished scan, because its result may be out
+   * of date.
    */
   CompletableFuture<Response> prefixes(Map<String, List<String>> parameters) {
     if (!showsKeyNames.getAsBoolean()) {

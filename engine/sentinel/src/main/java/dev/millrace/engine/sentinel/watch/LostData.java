@@ -48,9 +48,9 @@ final class LostData {
     if (replica.isDown || !holdsOld || masterInfo.history().continues(replicaInfo.history())) {
       return false;
     }
-    // A restarted master that shares no replication ID with the replica has lost its data. Skip
-    // this test for Redis or Valkey with an AOF, because loading their AOF restores the data but
-    // not the IDs.
+    // If the restarted master shares no replication ID with the replica, it has lost its data.
+    // Redis and Valkey with an AOF are an exception: a restart keeps their data but drops their
+    // IDs.
     boolean losesIds =
         masterInfo.origin().mayHaveLostIds()
             && !(masterInfo.isMillrace() && master.lastRecognized.isMillrace());

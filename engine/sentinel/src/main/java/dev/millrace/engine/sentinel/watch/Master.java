@@ -29,8 +29,9 @@ final class Master extends Server {
   long objectivelyDownSince = Clock.NEVER;
 
   /**
-   * This Sentinel's vote for the failover leader. It is on disk once the {@link StateFileWriter}
-   * has saved change number {@link #voteChange}.
+   * This Sentinel's vote for the failover leader. The {@link StateFileWriter} numbers every state
+   * change, and {@link #voteChange} is this vote's number. It is used to check whether the vote is
+   * on disk.
    */
   Vote vote = Vote.NONE;
 
@@ -40,9 +41,9 @@ final class Master extends Server {
   @Nullable Failover failover;
 
   /**
-   * When this or another Sentinel last started a failover. The next attempt is delayed from this
-   * time. To log that delay only once, {@link #delayLoggedFor} remembers the start time that was
-   * last logged.
+   * The time at which any Sentinel last started a failover of this master. The delay before the
+   * next attempt begins at this time. After the delay is logged, {@link #delayLoggedFor} holds the
+   * same value, which prevents a second log line.
    */
   long failoverAt = Clock.NEVER;
 

@@ -43,8 +43,8 @@ record Origin(
         mayBeFromDisk,
         !"0".equals(fields.get("aof_enabled")) || !fields.containsKey("rdb_last_load_keys_loaded"),
         uptime == null ? -1 : Numbers.leading(uptime) * 1000,
-        // Millrace adds a replication ID whenever it loads an AOF. So a server with only one ID and
-        // no keys from an RDB has started empty.
+        // Whether the server started empty. One replication ID proves that it loaded no AOF,
+        // because Millrace adds another ID whenever it loads one.
         !mayBeFromDisk || (loadedNoRdb && ids == 1),
         Numbers.leading(fields.getOrDefault("repl_keep_replaced_datasets", "")) > 0,
         ids > IDS_IN_INFO,

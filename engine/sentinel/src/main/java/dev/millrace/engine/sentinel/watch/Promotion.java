@@ -27,9 +27,8 @@ final class Promotion {
 
   void choose(Master master, Failover failover) {
     long pingPeriod = clock.period(Period.PING);
-    // Wait briefly for fresh INFO reports from the replicas. If the master is down, the reports
-    // should be from after the failure, because only then are the offsets final. Otherwise any
-    // recent report will do.
+    // Wait briefly for a recent INFO reply from each replica. If the master is down, only replies
+    // received after its failure count, because earlier replies may not show the final offsets.
     long fresh = master.isDown ? master.downSince : failover.stateSince - pingPeriod;
     if (clock.since(failover.stateSince) <= pingPeriod
         && !ReplicaChoice.haveAllReported(master, fresh)) {

@@ -28,16 +28,16 @@ final class Recognition {
     } else if (server.report.isLoading()) {
       return;
     } else if (server.report.keys() == 0 && !replicatesElsewhere(server)) {
-      // Treat an empty server as ours, because it has no data to lose. Do not remember it as
-      // recognized: it may get unrelated keys at any moment, so each report must be checked again.
+      // Accept an empty server as one of ours, because it has no data to lose. Another application
+      // may write to it at any moment, so skip record() and check it again at the next INFO reply.
       server.membership = Membership.OURS;
     } else if (hasOnlyStrayWrites(server)
         && server.report.origin().savesReplacedData()
         && !replicatesElsewhere(server)) {
-      // This server started empty at the old master's address, and its keys probably come from
-      // clients that still use that address. Treat it as ours, so that it is made a replica. The
-      // keys could also be another application's, so this is safe only because the server backs
-      // them up first. Do not record its replication IDs, which are unrelated to the master's.
+      // This server started empty at the old master's address. Its keys were probably written by
+      // clients that missed the failover. Accept it, so that it becomes a replica. If this guess is
+      // wrong, no data is lost, because the server backs up its keys before it syncs. Do not record
+      // its replication IDs, which are unrelated to the master's.
       server.membership = Membership.OURS;
     } else {
       server.membership =
@@ -71,12 +71,12 @@ final class Recognition {
   }
 
   /**
-   * Whether this server is the monitored master and needs no further proof of its identity.
-   * Normally the master needs none, because this Sentinel directs clients to it.
+   * Whether this server is trusted simply because it is the master that this Sentinel announces to
+   * clients.
    *
-   * <p>Once the master's replication IDs are known, proof is required in two cases. The first is a
-   * master that has restarted and is not yet checked by {@link LostData}. The second is a master
-   * that has keys and is down or being failed over.
+   * <p>If the master's replication IDs are unknown, the master is always trusted. Otherwise there
+   * are two exceptions. A restarted master is not trusted until {@link LostData} has checked it. A
+   * master with keys is not trusted while it is down or being failed over.
    */
   private static boolean isAnnouncedMaster(Server server) {
     return server instanceof Master master
@@ -87,9 +87,9 @@ final class Recognition {
   }
 
   /**
-   * Whether the server's keys probably come from clients that mistook it for the master. That is
-   * assumed if it started empty at the former master's address while clients were still using that
-   * address.
+   * Whether the server's keys were probably written by clients that missed a failover. This
+   * requires that the server started empty at the old master's address, before those clients had
+   * switched to the new master.
    */
   private static boolean hasOnlyStrayWrites(Server server) {
     Origin origin = server.report.origin();
@@ -105,9 +105,9 @@ final class Recognition {
     if (follows(server, master.address) || follows(server, master.currentAddress())) {
       return true;
     }
-    // Also accept a server that is configured to follow one of our replicas, but only while its
-    // replication link is down. With the link up, it would have one of our replication IDs and
-    // would have been recognized earlier.
+    // The server may be a sub-replica: a replica of one of our replicas. Trust its configured
+    // master address only while its link is down. A connected sub-replica has one of our
+    // replication IDs, so the caller has already recognized it.
     return !server.report.following().isLinkUp()
         && master.replicas.stream()
             .anyMatch(
@@ -140,9 +140,11 @@ final class Recognition {
   }
 
   /**
-   * Whether a restarted server has a plausible number of keys. The number is compared with two
-   * counts: the server's own before the restart, and the master's. It must be at least half of the
-   * smaller count, and at most twice the larger. A count of -1 means unknown.
+   * Whether a restarted server has roughly the expected number of keys. The allowed range is from
+   * {@code min(ownKeys, masterKeys) / 2} to {@code max(ownKeys, masterKeys) * 2}.
+   *
+   * @param ownKeys the server's key count before the restart; -1 if unknown
+   * @param masterKeys the master's key count; -1 if unknown
    */
   private static boolean hasPlausibleSize(long keys, long ownKeys, long masterKeys) {
     long fewest =

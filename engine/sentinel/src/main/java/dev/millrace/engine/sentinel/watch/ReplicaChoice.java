@@ -95,9 +95,9 @@ final class ReplicaChoice {
   }
 
   /**
-   * Returns the replica's lag according to the master's last INFO. Returns 0 if the replica has
-   * caught up since. Also returns 0 if the replica reports the age of its data itself, because that
-   * value is used instead.
+   * Returns the replica's lag in milliseconds, as shown in the master's last INFO. Returns 0 if
+   * that figure should be ignored: the replica has since caught up, or its own INFO says how old
+   * its data is.
    */
   private static long reportedLag(Replica replica) {
     Following following = replica.report.following();
@@ -118,9 +118,9 @@ final class ReplicaChoice {
   }
 
   /**
-   * Whether the replica may never have synced with the current master. Promoting it would lose
-   * every write that this master ever accepted, not just the latest ones. The master would discard
-   * them when it returns as a replica.
+   * Whether it is possible that the replica has never synced with the current master. Promoting
+   * such a replica would lose all writes that the master has ever accepted. The master's own copy
+   * would be overwritten when it rejoins as a replica.
    */
   private static boolean isStale(Replica replica) {
     Master master = replica.master();
@@ -131,8 +131,8 @@ final class ReplicaChoice {
     if (replica.role == Role.MASTER || (report.keys() == 0 && master.lastRecognized.keys() > 0)) {
       return true;
     }
-    // Do not count a replica as stale if it has merely lost its link. It may have been connected
-    // until the last failover, and not have reached the new master yet.
+    // A broken replication link alone does not make a replica stale. Right after a failover, an
+    // up-to-date replica may still be connecting to the new master.
     boolean hasLostItsLink =
         !report.following().isLinkUp()
             && report.linkDownMillis() >= 0
@@ -146,7 +146,8 @@ final class ReplicaChoice {
 
   private boolean isHealthy(Replica replica, Master master) {
     long ping = clock.period(Period.PING) * MAX_MISSED_PINGS;
-    // While the master is down its replicas report each second.
+    // The maximum age of the replica's last INFO reply. It is shorter while the master is down,
+    // because replicas are then polled every second.
     long report = master.isDown ? ping : clock.period(Period.INFO) * MAX_MISSED_REPORTS;
     return !replica.isDown
         && !replica.isUnrelatedReplica()
@@ -154,9 +155,9 @@ final class ReplicaChoice {
         && clock.since(replica.link.availableAt) <= ping
         && replica.report.following().priority() != 0
         && clock.since(replica.reportedAt) <= report
-        // Rule out a replica that was disconnected for too long, unless it reports the age of its
-        // data. If the age is known, an operator may accept the loss and force a failover to that
-        // replica.
+        // A long disconnection from the master disqualifies a replica only if the age of its data
+        // is unknown. If the age is known, an operator may accept the data loss and force a
+        // failover.
         && (replica.report.following().age() != Following.Age.UNKNOWN
             || !wasDisconnectedTooLong(replica));
   }

@@ -67,8 +67,8 @@ final class Reports {
    */
   private static void resolveAgain(Server server, long reportedBefore) {
     boolean hasName = IpText.of(server.address.host()).isEmpty();
-    // Close the link only from its second INFO reply on. A new link is asked for INFO at once, so
-    // closing it on the first reply would make this Sentinel reconnect every second.
+    // Keep the link open if this is its first INFO reply. Every new link sends INFO immediately, so
+    // closing it now would make this Sentinel reconnect every second.
     if (hasName && reportedBefore >= server.link.triedAt) {
       server.link.close();
     }

@@ -33,8 +33,8 @@ final class Self {
   long epoch;
 
   /**
-   * The change number that the {@link StateFileWriter} assigned to the last update of the epoch. It
-   * is used to check whether the epoch is on disk.
+   * Used to check whether the current epoch is on disk. The {@link StateFileWriter} numbers every
+   * state change, and this is the number of the last epoch change.
    */
   long epochChange;
 

@@ -68,8 +68,9 @@ final class Turns {
   }
 
   private static boolean isPending(Replica replica) {
-    // Do not wait for an unverified replica that is still loading. It cannot be reconfigured until
-    // loading ends, which may take a long time.
+    // This Sentinel reconfigures a replica only after recognizing it as one of ours. That may have
+    // to wait until the replica has loaded its data, which can be slow. Do not delay the failover
+    // for it.
     boolean isUndecided =
         replica.report.isLoading() && replica.membership != Server.Membership.OURS;
     return !replica.isPromoted()
