@@ -144,7 +144,7 @@ class LaggingReplicaTest {
         RealRedis replica = Followers.stock(link.port())) {
       fallBehind(master, link);
       if (source.equals("log")) {
-        // Force a reconnect, so that the replica is served from segment files.
+        // Make the replica reconnect, so that the master sends from the AOF instead of the backlog.
         link.closeConnections();
         await()
             .atMost(Followers.TIMEOUT)
@@ -174,9 +174,9 @@ class LaggingReplicaTest {
         RealRedis replica = Followers.stock(master.port())) {
       Followers.awaitEqual(master, replica);
       RespClient client = master.client();
-      // The master normally sends a write to replicas only after writing it to the AOF. It stops
-      // waiting for the AOF when the cron detects a stalled disk. Pause the cron, so that the test
-      // can observe the waiting first.
+      // The master sends a write to replicas only after the write is in the AOF. The exception is a
+      // stalled disk, which the cron detects. Pause the cron, so that the test sees the normal
+      // behavior first.
       client.text("DEBUG", "PAUSE-CRON", 1);
       client.text("WAITAOF", 1, 0, 0);
 
@@ -201,9 +201,9 @@ class LaggingReplicaTest {
 
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitEqual(master, replica);
-        // Confirm that the master could not create the snapshot file. This check must come before
-        // the next SET. The file name contains the replication offset, so after a write the master
-        // would use a name that the test has not blocked.
+        // Check that the directory created above has kept the master from creating its snapshot
+        // file. Do this before the next SET. That write changes the replication offset, and so
+        // gives the snapshot file a different name.
         assertThat(master.infoNumber("persistence", "aof_base_size")).isZero();
         master.client().text("SET", "after", "v");
         Followers.awaitEqual(master, replica);

@@ -79,9 +79,9 @@ class LaterDifferentialTest {
       for (Peer replica : ourReplicas) {
         assertThat(values(replica)).as("the replica on %d", replica.port()).isEqualTo(expected);
       }
-      // The Redis master has two replicas: one Millrace and one Redis. Compare them with each other
-      // rather than with the master, because some commands make even a Redis replica differ from
-      // its master. See StreamLoad.isPropagatedExactlyByRedis.
+      // A Millrace replica and a Redis replica both follow the Redis master. Check that the two
+      // replicas match. They may differ from the master, because Redis does not replicate every
+      // command exactly. See StreamLoad.isPropagatedExactlyByRedis.
       assertThat(values(millraceOfTheirs)).as("Redis's replicas").isEqualTo(values(redisOfTheirs));
       ours.stop();
       ours.restart();

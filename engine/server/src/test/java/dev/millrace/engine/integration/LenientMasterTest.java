@@ -122,8 +122,9 @@ class LenientMasterTest {
   }
 
   /**
-   * Returns the command as a stock master would propagate it. Only MSETEX is rewritten. If MSETEX
-   * has several expiry options, the master converts just the last one to PXAT.
+   * Returns the command in the form that a stock master sends to its replicas. For MSETEX, the
+   * master converts the last expiry option to PXAT and keeps any earlier ones. Other commands are
+   * returned unchanged.
    */
   private static Object[] propagated(Object[] command) {
     if (command[0].equals("MSETEX")) {

@@ -130,9 +130,8 @@ class LogResyncTest {
   @Test
   @Tag("long")
   void l5_aReplicaAheadOfTheRecoveredMasterShouldGetAFullSync() throws Exception {
-    // The test simulates a power failure by truncating the AOF. A real power failure loses only
-    // bytes that were not fsynced. So use appendfsync no, to keep the master from recording the
-    // truncated bytes as fsynced.
+    // This test truncates the AOF to simulate a power failure. A real power failure cannot lose
+    // fsynced bytes, so disable fsync. Otherwise the master could record the lost bytes as fsynced.
     try (LiveServer master = LiveServer.start("--appendfsync", "no");
         RealRedis ahead = Followers.stock(master.port());
         RealRedis behind = Followers.stock(master.port())) {
@@ -185,9 +184,8 @@ class LogResyncTest {
       link.speed(2 * MEGABYTE);
       Traffic.set(master.port(), "burst", 64, valueBytes, 3 * burst);
 
-      // Check that the master does not keep the slow replica's pending data in memory. Once the
-      // writes are in the AOF, the backlog must free its memory, except for a pool of 64 blocks of
-      // 1 MB.
+      // The master must not keep the writes in memory for the slow replica. Once they are in the
+      // AOF, the backlog must free them. It may keep 64 spare blocks of 1 MB for reuse.
       await()
           .atMost(Duration.ofSeconds(20))
           .untilAsserted(() -> assertThat(residentBytes(master) - resident).isLessThan(burst));

@@ -29,16 +29,18 @@ final class RandomArguments {
   };
 
   /**
-   * The prefixes of keys that always have the right type; other keys are occasionally swapped for a
-   * key of the wrong type. "lex" keys hold sorted sets with equal scores, and "seq" keys hold
-   * lists. Some commands need exactly such a value. On any other value their replies would be
-   * unordered or random, and could not be compared.
+   * The generator sometimes replaces a key with a key of the wrong type, but never if the key has
+   * one of these prefixes.
+   *
+   * <p>A "lex" key holds a sorted set with equal scores, and a "seq" key holds a list. Some
+   * commands have a deterministic reply only on such values, and tests can compare only
+   * deterministic replies.
    */
   private static final List<String> FIXED_TYPE_PREFIXES = List.of("lex", "seq");
 
   /**
-   * Returns whether the argument is a key with one of the prefixes in {@link #FIXED_TYPE_PREFIXES}.
-   * The caller must not replace such a key with a random argument.
+   * Returns whether the argument is a key that the caller must not replace with a random argument.
+   * See {@link #FIXED_TYPE_PREFIXES} for the reason.
    */
   static boolean isFixedTypeKey(Object argument) {
     return FIXED_TYPE_PREFIXES.stream()

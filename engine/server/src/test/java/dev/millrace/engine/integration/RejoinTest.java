@@ -113,8 +113,10 @@ class RejoinTest {
   }
 
   /**
-   * Simulates a failover that loses writes. Syncs the replica, breaks its link, runs the given
-   * writes on the old master, and then promotes the replica.
+   * Simulates a failover that loses writes. The replica {@code next} syncs with the master {@code
+   * old}, loses its link, and is then promoted.
+   *
+   * @param missed writes to the old master while the link is down
    */
   private static void failOverLosingWrites(Peer old, SlowLink link, Peer next, Runnable missed) {
     next.follow(link.port());
@@ -199,8 +201,8 @@ class RejoinTest {
       long fullSyncs = third.infoNumber("stats", "sync_full");
       long firstFullSyncs = first.infoNumber("stats", "sync_full");
 
-      // The first server has writes that the new master lacks, and so does the replica chained to
-      // it. The first server and its replica must therefore both roll back.
+      // The first server and its replica both have writes that the new master lacks. Both must roll
+      // back those writes.
       first.follow(third.port());
       Followers.awaitEqual(third, first, chained);
       assertThat(third.infoNumber("stats", "sync_full"))

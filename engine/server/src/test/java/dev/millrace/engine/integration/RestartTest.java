@@ -82,7 +82,7 @@ class RestartTest {
         // previous one for a while, because a rollback may need it.
         assertThat(files.filter(file -> file.toString().endsWith(".rdb"))).hasSize(2);
       }
-      // With no writes since the restart, a rewrite does not start a new segment.
+      // Also test AOF rewrites with no writes in between. Such rewrites do not start a new segment.
       rewriteAof(server);
       rewriteAof(server);
       assertThat(server.digest()).isEqualTo(digest);

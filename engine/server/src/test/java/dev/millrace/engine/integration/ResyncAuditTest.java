@@ -90,8 +90,8 @@ class ResyncAuditTest {
       assertThat(psyncReply(master, id, between)).isEqualTo("CONTINUE");
       assertThat(psyncReply(master, id, between + 3)).isEqualTo("FULLRESYNC");
       assertThat(newest(client)).containsEntry("rule", "within-command");
-      // Write until these offsets are no longer in the backlog. The master must then check them
-      // against the AOF.
+      // Write enough to push the commands above out of the backlog. The master must then read the
+      // AOF to tell whether a PSYNC offset is valid.
       for (int i = 0; i < 200; i++) {
         client.text("SET", "k" + i, "v".repeat(20_000));
       }

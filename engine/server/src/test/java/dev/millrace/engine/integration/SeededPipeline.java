@@ -26,13 +26,13 @@ import java.util.concurrent.locks.LockSupport;
 record SeededPipeline(long seed, int index, int writesMax) {
   static final String STEPS_KEY = "steps";
 
-  /** Pipelines with an index from this value up to 15 have the largest size. */
+  /** The first {@code index} that selects the largest pipeline size. Indexes 12 to 15 all do. */
   static final int FIRST_LARGE = 12;
 
   /**
-   * The maximum number of steps for each of the four pipeline sizes. A step is one read or one
-   * write. At the largest size, the replies overflow the server's reply buffer, and the requests
-   * overflow the socket buffers.
+   * Pipelines come in four sizes. These are their maximum lengths, in steps: a step is one read or
+   * one write. The largest pipelines overflow both the server's reply buffer and the socket buffers
+   * that carry the requests.
    */
   private static final int[] STEPS_MAX = {3, 100, 2_000, 24_000};
 
@@ -131,10 +131,9 @@ record SeededPipeline(long seed, int index, int writesMax) {
     OutputStream out =
         new BufferedOutputStream(socket.getOutputStream(), random.nextInt(1_000, 100_000));
     int steps = random.nextInt(stepsMax() * 7 / 8, stepsMax() + 1);
-    // Include a blocking command only if the pipeline ends with QUIT. With any other ending, the
-    // two servers could not be compared. A half-close or a reset would cancel the blocked command.
-    // A protocol error would go unreported, if Redis 8.8 read it together with the blocking
-    // command.
+    // Use BLPOP only in a pipeline that ends with QUIT. Otherwise Millrace and Redis could reply
+    // differently. A half-close or a connection reset cancels a blocked command. Also, Redis 8.8
+    // does not report a protocol error that arrives together with a blocking command.
     boolean mayBlock = ending() == Ending.QUIT;
     int writes = 0;
     for (int step = 0; step < steps; step++) {

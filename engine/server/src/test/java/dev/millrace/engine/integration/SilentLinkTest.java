@@ -32,8 +32,8 @@ class SilentLinkTest {
   private static final int TIMEOUT_SECONDS = 4;
 
   /**
-   * Any server may detect a timeout one second late. The tests allow this many additional seconds,
-   * in case the machine is busy.
+   * The extra time that the tests wait for a timeout, in case the machine is busy. They add one
+   * more second, because even an idle server may notice a timeout that late.
    */
   private static final int GRACE_SECONDS = 3;
 

@@ -168,9 +168,9 @@ class UnsupportedCommandTest {
 
   @Test
   void l5_aPartiallyAppliedTransactionShouldDisableReadsUntilAFullSync() {
-    // Send a transaction that fails halfway, after its SET. The XCLAIM in it has an unknown option,
-    // NEW. The replica checks commands before applying them, but misses this error, because XCLAIM
-    // parses its options only if the consumer group exists.
+    // Send a transaction that fails halfway: SET succeeds, and then XCLAIM fails on the unknown
+    // option NEW. The replica first dry-runs XCLAIM on an empty dataset, but that does not reveal
+    // the error. XCLAIM parses its options only if the consumer group exists.
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
         InProcessServer replica = InProcessServer.start()) {
       replicateUntilStuck(replica, master);

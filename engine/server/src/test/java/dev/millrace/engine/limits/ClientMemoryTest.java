@@ -181,8 +181,8 @@ class ClientMemoryTest {
       long usedBytes = 0;
       for (int i = 0; i < 5000 && usedBytes + 4096 <= limit; i++) {
         client.text("SET", "key:" + i, "x");
-        // usedMemory() runs INFO, which has a large reply. If the server still counted that reply
-        // as used memory, the next SET would evict keys too early.
+        // usedMemory() runs INFO, which has a large reply. After the reply is sent, it must no
+        // longer count as used memory. Otherwise the next SET would evict keys too early.
         usedBytes = usedMemory(client);
       }
       assertThat(usedBytes).isGreaterThan(limit - 4096);
@@ -208,10 +208,9 @@ class ClientMemoryTest {
         }
       }
 
-      // Check that the server really was almost full when it replied OOM. It reads about 100 KB of
-      // requests at once, so counting them towards maxmemory would cause the error 100 KB too
-      // early. Allow a margin of 40 KB, because a rehash may have freed its old table since the
-      // error.
+      // Check that the OOM error did not come too early. The server buffers about 100 KB of
+      // requests. If they counted towards maxmemory, about 100 KB would be free now. Up to 40 KB
+      // may be free anyway, because a rehash may have just released its old table.
       assertThat(usedMemory(client)).isGreaterThan(limit - 40 * 1024);
     }
   }

@@ -102,8 +102,8 @@ class MemoryFollowsDataTest {
       }
       SlabAllocator memory = runner.memory();
       BlockMover mover = BlockMover.ofAllSlabs(memory);
-      // The assertion requires that used memory does not change during the compaction pass. A pass
-      // frees memory if it finishes a pending rehash, so run an extra pass first.
+      // Compact twice. The first pass finishes any pending rehash, which frees memory. Used memory
+      // then stays constant during the second pass, so it can be compared with the bytes moved.
       compact(runner, BlockMover.ofSparseSlabs(memory));
 
       compact(runner, mover);

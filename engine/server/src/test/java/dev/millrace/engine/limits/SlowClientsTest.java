@@ -43,8 +43,8 @@ class SlowClientsTest {
   private static final long REPLY_BYTES = (long) VALUE_BYTES + "$30000\r\n\r\n".length();
 
   /**
-   * The number of GETs in a pipeline. The first GETs produce enough unread replies to exceed the
-   * server's limit. The remaining GETs are enough to fill the socket buffers.
+   * The number of GETs in a pipeline. It is so high that the server pauses the client for having
+   * too many unread replies, and the remaining GETs can still fill the socket buffers.
    */
   private static final int GETS = 5_000;
 

@@ -8,7 +8,7 @@ public final class DetachedConnection {
   private DetachedConnection() {}
 
   /** Creates a connection without an event loop. Any call that needs the event loop fails. */
-  @SuppressWarnings("NullAway") // Passes null for what an event loop would provide.
+  @SuppressWarnings("NullAway") // Some arguments are null, because there is no event loop.
   public static Connection create() {
     return new Connection(
         0, new AcceptedSocket.Native(-1, null, null), "detached", null, null, false);

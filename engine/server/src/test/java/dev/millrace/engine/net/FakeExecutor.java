@@ -22,13 +22,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A minimal server for network tests. Like the real server, it has a bounded request queue and one
- * executor thread. It supports PING, ECHO, AUTH, QUIT, BIG n (replies with n bytes) and NAP (waits
- * for the {@link #nap} latch).
+ * executor thread.
  *
- * <p>Three more commands suspend the client's pipeline until the test calls {@link #unpark}. Each
- * simulates a different reason to wait. With HOLD, the client waits for the server to finish some
- * work. With STALL, the server waits for the client to read its replies. With PARK, the client
- * waits for an event, as in BLPOP.
+ * <p>It supports PING, ECHO, AUTH and QUIT, plus five test commands. {@code BIG n} replies with n
+ * bytes. NAP waits for the {@link #nap} latch.
+ *
+ * <p>HOLD, STALL and PARK suspend the client's pipeline until the test calls {@link #unpark}. HOLD
+ * simulates a command that waits for the server to finish some work. STALL simulates a client that
+ * does not read its replies. PARK simulates a blocking command such as BLPOP.
  *
  * <p>Any other command gets Redis's unknown command error.
  */

@@ -255,8 +255,8 @@ class NetworkServerTest {
   @EnumSource(TransportChoice.class)
   void shouldReportADisconnectWhileABatchIsSuspended(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
-      // The PARK command suspends the client's pipeline. Some clients disconnect immediately, and
-      // others wait until they are suspended. Some also send another command after PARK.
+      // PARK is a test command that blocks like BLPOP. Some clients disconnect right after sending
+      // it, and others first wait until they are blocked. Some also send a PING after it.
       for (int i = 0; i < 20; i++) {
         RawClient client = new RawClient(server.server.port());
         client.send("PARK\r\n" + (i % 2 == 0 ? "" : PING));
@@ -332,8 +332,8 @@ class NetworkServerTest {
         FileChannel file = FileChannel.open(path)) {
       client.send("BIG 500000\r\n");
       Connection connection = onlyConnection(server);
-      // Wait until the server has sent the reply to BIG. takeSocket() waits only for replies that
-      // are already queued, so an earlier call could take the socket before that reply exists.
+      // Wait until the server has sent the large reply. takeSocket() waits only for replies that
+      // are already queued, and the server may not have run the command yet.
       await().until(() -> server.server.traffic().bytesWritten() >= 500_000);
       Thread reader = new Thread(() -> readQuietly(client, 500_000));
       reader.start();

@@ -98,8 +98,8 @@ class LogKeeperTest {
     change.failed("no such directory");
     assertThat(store.keeper.purpose()).isEqualTo(Purpose.NONE);
     assertThat(store.keeper.isFullyPersisted()).isTrue();
-    // restartAt() throws if anything still references the backlog. This call therefore checks that
-    // the failed attempt has released its reference.
+    // Check that the failed AOF creation has not leaked a reference to the backlog. restartAt()
+    // throws if one remains.
     store.backlog.restartAt(1000);
   }
 

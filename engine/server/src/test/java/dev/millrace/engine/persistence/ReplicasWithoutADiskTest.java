@@ -59,7 +59,7 @@ class ReplicasWithoutADiskTest {
       await()
           .ignoreExceptions()
           .untilAsserted(() -> OldLogs.delete(directory.resolve("appendonlydir-replicas")));
-      // Retry, because the first sync after the deletion may fail on the missing files.
+      // Retry, because the first sync may fail when it tries to read the deleted AOF files.
       await().ignoreExceptions().untilAsserted(() -> expectServed(server, "two"));
       expectServed(server, "three");
     }

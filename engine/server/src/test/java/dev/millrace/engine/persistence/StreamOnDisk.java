@@ -88,7 +88,10 @@ public final class StreamOnDisk implements AutoCloseable {
     return keeper.begin(LogState.STARTING, purpose, "the test wants it");
   }
 
-  /** Completes an AOF state change that has already begun. */
+  /**
+   * Finishes switching to a new AOF. Waits until writing to the old AOF has stopped, and then
+   * starts writing to the AOF that {@code next} opens.
+   */
   void complete(Change change, Next next) throws IOException {
     await().pollInSameThread().pollInterval(Duration.ofMillis(1)).until(change::hasJournalEnded);
     change.startJournal(next.open());
@@ -106,8 +109,8 @@ public final class StreamOnDisk implements AutoCloseable {
         .pollInSameThread()
         .pollInterval(Duration.ofMillis(1))
         .until(() -> {
-          // Notify the AOF writer of the current offset again. An earlier notification may have
-          // been skipped because the ring buffer was full.
+          // Notify the AOF writer of the new data on every poll, because publish() skips the
+          // notification if the writer's queue is full.
           stream.publish();
           return disk.require().writtenOffset() == stream.offset();
         });

@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how the commit offset limits what a leader or a follower may send. The limit applies to
- * replies and to the replication stream.
+ * Tests that, under synchronous replication, a node holds back replies and replication data until
+ * the writes are committed. Covers both leaders and followers.
  */
 class CommitOffsetTest {
   private static final class Node implements CommitOffset.Source {

@@ -63,11 +63,11 @@ public final class GatedReplies {
   }
 
   /**
-   * Sends the replies whose writes are now committed, as the executor does after each loop
-   * iteration.
+   * Sends the replies whose writes are now committed. In a real server, the executor does this
+   * after each loop iteration.
    *
-   * @param end the end offset of the replication stream. A follower treats everything up to this
-   *     offset as committed, as if its leader had said so.
+   * @param end the end offset of the replication stream. A follower uses it in place of the commit
+   *     offset that its leader would announce.
    */
   public void release(long end) {
     commit.announce(end);

@@ -63,9 +63,9 @@ class LookAheadTest {
         continue;
       }
       Argument last = arguments.getLast();
-      // Find the declared argument at the position where the prefetcher expects a field or member.
-      // ZADD needs special handling, because its syntax allows options before the member. The
-      // prefetcher assumes that the client sends no options.
+      // command.member() is the position of the argument to prefetch. Check that the command's
+      // syntax has a field or member there. For ZADD, skip the options before the member, because
+      // the prefetcher assumes that there are none.
       Argument named =
           command.name().equals("zadd")
               ? last.parts().get(1)

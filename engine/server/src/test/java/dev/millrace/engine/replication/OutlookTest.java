@@ -16,9 +16,11 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests the estimate of how much longer a disconnected replica can partially resync. In these tests
- * the replication stream has 10,000 bytes. The backlog holds the last 100, and the AOF starts at
- * offset 2,000.
+ * A disconnected replica can partially resync only while the master retains the writes that the
+ * replica missed. Tests the master's estimate of the time that is left.
+ *
+ * <p>In these tests the replication stream ends at offset 10,000. The backlog starts at 9,900, and
+ * the AOF at 2,000.
  */
 class OutlookTest {
   private static final SplittableRandom RANDOM = new SplittableRandom(1);

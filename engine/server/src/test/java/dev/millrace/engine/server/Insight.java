@@ -63,8 +63,8 @@ public final class Insight {
   }
 
   /**
-   * Registers a listener that is called after each executor loop iteration. At that point the
-   * writes are in the replication stream, but no reply has been sent.
+   * Registers a listener that runs at the end of each iteration of the executor's loop. The writes
+   * of that iteration are then in the replication stream, but their replies have not been sent yet.
    */
   public void afterRound(Runnable listener) {
     Executor executor = get(server, "executor", Executor.class);

@@ -307,8 +307,8 @@ class ShutdownTest {
       server.stop();
       server.restart();
       assertThat(server.client().text("GET", "k")).isEqualTo("1");
-      // The server reads its previous replication ID from the AOF's metadata, which the server log
-      // calls the ledger. A correct ID therefore proves that the metadata has survived.
+      // Check that the AOF's metadata (the ledger) has survived. The server must have read its
+      // previous replication ID from the ledger, and must have logged no problem with it.
       assertThat(server.infoField("replication", "master_replid2")).isEqualTo(id);
       assertThat(server.log()).doesNotContain("ledger");
     }
@@ -331,7 +331,8 @@ class ShutdownTest {
   }
 
   private static void awaitShuttingDown(Peer server) {
-    // No sleep is needed, because each INFO round trip lets real or simulated time pass.
+    // This loop needs no sleep, even in a simulation, because each INFO request advances the
+    // simulated clock.
     while (!server.info("server").containsKey("shutdown_in_milliseconds")) {
       Thread.onSpinWait();
     }

@@ -8,7 +8,7 @@ public final class InvariantViolation extends AssertionError {
   }
 
   /** Throws with the formatted message unless the invariant holds. */
-  @SuppressWarnings("AnnotateFormatMethod") // FormatMethod would need another dependency
+  @SuppressWarnings("AnnotateFormatMethod") // Error Prone's @FormatMethod would add a dependency
   public static void unless(boolean holds, String message, Object... details) {
     if (!holds) {
       throw new InvariantViolation(message.formatted(details));
