@@ -93,7 +93,7 @@ class HungFullSyncTest {
   }
 
   @Test
-  void anEmptyReplicaIsUnavailableDuringAResumedSync() {
+  void anEmptyReplicaShouldReplyLoadingWhileResumingAFullSync() {
     BrokenSync.beginAndBreak(link, BASE_BYTES / 20, replica);
     link.heal();
     await()

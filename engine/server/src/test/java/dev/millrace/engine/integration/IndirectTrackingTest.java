@@ -41,7 +41,7 @@ class IndirectTrackingTest {
 
   @ParameterizedTest
   @CsvSource({"NOLOOP, PONG", "OPTOUT, invalidate"})
-  void aResumedWriteShouldCountAsAWriteOfItsClient(String mode, String nextReply) {
+  void noloopShouldAlsoApplyToAWriteThatWasBlocked(String mode, String nextReply) {
     track(mode);
     tracker.text("LLEN", "to");
     block("BLMOVE", "from", "to", "LEFT", "LEFT", 0);

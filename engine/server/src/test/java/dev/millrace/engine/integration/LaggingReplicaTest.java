@@ -120,7 +120,7 @@ class LaggingReplicaTest {
   }
 
   @Test
-  void retainedSegmentsShouldBeDeletedAfterTheGracePeriod() {
+  void segmentsKeptForADisconnectedReplicaShouldBeDeletedAfterAGracePeriod() {
     try (InProcessServer master = master();
         SlowLink link = SlowLink.to(master.port(), FAST);
         RealRedis _ = Followers.stock(link.port())) {

@@ -64,7 +64,7 @@ class LargeRepliesTest {
   }
 
   @Test
-  void l3_aSlowReaderShouldGetTheOriginalValueAcrossAFullSync() {
+  void l3_aFullSyncShouldNotChangeAReplyThatIsStillBeingSent() {
     try (InProcessServer master = InProcessServer.start();
         InProcessServer server = InProcessServer.start();
         RespClient writer = RespClient.connect(server.port())) {

@@ -73,7 +73,7 @@ class LateStreamTest {
 
   @ParameterizedTest
   @EnumSource
-  void applyingWritesAfterTheirTtlsExpireShouldGiveTheSameData(LaterPeers peer) {
+  void aReplicaShouldMatchItsMasterEvenIfItLagsLongerThanTheTtls(LaterPeers peer) {
     try (InProcessServer master = InProcessServer.start();
         RealRedis stock = peer.start();
         LiveServer own = LiveServer.start()) {

@@ -139,7 +139,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void theLastIdShouldNotBeSetBelowADeletedEntry() {
+  void xsetidShouldRejectAnIdBelowTheHighestDeletedId() {
     run("XADD s 5 a 1");
     run("XADD s 9 a 1");
     run("XDEL s 9");
@@ -254,7 +254,7 @@ class LaterStreamsTest {
   }
 
   @Test
-  void anIdempotencyIdShouldExpireAfterItsDuration() {
+  void xaddShouldNotDeduplicateOnceTheIdempotencyIdHasExpired() {
     run("XADD s 1 a 0");
     run("XIDMPRECORD s p old 1-0");
 

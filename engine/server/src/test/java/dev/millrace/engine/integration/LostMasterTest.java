@@ -73,7 +73,7 @@ class LostMasterTest {
 
   @Test
   @Tag("long")
-  void theReplicaShouldBecomeEmptyIfSentinelDoesNotFailOverInTime() {
+  void aReplicaShouldSyncFromAnEmptyMasterIfSentinelDoesNotFailOverInTime() {
     try (RespClient sentinel = RespClient.connect(replica.port())) {
       sentinel.text("MILLRACE", "GUARD", "1500");
       loseData();

@@ -148,7 +148,7 @@ class MillraceDigestTest {
         "XADD k 1-1 f v | XGROUP CREATE k g 0 | XGROUP CREATE k g 1-1",
         "XADD k 1-1 f v | XSETID k 5-0 | XSETID k 6-0"
       })
-  void digestWithPartsShouldDetectDifferentTtlsAndStreamMetadata(
+  void thePartsOptionShouldDetectDifferencesInTtlsAndStreamMetadata(
       String first, String oneCommand, String otherCommand) throws Exception {
     try (InProcessServer one = InProcessServer.start(Files.createDirectory(in("one")));
         InProcessServer other = InProcessServer.start(Files.createDirectory(in("other")))) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Timeout;
 @Tag("server")
 class PausedExpiryTest {
   @Test
-  void l5_aTransactionThatRunsClientPauseShouldStillPropagateKeyExpiry() {
+  void l5_keyExpiryShouldReplicateEvenAfterClientPauseInTheSameTransaction() {
     try (InProcessServer master = InProcessServer.start("--repl-diskless-sync-delay", "0");
         InProcessServer replica = InProcessServer.start()) {
       replica.follow(master.port());

@@ -130,7 +130,7 @@ class RestartTest {
 
   @Test
   @Simulated
-  void l5_aFormerMasterShouldRestoreTheSelectedDatabaseFromItsRdb() {
+  void l5_aMasterRestartedAsAReplicaShouldRememberTheSelectedDatabase() {
     SimulatedServer former =
         SimulatedServer.start("appendonly no", "repl-ping-replica-period 3600");
     SimulatedServer successor = SimulatedServer.start("appendonly no");

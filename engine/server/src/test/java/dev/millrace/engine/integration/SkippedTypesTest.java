@@ -152,7 +152,7 @@ class SkippedTypesTest {
   }
 
   @Test
-  void l5_aCommandThatMixesSkippedAndSupportedTypesShouldStopReplication() {
+  void l5_replicationShouldStopIfACommandMixesSupportedAndUnsupportedTypes() {
     try (RealRedis master = source()) {
       Object payload = dump(master, "vectors");
       List<List<Object>> mixing =

@@ -114,7 +114,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void aThrottledResyncStartsBeforeTheLinkTimesOut() {
+  void aLowTransferRateLimitShouldNotDelayTheStartOfAResync() {
     try (InProcessServer master = InProcessServer.start("--repl-backlog-size", "16kb");
         InProcessServer replica = replicaOf(master.port(), "--appendonly", "yes")) {
       awaitCurrent(master, replica);
@@ -152,7 +152,7 @@ class StaleReplicaTest {
   }
 
   @Test
-  void theDataAgeIsKnownEvenIfAMillraceMasterDeniesInfo() {
+  void aReplicaOfMillraceShouldKnowItsLagWithoutPermissionToRunInfo() {
     try (InProcessServer master = InProcessServer.start()) {
       master.client().text("ACL", "SETUSER", "r", "on", ">p", "+ping", "+psync", "+replconf");
       try (InProcessServer replica =

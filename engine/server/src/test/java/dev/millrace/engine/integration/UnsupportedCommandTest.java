@@ -92,7 +92,7 @@ class UnsupportedCommandTest {
 
   @Test
   @Tag("long")
-  void l5_shouldNotSkipCommandsThatMayChangeSupportedKeys() {
+  void l5_anUnsupportedCommandShouldNotBeSkippedIfItMayChangeTheDataset() {
     String skipped =
         GOOD
             + ";FT.CREATE i SCHEMA f TEXT;TS.ADD series 1 1;FT.DROPINDEX i"
@@ -134,7 +134,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_aStuckReplicaShouldStayStuckAfterARestart() {
+  void l5_anUnsupportedCommandShouldStillBlockReplicationAfterARestart() {
     try (InProcessServer replica = InProcessServer.start()) {
       int port;
       try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION)) {
@@ -256,7 +256,7 @@ class UnsupportedCommandTest {
   }
 
   @Test
-  void l5_aReplicaShouldRememberAFailedWriteAcrossARestart() {
+  void l5_aFailedReplicatedWriteShouldForceAFullSyncEvenAfterARestart() {
     try (ScriptedMaster master = sending(GOOD + ";INCR k;SET k later");
         InProcessServer replica = InProcessServer.start(directory)) {
       replica.follow(master.port());

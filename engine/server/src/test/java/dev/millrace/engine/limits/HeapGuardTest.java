@@ -46,7 +46,7 @@ class HeapGuardTest {
   }
 
   @Test
-  void commandsShouldBeRejectedAtALowerHeapUsageThanNewClients() {
+  void shouldRejectFirstCommandsAndThenNewClientsAsTheHeapFills() {
     liveBytes = 810;
     guard.tick(nowMillis);
     assertThat(refuses("subscribe")).isTrue();

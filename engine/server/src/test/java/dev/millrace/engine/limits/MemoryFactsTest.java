@@ -97,7 +97,7 @@ class MemoryFactsTest {
   }
 
   @Test
-  void shouldRefreshTheRssWhileTheExpiryClockIsStopped() {
+  void rssUpdatesShouldNotDependOnTheClockUsedForKeyExpiry() {
     fixture.dataset.clock.keyspaceLag(wallMillis -> wallMillis - 1);
     assertThat(facts.residentBytes()).isEqualTo(1000);
     rss = 2000;

@@ -66,7 +66,7 @@ class MemoryGuardTest {
   }
 
   @Test
-  void shouldEvictKeysBeforeRunningACommand() throws ConfigException {
+  void aWriteAboveMaxmemoryShouldTriggerEviction() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     set("maxmemory", used() * 9 / 10);
     assertThat(guard.refusal(WRITING, Context.TO_RUN)).isNull();

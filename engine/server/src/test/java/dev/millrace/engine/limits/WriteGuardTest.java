@@ -37,7 +37,7 @@ class WriteGuardTest {
   }
 
   @Test
-  void shouldAllowPingFromScriptsAndExec() {
+  void pingInAScriptOrTransactionShouldSucceedEvenIfTheDiskIsFull() {
     journal = JournalState.DISK_FULL;
     assertThat(guard.refusal(PING, Context.INDIRECTLY)).isNull();
     assertThat(guard.refusal(SET, Context.INDIRECTLY)).startsWith("MISCONF");

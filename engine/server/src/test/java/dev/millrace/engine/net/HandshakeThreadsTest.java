@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class HandshakeThreadsTest {
   @Test
-  void shouldRunStartedHandshakesFirstAndThenTheNewestHandshakes() {
+  void shouldPrioritizeHandshakesInProgressAndThenTheNewestClients() {
     HandshakeThreads threads = new HandshakeThreads(1);
     Semaphore busy = new Semaphore(0);
     List<String> done = new CopyOnWriteArrayList<>();
@@ -51,7 +51,7 @@ class HandshakeThreadsTest {
   }
 
   @Test
-  void theTimeLimitShouldBeExtendedOnlyWhileSlowPeersMakeProgress() {
+  void aSlowClientResponseShouldTemporarilyExtendTheHandshakeTimeout() {
     long second = TimeUnit.SECONDS.toNanos(1);
     PeerTimeLimit limit = new PeerTimeLimit(0);
     limit.progressed(second, 4 * second);

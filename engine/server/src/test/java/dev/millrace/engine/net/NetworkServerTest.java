@@ -253,7 +253,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldReportADisconnectWhileABatchIsSuspended(TransportChoice transport) throws Exception {
+  void shouldNotifyTheExecutorWhenABlockedClientDisconnects(TransportChoice transport) throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       // PARK is a test command that blocks like BLPOP. Some clients disconnect right after sending
       // it, and others first wait until they are blocked. Some also send a PING after it.
@@ -477,7 +477,7 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void l7_theServerShouldBeAbleToCloseAHalfClosedClientThatDoesNotRead(TransportChoice transport)
+  void l7_closeShouldDisconnectAHalfClosedClientDespiteUnreadReplies(TransportChoice transport)
       throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport);
         RawClient client = new RawClient(server.server.port())) {

@@ -52,7 +52,7 @@ class PollingTest {
   }
 
   @Test
-  void repliesShouldNotExtendThePollingDeadline() {
+  void sendingAReplyShouldNotProlongBusyPolling() {
     assertThat(polling.shouldContinue(now)).as("before any request").isFalse();
     assertThat(polling.begin(now, now + LIMIT)).isTrue();
     polling.replied(now + LIMIT - 2);

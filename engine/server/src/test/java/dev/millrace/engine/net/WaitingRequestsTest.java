@@ -117,7 +117,7 @@ class WaitingRequestsTest {
   }
 
   @Test
-  void aHalfClosedClientShouldStayConnectedWhileTheServerDelaysItsCommand() throws Exception {
+  void aHalfCloseShouldNotCancelAPipelineThatIsWaitingForTheServer() throws Exception {
     begin("HOLD");
     client.send("PING\r\n").socket.shutdownOutput();
     until(connection.intake()::dependsOnWait);

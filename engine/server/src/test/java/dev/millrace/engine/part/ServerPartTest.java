@@ -133,7 +133,7 @@ class ServerPartTest {
   }
 
   @Test
-  void stoppingThePluginsShouldEndOnlyTheirOwnPeriodicJobs() throws IOException {
+  void onlyBuiltInPeriodicJobsShouldRunAfterThePluginsHaveStopped() throws IOException {
     List<String> ran = new ArrayList<>();
     ServerPart plugin =
         new ServerPart() {

@@ -163,7 +163,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void l5_promotionInATransactionShouldNotWriteToTheOldAof() {
+  void l5_aTransactionThatPromotesAWritableReplicaShouldNotBeAppendedToItsOldAof() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = writableReplicaOf(master);
     replica.disk.device().fail(Device.Operation.RENAME);
@@ -201,7 +201,7 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
-  void aWriteToAnExpiredKeyFromTheRdbShouldSurviveARestart() {
+  void aKeyRecreatedAfterExpiringDuringDowntimeShouldSurviveARestart() {
     SimulatedServer server = SimulatedServer.start("appendonly no");
     server.client().text("SET", "counter", 41, "PX", 1000);
     server.client().text("SAVE");

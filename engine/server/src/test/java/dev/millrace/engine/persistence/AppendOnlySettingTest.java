@@ -86,7 +86,7 @@ class AppendOnlySettingTest {
   }
 
   @Test
-  void clientsShouldNotWaitForFsyncIfTheAofOnlyServesReplicas() {
+  void clientsShouldNotWaitForFsyncWhenAppendonlyIsOffEvenWithReplicas() {
     try (InProcessServer server =
             InProcessServer.start(directory, "--appendonly", "no", "--appendfsync", "always");
         RawReplica replica = RawReplica.psync(server.port())) {

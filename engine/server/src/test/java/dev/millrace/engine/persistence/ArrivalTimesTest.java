@@ -13,7 +13,7 @@ class ArrivalTimesTest {
   private static final int STEPS = 200_000;
 
   @Test
-  void theOffsetFoundForATimeShouldBeAtMostTwoSecondsTooOld() {
+  void lookingUpAnOffsetByTimeShouldBeAccurateToTwoSeconds() {
     long seed = 20261124;
     SplittableRandom random = new SplittableRandom(seed);
     ArrivalTimes times = new ArrivalTimes();

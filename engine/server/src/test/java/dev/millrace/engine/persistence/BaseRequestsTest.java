@@ -114,7 +114,7 @@ class BaseRequestsTest {
   }
 
   @Test
-  void anAofRequestedDuringAFullSyncShouldStartAtTheNewOffset() {
+  void anAofRequestedDuringAFullSyncShouldStartAtTheOffsetOfThatSync() {
     LogKeeper.Change sync = store.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     requests.startForReplicas();
     store.awaitDrained();

@@ -26,7 +26,7 @@ class BaseRuleTest {
   }
 
   @Test
-  void countsGrowthFromTheEndOfTheLastRewrite() {
+  void aofGrowthShouldBeRelativeToTheSizeAfterTheLastRewrite() {
     assertThat(REDIS.isDue(100 * MEGA, 30 * MEGA, 259 * MEGA, 100 * MEGA, LARGE_VOLUME)).isFalse();
     assertThat(REDIS.isDue(100 * MEGA, 30 * MEGA, 260 * MEGA, 100 * MEGA, LARGE_VOLUME)).isTrue();
   }

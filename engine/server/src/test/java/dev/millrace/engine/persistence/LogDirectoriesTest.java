@@ -58,7 +58,7 @@ class LogDirectoriesTest {
   }
 
   @Test
-  void runtimeCommandsShouldNotTouchAnotherServersAof() {
+  void aofCommandsShouldFailIfAnotherServerOwnsTheAof() {
     try (InProcessServer owner = InProcessServer.start(directory);
         InProcessServer other = InProcessServer.start(directory, NO_AOF)) {
       owner.client().text("SET", "k", "v");

@@ -137,7 +137,7 @@ class LogKeeperTest {
   }
 
   @Test
-  void aNewAofShouldBeAbleToReplaceAnAofStalledByAFullDisk() throws IOException {
+  void anAofStalledByAFullDiskShouldBeReplaceable() throws IOException {
     Path aofDirectory = directory.resolve("appendonlydir-replicas");
     Change first = store.start(Purpose.RESTART);
     store.complete(

@@ -281,7 +281,7 @@ class ServerPersistenceTest {
   }
 
   @Test
-  void aSecondFlushallShouldWaitForItsOwnSave() throws IOException {
+  void aSecondFlushallShouldWaitForASecondRdbSave() throws IOException {
     BooleanSupplier first = flushAll();
     fixture.fill(KEYS);
     nextRound();

@@ -35,7 +35,7 @@ class StreamAgeTest {
   }
 
   @Test
-  void l7_shouldOverestimateTheAgeOfAWriteWhenTheSampleBufferIsFull() {
+  void l7_shouldOverestimateTheAgeOfAWriteIfNoMoreTimestampsCanBeStored() {
     StreamAge age = new StreamAge(GRAIN, 2);
     for (int i = 1; i <= 5; i++) {
       age.appended(i, i * 100L);

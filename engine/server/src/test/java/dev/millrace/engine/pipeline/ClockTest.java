@@ -9,7 +9,7 @@ class ClockTest {
   private long wallMillis = 1000;
 
   @Test
-  void delayingTheKeyspaceClockShouldNotAffectTheWallClock() {
+  void delayingTheClockForKeyExpiryShouldNotAffectTheWallClock() {
     Clock clock =
         new Clock(
             new SystemEnvironment() {

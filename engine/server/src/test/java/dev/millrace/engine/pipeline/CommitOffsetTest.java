@@ -45,7 +45,7 @@ class CommitOffsetTest {
   }
 
   @Test
-  void aLeaderShouldStopAcknowledgingWritesWhenItsLeasesExpire() {
+  void aLeaderWithoutAValidLeaseShouldNotAcknowledgeWrites() {
     commit.enableSynchronous(node);
     commit.announce(40);
     node.leads = true;

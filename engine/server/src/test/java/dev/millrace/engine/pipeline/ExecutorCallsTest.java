@@ -43,7 +43,7 @@ class ExecutorCallsTest {
   }
 
   @Test
-  void anExceptionInAskShouldReachOnlyTheCaller() {
+  void aFailedQueryShouldThrowInTheCallerButNotInTheExecutor() {
     assertThatThrownBy(() -> calls.query(this::fail)).isSameAs(failure);
     assertThatThrownBy(() -> calls.query(this::fail, Duration.ZERO))
         .isInstanceOf(ExecutionException.class)

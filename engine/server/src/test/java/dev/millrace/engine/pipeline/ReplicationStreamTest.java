@@ -67,7 +67,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l1_aNewSegmentShouldStartWithSelectEvenBeforeAPing() {
+  void l1_aNewSegmentShouldStartWithSelectEvenIfTheNextCommandIsPing() {
     append(3, INCR);
     long rolledAt = stream.roll();
     stream.ping();
@@ -77,7 +77,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l2_shouldRollAFullSegmentBetweenCommandBatches() {
+  void l2_shouldStartANewSegmentAtACommandBoundaryWhenTheCurrentOneIsFull() {
     ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     stream.segmentBytes(100);
@@ -100,7 +100,7 @@ class ReplicationStreamTest {
   }
 
   @Test
-  void l4_rollingRightAfterARestartShouldStartANewSegment() {
+  void l4_aSegmentRollShouldWorkBeforeTheFirstWriteAfterARestart() {
     ring.addConsumer("test", (event, sequence, endOfBatch) -> recordRoll(event));
     ring.start();
     append(0, INCR);

@@ -144,7 +144,7 @@ class ReplyWriterTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 16_350, 16_380, 16_384, 32_768})
-  void shouldKeepACopiedStringInOneBuffer(int length) {
+  void aBulkStringOfUpTo32KiBShouldNotBeSplitAcrossBuffers(int length) {
     try (Region value = new Region(length)) {
       Memory.fill(value.address(), length, (byte) 'v');
       out.bulk(value.address(), length);

@@ -218,7 +218,7 @@ class RequestDecoderTest {
   }
 
   @Test
-  void anIdleBufferShouldCountOnlyTouchedPagesAsUsedMemory() {
+  void theMemoryUsageOfAnEmptyRequestBufferShouldExcludeUntouchedPages() {
     try (RequestBuffer in = new RequestBuffer()) {
       assertThat(in.retainedBytes()).isZero();
       RequestDecoder decoder = decoder();

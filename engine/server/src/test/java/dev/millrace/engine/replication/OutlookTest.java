@@ -78,7 +78,7 @@ class OutlookTest {
   }
 
   @Test
-  void shouldReportWhichLimitTheReplicaWillReachFirst() {
+  void shouldReportWhichSettingWillFirstPreventAPartialResync() {
     assertThat(at(9_000, new Headroom(7_000, 8_000, SIZE, 15_000, 60_000)))
         .isEqualTo(new Outlook(Rule.IN_LOG, 1_000, 7_000, 15, 0.25, "aof-retention-time"));
     gapPercent = 200;
@@ -96,14 +96,14 @@ class OutlookTest {
   }
 
   @Test
-  void aReplicaPastTheDivergencePointShouldBeReportedAsUnableToResume() {
+  void shouldPredictAFullSyncForAReplicaWithWritesThatTheMasterLacks() {
     history = history.fork(ReplicationId.random(RANDOM), 9_000);
     assertThat(missing(1_000).state()).isEqualTo(State.RESUMABLE);
     assertThat(missing(999).state()).isEqualTo(State.LOST);
   }
 
   @Test
-  void aGracePeriodShouldExtendButNeverShortenRetention() {
+  void aRetentionGracePeriodShouldOnlyExtendTheTimeLeftForAPartialResync() {
     grace = Headroom.within(8_000, 1_000, SIZE).withTimeLimit(600_000, 540_000);
 
     assertThat(missing(2_000).remainingSeconds()).isEqualTo(600);

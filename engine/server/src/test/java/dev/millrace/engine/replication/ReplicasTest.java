@@ -129,7 +129,7 @@ class ReplicasTest {
   }
 
   @Test
-  void l7_aFullListShouldFirstDropReplicasThatCannotResume() {
+  void l7_aFullListOfDisconnectedReplicasShouldFirstEvictThoseNeedingAFullSync() {
     for (int port = 1; port <= AbsentReplicas.ENTRIES_MAX; port++) {
       nowMillis++;
       disconnects(syncs("a", port, 10));
@@ -144,7 +144,7 @@ class ReplicasTest {
   }
 
   @Test
-  void aGracePeriodShouldEndWhenExpiredOrNoLongerNeeded() {
+  void shouldRetainTheAofForAReplicaUntilItReconnectsTimesOutOrIsRemoved() {
     Replica tool = resumes("tool", 0, 10);
     disconnects(syncs("a", 1, 20));
     disconnects(syncs("b", 1, 30));
@@ -165,7 +165,7 @@ class ReplicasTest {
   }
 
   @Test
-  void restartingAGracePeriodShouldResetItsTimer() {
+  void restartingTheGracePeriodShouldExtendAofRetentionForADisconnectedReplica() {
     disconnects(syncs("a", 1, 20));
     replicas.absent().restartGraces(60_000);
     replicas.absent().endGraces(69_999, 10_000);
@@ -175,7 +175,7 @@ class ReplicasTest {
   }
 
   @Test
-  void anAbsentReplicaShouldKeepItsGracePeriodWhenItsCloneConnects() {
+  void shouldRetainTheAofForADisconnectedReplicaEvenIfAnotherResyncsAtItsOffset() {
     disconnects(syncs("away", 1, 20));
     Replica silent = syncs("silent", 1, 30);
     nowMillis += 10_000;
@@ -188,7 +188,7 @@ class ReplicasTest {
   }
 
   @Test
-  void l7_manyAddressChangesShouldNotEndAnotherGracePeriod() {
+  void l7_aReplicaThatKeepsChangingAddressShouldNotEndAofRetentionForOthers() {
     disconnects(syncs("away", 1, 20));
 
     for (int move = 0; move <= AbsentReplicas.ENTRIES_MAX; move++) {

@@ -354,7 +354,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldKeepRunningIfAbortedWhileWaitingForReplicas() {
+  void aShutdownThatIsWaitingForReplicasCanBeAborted() {
     replicas.attach(replica, 60);
     shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
@@ -369,7 +369,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldIgnoreASaveStartedByAnAbortedShutdown() throws ConfigException {
+  void aSecondShutdownShouldNotReuseTheRdbSaveOfAnAbortedShutdown() throws ConfigException {
     set("save", "900 1");
     shutdown(Shutdown.DEFAULT);
     assertThat(lifecycle.abortShutdown()).isTrue();
@@ -421,7 +421,7 @@ class ServerLifecycleTest {
   }
 
   @Test
-  void shouldWaitForReplicasAgainAfterARunningScriptFinishes() throws ConfigException {
+  void aShutdownDuringAScriptShouldWaitUntilTheScriptsWritesAreReplicated() throws ConfigException {
     set("save", "900 1");
     replicas.attach(replica, 100);
     lifecycle.shutdown(Shutdown.DEFAULT, errors::add);

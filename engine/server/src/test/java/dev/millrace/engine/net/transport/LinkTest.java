@@ -229,7 +229,7 @@ class LinkTest {
   }
 
   @Test
-  void aConnectionResetShouldBeDetectedBeforeOrAfterAccept() throws IOException {
+  void shouldDetectAConnectionResetEvenIfItHappensBeforeAccept() throws IOException {
     SocketChannel early = SocketChannel.open(address);
     reset(early);
     Pair before = accept(early);
