@@ -19,7 +19,10 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Runs every benchmark once, with small inputs and checked memory, to catch breakage and leaks. */
+/**
+ * Runs every JMH benchmark once with small inputs, to catch broken benchmarks. The allocator's
+ * memory checks are enabled, to catch leaks.
+ */
 @Tag("long")
 class BenchmarkSmokeTest {
   @Test

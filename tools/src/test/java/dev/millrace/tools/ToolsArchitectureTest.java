@@ -60,9 +60,9 @@ class ToolsArchitectureTest {
               "software\\.amazon\\..*\\.(Default(Credentials|AwsRegion)|ProfileCredentials|(Sts)?WebIdentityTokenFile|InstanceProfileRegion).*");
 
   /**
-   * Only the demo may use ServerProcess. That class registers a shutdown hook when it is first
-   * used, and the JVM refuses new hooks after SIGTERM. A tool that first used the class while
-   * shutting down would therefore fail.
+   * Only the demo may use ServerProcess, because loading that class during shutdown would make a
+   * tool fail. The class registers a shutdown hook on first use, and the JVM rejects new hooks
+   * after SIGTERM.
    */
   @ArchTest
   static final ArchRule ONLY_THE_DEMO_USES_SERVER_PROCESS =

@@ -92,8 +92,8 @@ class LatencyCommandTest {
       assertThat(cell("Saves", server, 2)).as("rewrites").isGreaterThanOrEqualTo(3);
       assertThat(cell("Saves", server, 4)).as("full syncs").isZero();
       if (countsWrites) {
-        // Expect a write amplification of about 1.15. The AOF accounts for 1.0, and three 0.5 MB
-        // snapshots per 10 MB of client writes add 0.15.
+        // Expect a write amplification of about 1.15: for 10 MB of client writes, the server writes
+        // 10 MB of AOF and three snapshots of 0.5 MB each.
         assertThat(cell("Saves", server, 5)).as("%s", tables).isGreaterThan(1.12);
       }
     }

@@ -103,8 +103,9 @@ class LoadGeneratorTest {
         NativeLoad load = mix(generator, server)) {
       client.call("CLIENT PAUSE 1500");
 
-      // Schedule 2,000 requests within one second. While the server is paused, the three clients
-      // can send only 192 of them. The rest are sent late, and that delay must count as latency.
+      // Schedule 2,000 requests within one second. The paused server does not reply, and the three
+      // clients can have only 192 requests in flight in total. So they send the rest late, and that
+      // delay must count as latency.
       Run run = load.runAtRate(1000 * MILLISECOND, 2000, 1);
 
       double endMicros = run.nanos() / 1e3;

@@ -90,8 +90,8 @@ class LoadTest {
   void shouldDrawKeysFromAZipfDistribution() {
     int[] drawn = draw(KeyDraw.zipf(1000, new SplittableRandom(SEED)), 1000);
     Arrays.sort(drawn);
-    // With 1000 keys, the most frequent key has probability 1 / sum(n^-0.99) = 0.13, so expect
-    // about 13,000 of the 100,000 draws. The next key is drawn about half as often.
+    // In a Zipf distribution over 1,000 keys with exponent 0.99, the hottest key gets about 13 % of
+    // the 100,000 draws. The second hottest gets about half as many.
     assertThat(drawn[999]).as("seed %d", SEED).isBetween(12_000, 14_500);
     assertThat(drawn[998]).as("seed %d", SEED).isBetween(5_800, 7_500);
   }

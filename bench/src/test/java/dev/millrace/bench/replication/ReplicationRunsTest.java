@@ -78,7 +78,7 @@ class ReplicationRunsTest {
     assertThat(column(table, "Redis, default backlog")).containsEntry("full syncs", "1");
     for (Map<String, String> each : table.values()) {
       assertThat(number(each, "from reconnect until caught up, s")).isPositive();
-      // Both a partial resync and a full sync transfer several megabytes.
+      // The replica receives several megabytes, whether by partial resync or by full sync.
       assertThat(number(each, "transferred to the replica, MB")).isGreaterThan(2);
       assertThat(number(each, "master's p99 undisturbed, ms")).isPositive();
       assertThat(number(each, "master's p99.9 during the resync, ms")).isPositive();
@@ -170,8 +170,8 @@ class ReplicationRunsTest {
     Map<String, String> redis = column(table, REDIS);
     assertThat(millrace).containsEntry("rdb_last_cow_size, MB", "0.0");
     for (Map<String, String> each : List.of(millrace, redis)) {
-      // Millrace does not fork. Its "latest fork" is the time that the executor takes to start the
-      // snapshot.
+      // Millrace does not fork, but it still reports the "latest fork" metric: the time that its
+      // executor thread takes to start a snapshot.
       assertThat(number(each, "latest fork, ms")).isPositive();
       assertThat(number(each, "duration, s")).isPositive();
       assertThat(number(each, "p50 undisturbed, ms")).isPositive();

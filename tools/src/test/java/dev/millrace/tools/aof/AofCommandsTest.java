@@ -406,9 +406,9 @@ class AofCommandsTest {
 
   @Test
   void truncateShouldRespectTheAofLockFile() throws Exception {
-    // "aof truncate" looks for other processes that have the AOF open. That check cannot find a
-    // server in another container, nor this server, which runs in the same JVM. Only the lock file
-    // shows that the AOF is in use.
+    // "aof truncate" detects a running server in two ways: it looks for other processes that have
+    // the AOF open, and it checks the lock file. Only the lock file reveals a server in another
+    // container. The same is true here, because the server runs in the test's own JVM.
     try (LiveServer server = new LiveServer(data)) {
       CommandLineRun run = CommandLineRun.of("aof", "truncate", data, baseOffset());
       assertThat(run.status()).isEqualTo(1);

@@ -237,9 +237,8 @@ class BucketCommandsTest {
   }
 
   /**
-   * Earlier releases wrote backups in the same format as a server's AOF, with the metadata in
-   * {@code ledger/} instead of in index files. So this test uses a replica's AOF to stand in for
-   * such a backup.
+   * Uses a replica's AOF directory to imitate a backup from an earlier release. Both have the same
+   * format: they keep their metadata in {@code ledger/}, whereas current backups use index files.
    */
   @Test
   @Tag("long")

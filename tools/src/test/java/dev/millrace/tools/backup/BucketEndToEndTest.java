@@ -109,7 +109,8 @@ class BucketEndToEndTest {
     await()
         .until(
             () -> writer.metric("lag_seconds") >= 12 && writer.metric("failed_requests_total") > 0);
-    // Earlier faults count as failed requests too, so keep the outage until a timeout is reported.
+    // Wait until the backup logs a timeout. The failed_requests_total metric does not prove a
+    // timeout, because it also counts the faults injected before the S3 outage.
     await().until(() -> Files.readString(root.resolve("output")).contains("timed out"));
     assertThat(writer.metric("last_upload_timestamp_seconds"))
         .isBetween(beforeSecond - 10, beforeSecond + 10);

@@ -19,13 +19,13 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Tests that a backup in a bucket stays restorable under faults. Normally a lease ensures that only
- * one backup process writes to a bucket. This test omits the lease, so several writers compete.
- * Meanwhile the master fails over and the backup is pruned. Requests to the bucket may fail, lose
- * their replies or arrive late.
+ * Tests that a backup in a bucket stays restorable under faults. The master fails over, and old
+ * backup data is pruned. Requests to the bucket fail, lose their replies or arrive late. Several
+ * backup processes write at once, because the test omits the lease that normally prevents this.
  *
- * <p>After every change to the bucket, the test simulates a crash. It then restores the backup to
- * each point in time that {@code backup status} lists, and checks that a new writer can resume.
+ * <p>After every change to the bucket, the test simulates a crash. Each point in time that {@code
+ * backup status} lists must then be restorable, and a new process must be able to resume the
+ * backup.
  */
 class BucketFaultsTest {
   private static final int SECONDS = 45;
@@ -95,12 +95,15 @@ class BucketFaultsTest {
       case 5 -> master.pruneStream();
       default -> {}
     }
-    // After a failover or restart (events 0 to 4), write at least once. This makes the new master's
-    // first timestamp record (TimeMark) differ from the old master's.
+    // Events 0 to 4 replace the master. Make the new master write at least once, so that its first
+    // TimeMark (an offset and its time) differs from the old master's.
     master.tick(random.nextInt(event < 5 ? 1 : 0, 4));
   }
 
-  /** Makes the writer take one random step. Returns false if another writer has replaced it. */
+  /**
+   * Makes a backup process perform one random action. Returns false if another backup process has
+   * taken over the bucket.
+   */
   private boolean advance(SteppedBackup writer) {
     try {
       switch (random.nextInt(12)) {

@@ -61,9 +61,8 @@ class BucketRestoreTest {
   }
 
   /**
-   * Runs a backup, and returns a copy of the bucket from before the backup stops. The copy holds a
-   * base snapshot, a finished segment, and the pieces of the current segment that were uploaded so
-   * far.
+   * Starts a backup, and returns a copy of the bucket taken while the backup is still running. The
+   * copy holds a base snapshot, one complete AOF segment and one partly uploaded segment.
    */
   private MemoryStore snapshotOfRunningBackup() throws IOException {
     try (SteppedBackup backup = new SteppedBackup(master, bucket, root, 1)) {
@@ -85,7 +84,8 @@ class BucketRestoreTest {
     MemoryStore intact = snapshotOfRunningBackup();
     List<String> names = dataObjects(intact);
     assertThat(names).hasSize(7);
-    // Skip the newest object: losing it only makes the backup end earlier.
+    // Delete each object in turn, except the newest. Without the newest object the backup is still
+    // valid: it only lacks the latest writes.
     for (String name : names.subList(0, names.size() - 1)) {
       MemoryStore store = intact.snapshot();
       store.delete(name);
@@ -206,16 +206,16 @@ class BucketRestoreTest {
     assertThat(made.resolve("appendonlydir/base-0.rdb")).hasBinaryContent(dataset);
     assertThat(made.resolve("appendonlydir/stream-" + "0".repeat(20) + ".aof"))
         .hasBinaryContent(large);
-    // Large files are stored in parts, and the restore sends one request per part. For a part that
-    // it has already downloaded, it fetches only the index. "base 2" appears twice because its
-    // local copy is corrupt and must be downloaded again.
+    // Large files are stored in parts: "base 2" is a request for part 2 of the base snapshot.
+    // Expect one request per part. Even if a part is already on disk, the restore fetches its index
+    // to verify it. We corrupted "base 2" on disk, so a second request downloads it again.
     assertThat(read.stream().filter(name -> name.contains(" ")))
         .containsExactlyInAnyOrder("base 0", "base 1", "base 2", "base 2", "stream 0", "stream 1");
   }
 
   /**
-   * Creates a backup directory that spans two base snapshots and two failovers. The second failover
-   * loses writes, so it starts a second backup history.
+   * Creates a backup directory with two base snapshots. The master fails over twice during the
+   * backup. The second failover loses writes, so the backup's history splits into two branches.
    */
   private Path directoryBackup() throws IOException {
     Path directory = root.resolve("backup");

@@ -32,8 +32,8 @@ import redis.clients.jedis.util.JedisClusterCRC16;
  * Tests restoring a two-shard backup to a time when a slot was being migrated. The tests write the
  * backup files directly, without a server.
  *
- * <p>The server labels the writes of a migration in its replication stream, but earlier releases
- * did not. Most tests omit the labels, to imitate a backup of such a release.
+ * <p>The current server adds markers to its replication stream that distinguish slot migration from
+ * client writes. Most tests omit these markers, to imitate a backup from an earlier release.
  */
 class ClusterRestoreTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
@@ -64,7 +64,10 @@ class ClusterRestoreTest {
       this.name = name;
     }
 
-    /** Adds commands at the given second. Arguments are separated by {@code |}. */
+    /**
+     * Records that the shard runs these commands at the given time, in seconds after {@code START}.
+     * A command looks like {@code SET|key|value}.
+     */
     void at(int second, String... commands) {
       writes.computeIfAbsent(second, _ -> new ArrayList<>()).addAll(List.of(commands));
     }

@@ -14,12 +14,12 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how a backup assigns times to the writes that it missed during a failover. The promoted
- * replica has {@link TimeMark}s that record when it received those writes, and the backup normally
- * uses them.
+ * Tests which timestamps a backup gives to the last writes before a failover. The backup fetches
+ * these writes from the promoted replica. It normally uses the replica's {@link TimeMark}s, which
+ * record when each write arrived.
  *
- * <p>A long gap before these marks suggests that the replica was disconnected, and received the
- * writes late. In that case the backup ignores the marks.
+ * <p>If the timestamps have a long gap, the replica may have been disconnected and received the
+ * writes late. The backup then ignores the arrival times after the gap.
  */
 class MasterClockTest {
   private static final TimeMark LAST_OF_OLD_MASTER = new TimeMark(100, 31_500, MASTER);

@@ -114,7 +114,10 @@ final class ModelMaster implements InstantSource {
     return stream.substring((int) offset).getBytes(ISO_8859_1);
   }
 
-  /** Returns the current master's {@link TimeMark}s that are later than {@code known}. */
+  /**
+   * Returns a {@link TimeMark} (a time and its replication offset) for each recorded second after
+   * {@code known}. Omits the seconds before the latest change of replication ID.
+   */
   List<TimeMark> marksAfter(TimeMark known) {
     return seconds.tailMap(known.millis() / 1000, false).entrySet().stream()
         .filter(state -> state.getValue().id.equals(id))

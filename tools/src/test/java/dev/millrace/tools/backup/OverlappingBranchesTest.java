@@ -28,8 +28,8 @@ class OverlappingBranchesTest {
   }
 
   /**
-   * Backs up six writes, one per second. The master then loses the last four writes, and the backup
-   * starts a new history.
+   * Backs up six writes, one per second, and then simulates a failover that loses the last four.
+   * The backup keeps all six writes on its old branch, and starts a new branch for the new master.
    */
   private SteppedBackup diverged(boolean inBucket, boolean fullSync) throws IOException {
     SteppedBackup backup =
@@ -61,10 +61,10 @@ class OverlappingBranchesTest {
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
-      // The old history ends at second 6, so the new history must use only the master's timestamps
-      // after that second. The earlier ones are misleading, because they do not account for the
-      // writes that the master lost. If the backup stored them, a restore would return wrong data
-      // once the old history is pruned.
+      // The backup already covers seconds 1 to 6, including the writes that the failover lost. The
+      // new master lacks those writes, so the backup must ignore the new master's timestamps up to
+      // second 6. Otherwise a restore to those seconds would return wrong data after the old
+      // master's writes are pruned.
       assertThat(backup.target.lastKnown(master.offset(), true)).isEqualTo(markAt(6));
       master.skip(3);
       master.tick(0);

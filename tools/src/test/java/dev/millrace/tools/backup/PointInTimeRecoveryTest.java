@@ -102,7 +102,10 @@ class PointInTimeRecoveryTest {
     running.awaitCaughtUp();
   }
 
-  /** Promotes a replica, and lets the old master take writes that are then lost. */
+  /**
+   * Starts a replica, promotes it and returns it. After the promotion, sends further writes to the
+   * old master, to simulate a failover that loses writes.
+   */
   private LiveServer diverge(LiveServer master, Path data) throws Exception {
     LiveServer replica =
         new LiveServer(data, "--replicaof", "127.0.0.1", Integer.toString(master.port()));
@@ -139,8 +142,8 @@ class PointInTimeRecoveryTest {
         if (System.currentTimeMillis() / 1000 == now) {
           seconds.put(now, new HashMap<>(model));
         } else {
-          // The write crossed a second boundary, so the dataset at the end of this second is
-          // unknown.
+          // The clock moved to the next second during the write. We cannot tell which second the
+          // write belongs to, so do not test a restore to the earlier one.
           seconds.remove(now);
         }
         LockSupport.parkNanos(random.nextLong(40_000_000));

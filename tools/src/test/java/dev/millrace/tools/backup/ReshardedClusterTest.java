@@ -48,8 +48,8 @@ class ReshardedClusterTest {
   private static final int SLOTS = 16384;
 
   /**
-   * The hash tags of the test's keys. The first tag is the name of the change stream, so that some
-   * keys share a slot with the change stream.
+   * The hash tags of the test's keys. The first tag makes some keys hash to the same slot as the
+   * change stream's own key.
    */
   private static final List<String> TAGS = List.of(STREAM, "a", "b", "c");
 
@@ -229,8 +229,9 @@ class ReshardedClusterTest {
   }
 
   /**
-   * Adds a replica and then breaks its replication link. A slot import waits for the replicas of
-   * the target, so any import into this master stays in the "following" state.
+   * Adds a replica to this master, and then breaks the replication link. This stalls any slot
+   * import into the master, because an import waits for the replicas. The import's status stays at
+   * "following".
    */
   private LiveServer stalledReplicaOf(LiveServer master) throws Exception {
     LiveServer replica = replicaOf(master);
@@ -364,9 +365,9 @@ class ReshardedClusterTest {
     write();
     awaitModelIn(copy);
 
-    // Make the consumer see a migration out of order: the keys arrive at the target before they
-    // leave the source. To do that, move slots while the consumer is down. Move them in both
-    // directions, because the restarted consumer may read either shard first.
+    // Migrate slots while the consumer is down. After its restart, it may read the target shard
+    // first. It then sees keys arrive there before they leave the source shard. Migrate in both
+    // directions, so that this happens whichever shard it reads first.
     consumer.destroyForcibly().waitFor();
     write();
     importSlot(second, first, "b");

@@ -49,8 +49,8 @@ class TopCommandTest {
   }
 
   /**
-   * Writes a backup. Each inner list holds the commands of one second and becomes one segment,
-   * beginning with the second after START. The commands run in database 3 unless they select
+   * Writes a backup with one AOF segment per list of commands. The first list is timestamped START
+   * + 1 s, the next START + 2 s, and so on. The commands run in database 3 unless they select
    * another.
    */
   private static void backUp(Path place, List<List<String>> seconds) throws IOException {

@@ -21,8 +21,8 @@ class Cluster extends Deployment {
   private static final int SLOTS = 16_384;
 
   /**
-   * The cluster ID of each node. CLUSTER FORGET needs the old ID of a node that has lost its
-   * volume, and that node can no longer tell us.
+   * The node ID of each server. A server that loses its volume also loses its ID, but we still need
+   * that ID for CLUSTER FORGET.
    */
   private final Map<Server, String> ids = new HashMap<>();
 
@@ -201,12 +201,12 @@ class Cluster extends Deployment {
   }
 
   /**
-   * Runs an atomic slot import, and calls {@code halfway} after the keys are copied but before the
-   * slot changes owner.
+   * Moves a slot to the given shard by atomic slot migration. Calls {@code halfway} after the keys
+   * are copied but before the slot changes owner.
    *
-   * <p>The import waits for the target's replica, so this method suspends that replica to stop the
-   * import at the right point. It also suspends the target while the callback runs, so that the
-   * target falls behind the source.
+   * <p>The migration cannot finish without the target shard's replica, so suspending that replica
+   * holds it at this point. The target master is also suspended during the callback, so that it
+   * falls behind the source master.
    */
   final void importSlot(int slot, Shard shard, Runnable halfway) throws Exception {
     Server target = shard.master();

@@ -17,9 +17,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
- * Reads the change stream of every shard. Covers both use cases in the manual: it keeps a copy of
- * the dataset, and it records each client write. The copy is kept on a scratch server, with one
- * database per shard.
+ * Reads the change stream of every shard. Like the consumers in the manual, it uses the changes to
+ * maintain a copy of the dataset and to record each client write. A temporary server holds the
+ * copy, with one database per shard.
  */
 final class Consumer implements AutoCloseable {
   static final String STREAM = "changes";
@@ -109,7 +109,7 @@ final class Consumer implements AutoCloseable {
   private synchronized void apply(String shard, String from, List<?> entries) {
     Copy copy = select(shard);
     if (!copy.lastId.equals(from)) {
-      return; // The copy was discarded during the read.
+      return; // This shard was reset while we read the entries, so they are stale.
     }
     for (Object entry : entries) {
       List<?> fields = Replies.list(Replies.list(entry).get(1));
@@ -156,8 +156,9 @@ final class Consumer implements AutoCloseable {
   }
 
   /**
-   * Checks that the change stream never presents the writes of a slot migration as client writes.
-   * If it did, a consumer would treat migrated keys as deleted, or process the same write twice.
+   * Checks that the consumer recorded only real client writes, and each at most once. This fails if
+   * the change stream reports slot migration as client writes: a migrated key would look deleted,
+   * or a write would appear on both shards.
    */
   synchronized void assertSawEachClientWriteAtMostOnceAndNoOther() {
     List<String> writes =

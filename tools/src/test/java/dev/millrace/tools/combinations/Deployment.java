@@ -72,7 +72,7 @@ abstract class Deployment {
   /** Begins a planned failover. */
   abstract void failOver(Shard shard) throws Exception;
 
-  /** Asserts that the servers agree on the roles. */
+  /** Asserts that all servers agree on which nodes are masters and which are replicas. */
   abstract void assertAgreement() throws Exception;
 
   void removeNode(Shard shard, Server replica) throws Exception {

@@ -28,18 +28,18 @@ final class Model {
   static final long NEVER = Long.MAX_VALUE;
 
   /**
-   * How much earlier than its send time a write may be timestamped. The server gives each write the
-   * time at which the current iteration of its executor loop began. On a busy machine, that
-   * iteration may have begun well before the client sent the write.
+   * A write's timestamp may be up to this many milliseconds before the client sent it. The server
+   * timestamps writes with the start time of the current event loop iteration, and an iteration can
+   * be long on a busy machine.
    */
   static final long ROUND_MILLIS_MAX = 200;
 
   record Write(int number, String node, long sentMillis, long acknowledgedMillis) {}
 
   /**
-   * Describes the writes that a node failure is allowed to lose: those that the node acknowledged
-   * between {@code fromMillis} and {@code toMillis}. The loss happens at {@code failedMillis}. A
-   * dataset that is restored to an earlier time must still contain those writes.
+   * Permits the loss of some writes because a node failed at {@code failedMillis}. Writes that the
+   * node acknowledged between {@code fromMillis} and {@code toMillis} may be missing. This does not
+   * apply when a backup is restored to a time before the failure.
    */
   record Loss(String node, long failedMillis, long fromMillis, long toMillis) {
     boolean covers(Write write, long atMillis) {

@@ -78,8 +78,8 @@ final class Operator {
     if (operation == Operation.RESTORE_VOLUME && !node.hasSnapshot()) {
       snapshotVolumes();
     }
-    // Note the time, and then wait for the backup and the replicas to catch up. They will then have
-    // every write that was acknowledged before this time.
+    // Writes acknowledged before safeMillis will be on the replicas and in the backup, because we
+    // wait for both to catch up.
     long safeMillis = System.currentTimeMillis();
     workload.awaitBackup();
     if (operation == Operation.RESTART_NODE) {
@@ -92,8 +92,8 @@ final class Operator {
     bringUp(operation, shard, node, wasMaster);
     deployment.awaitReady();
     if (wasMaster) {
-      // Wait for the backup again. It may have had to start over with a new base snapshot, and
-      // newer writes cannot be restored until that snapshot is complete.
+      // After the master's outage, the backup may need a new base snapshot. Wait for it, because
+      // new writes cannot be restored until that snapshot is complete.
       workload.awaitBackup();
       trace.skipRestores();
       if (mayLoseWrites(operation, shard.master() != node)) {

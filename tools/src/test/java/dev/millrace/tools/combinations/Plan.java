@@ -15,8 +15,8 @@ import java.util.stream.Stream;
  */
 record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operations) {
   /**
-   * The number of seeds needed for pairwise coverage. Together, the plans of these seeds contain
-   * every allowed pair; see {@link #pairs}.
+   * The number of seeds needed to test every allowed combination of two choices, such as TLS with
+   * KILL_NODE. See {@link #pairs}.
    */
   static final int COVERING_SEEDS = 30;
 
@@ -25,9 +25,10 @@ record Plan(long seed, Kind kind, Set<Feature> features, List<Operation> operati
   private static final int CANDIDATES = 60;
 
   /**
-   * Returns the plan for a seed. Purely random plans would need hundreds of seeds to cover all
-   * {@link #pairs}. So this method generates several random candidates, and picks the one with the
-   * most new pairs. A pair is new if no plan of a lower seed contains it.
+   * Returns the test plan for a seed. The plans should cover all {@link #pairs} of choices, such as
+   * TLS with KILL_NODE. Purely random plans would need hundreds of seeds for that. So this method
+   * generates several candidates, and picks the one that adds the most coverage to the plans of
+   * lower seeds.
    */
   static Plan of(long seed) {
     Set<Set<Enum<?>>> covered = new HashSet<>();

@@ -25,8 +25,8 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("long")
 class RollingUpgradeTest {
   /**
-   * The current release writes a checksum into the replication stream before each long command, but
-   * release 0.2.0 does not know these checksums. This value is long enough to get one.
+   * A value long enough that the master puts a checksum before the command in the replication
+   * stream. This tests compatibility with release 0.2.0, which predates these checksums.
    */
   private static final String LONG_VALUE = "v".repeat(5000);
 

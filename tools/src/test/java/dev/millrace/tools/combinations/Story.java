@@ -42,8 +42,8 @@ final class Story {
   }
 
   /**
-   * Picks the current or the next second, and waits until it is over while clients keep writing.
-   * The test later restores the backup to that second and checks the data.
+   * Schedules a point-in-time recovery check for the current second, or for the next one if less
+   * than 700 ms remain. Then waits for that second to end, while clients keep writing.
    */
   void restoreThisSecond() {
     long second = (System.currentTimeMillis() + 700) / 1000;

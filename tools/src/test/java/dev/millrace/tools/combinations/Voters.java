@@ -83,9 +83,9 @@ final class Voters {
   }
 
   /**
-   * Runs a command, and retries while the reply is TRYAGAIN. If no retry was needed, asserts that
-   * the reply is OK. After a retry any reply is accepted, because the earlier attempt may have
-   * taken effect, and repeating the command then gives an error.
+   * Runs a command, retries while the reply is TRYAGAIN, and expects OK. After a retry, an error is
+   * accepted too: an attempt that got TRYAGAIN may still have taken effect, which makes the retry
+   * fail.
    */
   private static void untilDecided(Server node, Object... command) {
     List<String> replies = new ArrayList<>();

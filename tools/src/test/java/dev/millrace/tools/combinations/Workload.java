@@ -72,8 +72,8 @@ final class Workload implements AutoCloseable {
   }
 
   /**
-   * Stops the backup process, checks that another deployment cannot back up into the same
-   * directory, and starts the process again.
+   * Restarts the backup process. While it is stopped, checks that an unrelated server cannot be
+   * backed up into the same directory.
    */
   void restartBackupAfterAnotherDeployment() throws Exception {
     Backup files = backup.orElseThrow();

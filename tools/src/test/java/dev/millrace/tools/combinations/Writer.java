@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Writer implements AutoCloseable {
   /**
-   * The number of keys per writer. Most keys are written only once, at the start. So if a master
-   * restarts empty, later writes recreate fewer than half of its keys.
+   * The number of keys per writer. After writing each key once, the writer keeps updating only a
+   * few of them. A master that loses its data therefore ends up with fewer than half of the keys.
    */
   static final int KEYS = 24;
 

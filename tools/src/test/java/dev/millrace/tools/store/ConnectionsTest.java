@@ -80,9 +80,8 @@ class ConnectionsTest {
               + source);
       assertThat(status(List.of(container))).contains("Add --instance-metadata");
     }
-    // Set defaults_mode to "auto", and configure no region. With these settings, the AWS SDK's
-    // built-in AssumeRole and web identity providers would call the metadata service. Ours must
-    // not.
+    // With defaults_mode = auto and no region, the AWS SDK's own credential providers would call
+    // the metadata service. Check that our AssumeRole and web identity providers do not.
     config(
         "[default]\ndefaults_mode = auto\nrole_arn = r\nsource_profile = default\naws_access_key_id = a\naws_secret_access_key = b");
     status(List.of());

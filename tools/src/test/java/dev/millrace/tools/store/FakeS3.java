@@ -61,9 +61,9 @@ public final class FakeS3 implements AutoCloseable {
   private volatile Function<Request, @Nullable Reply> script = _ -> null;
 
   /**
-   * The text that the server wraps around each {@code If-Match} value before comparing it; empty by
-   * default. A quotation mark simulates a store that accepts only unquoted ETags, because an
-   * already quoted value then no longer matches.
+   * Empty by default. Set it to a quotation mark to simulate a store that accepts only unquoted
+   * ETags. The server adds it to both ends of each {@code If-Match} value, so an ETag that is
+   * already quoted fails to match.
    */
   private volatile String quote = "";
 

@@ -78,8 +78,8 @@ public final class FaultyProxy implements AutoCloseable {
   }
 
   /**
-   * Sets the supplier that chooses the fault for a request when {@link #next} has queued none. The
-   * supplier is called by one thread at a time.
+   * Sets a supplier that chooses the fault for each request. Faults queued with {@link #next} take
+   * precedence. The supplier is called by one thread at a time.
    */
   public synchronized void otherwise(Supplier<Fault> faults) {
     otherwise = faults;

@@ -121,9 +121,9 @@ class WebPartTest {
     Path times = server.directory().resolve("appendonlydir/ledger/times");
     int markBytes = 24;
     await().until(() -> times.toFile().length() >= 2L * markBytes);
-    // Truncate the timestamp file to its first record, so that the latest write has no timestamp.
-    // This also happens in production: the newest writes of a burst have no timestamp until the
-    // server writes the next record.
+    // Remove the latest write's timestamp by truncating the AOF's timestamp file to one record.
+    // Timestamps can be missing in production too: after a burst, the newest writes have none until
+    // the server next appends to this file.
     Files.write(times, Arrays.copyOf(Files.readAllBytes(times), markBytes));
     long second = System.currentTimeMillis() / 1000;
 

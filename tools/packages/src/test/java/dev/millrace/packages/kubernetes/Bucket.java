@@ -15,7 +15,7 @@ final class Bucket {
 
   private Bucket() {}
 
-  /** Starts the bucket unless the cluster already has it. */
+  /** Starts the S3 server for this Kubernetes cluster, unless it is already running. */
   static void start(Cluster cluster) throws Exception {
     if (cluster.client().secrets().withName(SECRET).get() != null) {
       return;

@@ -119,8 +119,9 @@ abstract class ChartScenarios {
     }
     useImageOf(EarlierRelease.FIRST_WITH_CHART);
     useBackup("s3://backups/upgraded");
-    // Set global.storageClass, which the old chart ignores. The new chart must also ignore it
-    // during the upgrade, because Kubernetes forbids changes to volume claim templates.
+    // Install the old chart with global.storageClass, a Helm value that only the new chart
+    // supports. The upgrade must not apply that value, because Kubernetes forbids changes to volume
+    // claim templates.
     release.set("global.storageClass", "other").apply(EarlierRelease.FIRST_WITH_CHART.chart());
     survives(() -> {
       awaitBackup();
@@ -235,8 +236,8 @@ abstract class ChartScenarios {
   }
 
   /**
-   * Lets a subclass run its own scenarios while a backup is active. A backup changes how pods
-   * recover: a pod that starts with an empty volume might restore from it.
+   * Runs the subclass's extra scenarios while a backup is running. They need separate testing
+   * because a pod that starts with an empty volume may now restore its data from the backup.
    */
   abstract void whileBackedUp() throws Exception;
 

@@ -26,8 +26,8 @@ final class Cluster {
   static final String DOMAIN = NAMESPACE + ".svc.cluster.local";
 
   /**
-   * The repository name of the container image from this build. The image has the tag that the
-   * chart expects.
+   * The name of the Millrace container image, without a tag. The image from the current build is
+   * tagged with the Helm chart's version.
    */
   static final String REPOSITORY = "millrace";
 

@@ -11,8 +11,8 @@ import java.util.UUID;
  */
 final class ControlPlane {
   /**
-   * The controllers to run: only those that work without a real node. The others would evict the
-   * fake kubelet's pods.
+   * The Kubernetes controllers to enable. The test cluster has only a fake kubelet, so we omit the
+   * controllers that need a real node. They would evict the pods.
    */
   private static final String CONTROLLERS =
       "statefulset,deployment,replicaset,job,disruption,endpointslice,garbagecollector,namespace,"

@@ -42,7 +42,7 @@ final class PodLifecycle {
   /** A fault that a test can inject into the pod. */
   enum Fault {
     NONE,
-    /** The pod's processes are killed and restarted at the same address. */
+    /** The pod's processes are killed and restarted. The pod keeps its IP address. */
     CRASH,
     /** The pod is killed and deleted, as after the loss of its machine. */
     LOSS

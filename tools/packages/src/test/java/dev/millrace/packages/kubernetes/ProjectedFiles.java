@@ -10,9 +10,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The volume directory of a ConfigMap or Secret, updated the way the kubelet does it. Each file is
- * a symlink through {@code ..data}. An update atomically points {@code ..data} at a new version of
- * all files.
+ * Exposes a ConfigMap or Secret as a directory of files, as the kubelet does. A file {@code foo} is
+ * a symlink to {@code ..data/foo}, and {@code ..data} is a symlink to the directory with the
+ * current contents. Replacing that one symlink updates all files atomically.
  */
 final class ProjectedFiles {
   private static final String DATA = "..data";

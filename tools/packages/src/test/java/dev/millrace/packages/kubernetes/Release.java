@@ -41,7 +41,7 @@ final class Release {
     set("dnsCacheSeconds", ClusterDns.TTL_SECONDS);
   }
 
-  /** Changes a value for the next {@link #apply}. */
+  /** Sets a Helm value. It takes effect at the next call to {@link #apply}. */
   Release set(String name, Object value) {
     values.put(name, value.toString());
     return this;
@@ -84,7 +84,11 @@ final class Release {
     helm(Programs.packaged(".tgz"), "upgrade", NAME, "--dry-run=server", "--set-string=" + value);
   }
 
-  /** Waits until a container, such as {@code node-0.server}, has logged the given text. */
+  /**
+   * Waits until a container has logged the given text.
+   *
+   * @param container the pod and the container, joined by a dot, such as {@code node-0.server}
+   */
   void awaitLog(String container, String text) throws Exception {
     Path log = cluster.supervisor().log(NAME + "-" + container);
     cluster

@@ -79,7 +79,7 @@ final class ServiceProxy {
       supervisor.start(() -> copy(client, server));
       copy(server, client);
     } catch (IOException _) {
-      // The client sees its connection close.
+      // Forwarding failed. The client will notice, because its socket is now closed.
     }
   }
 

@@ -16,8 +16,8 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Runs the cluster's background tasks and logs events. If a background task fails, the test fails
- * the next time it has to wait in {@link #await}. Thread-safe.
+ * Runs the background tasks of the Kubernetes test cluster, and logs events. While the test waits
+ * in {@link #await}, that method throws if any background task has failed. Thread-safe.
  */
 final class Supervisor {
   /** The interval of all polling loops. */

@@ -36,8 +36,8 @@ class VoterScenariosTest extends ChartScenarios {
       for (Pod voter : release.pods("voter")) {
         loseVolume(voter);
       }
-      // Force a failover. It can succeed only if the voters still have the state of the consensus
-      // group.
+      // Kill the leader to check that the voters' Raft state has survived. Without that state they
+      // cannot elect a new leader.
       inject(PodLifecycle.Fault.LOSS, List.of(leader()));
     });
   }
@@ -107,9 +107,9 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   /**
-   * Deletes the volume of node 0. That node normally restores the backup when it starts with an
-   * empty volume. In this scenario the other nodes are still running, so it must sync from the
-   * leader instead.
+   * Deletes the volume of node 0 while the other nodes keep running. Node 0 must then sync from the
+   * leader. It must not restore the backup, which is what it normally does when its volume is
+   * empty.
    */
   @Override
   void whileBackedUp() throws Exception {

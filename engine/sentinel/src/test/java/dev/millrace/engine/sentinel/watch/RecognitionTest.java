@@ -7,8 +7,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 /**
- * Tests how Sentinel treats a new process at a known replica's address: it is either made a replica
- * or left alone as unrelated.
+ * Tests what Sentinel does when a new server process appears at the address of a known replica. If
+ * Sentinel recognizes the server, it makes it a replica again. Otherwise it treats the server as
+ * unrelated and leaves it alone.
  */
 class RecognitionTest {
   private static final String OURS = "a".repeat(40);

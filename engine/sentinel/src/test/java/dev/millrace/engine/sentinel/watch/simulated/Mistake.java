@@ -18,6 +18,6 @@ enum Mistake {
   /** Servers acknowledge REPLICAOF host port but ignore it. */
   DEAF_SERVER,
 
-  /** WAIT counts a replica that does not have the write. */
+  /** The WAIT command counts a replica even though it has not received the client's write. */
   HASTY_WAIT
 }

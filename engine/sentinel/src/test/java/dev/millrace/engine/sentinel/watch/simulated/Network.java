@@ -38,8 +38,8 @@ final class Network extends SimulatedNetwork {
   }
 
   /**
-   * Moves the IP address of one machine to another. DNS is not updated, so the host name of the
-   * previous owner now leads to the new owner.
+   * Gives {@code machine} the IP address of {@code from}. DNS is not updated, so a client that
+   * connects to {@code from} by host name now reaches {@code machine}.
    *
    * @param machine the new owner of the address
    * @param from the previous owner

@@ -21,13 +21,12 @@ import org.jspecify.annotations.Nullable;
  */
 final class Promises {
   /**
-   * For how long this checker counts a Sentinel's "master is down" report towards the quorum.
-   * Sentinel itself counts a report for five seconds. The checker allows more because of network
-   * delay.
+   * The maximum age of a "master is down" report that still counts towards the quorum. Sentinel's
+   * own limit is 5 s. This checker uses a higher limit to allow for network delay.
    */
   private static final long DOWN_REPORT_MILLIS = 30_000;
 
-  /** Identifies an epoch of one monitored master. */
+  /** A map key: the name of a monitored master and a Sentinel epoch. */
   private record Term(String master, long epoch) {}
 
   private record Ballot(String voter, Term term) {}

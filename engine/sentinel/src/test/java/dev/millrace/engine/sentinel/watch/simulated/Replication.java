@@ -231,10 +231,10 @@ final class Replication {
   }
 
   /**
-   * Adopts the master's replication ID and data.
+   * Copies the replication ID, offset and dataset from the master's PSYNC reply.
    *
-   * @param sameUpTo the offset up to which this server's previous replication ID stays valid for
-   *     partial resyncs. A negative value discards the previous ID.
+   * @param sameUpTo other replicas can still use this server's old replication ID for a partial
+   *     resync, up to this offset. Pass a negative value to forget the old ID.
    */
   private void adopt(Reply.Items state, long sameUpTo) {
     if (!id.equals(text(state, 1))) {

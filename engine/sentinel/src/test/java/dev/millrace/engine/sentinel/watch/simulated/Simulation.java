@@ -25,8 +25,8 @@ final class Simulation implements SimulatedSentinel.Observer {
   private final Set<SimulatedSentinel> restarted = new HashSet<>();
 
   /**
-   * The servers that belong to the deployment, but that a restarted Sentinel has wrongly reported
-   * with {@code +unrelated-server}.
+   * The servers that a Sentinel failed to recognize after its own restart. The Sentinel emitted an
+   * {@code +unrelated-server} event for each, although they belong to the deployment.
    */
   private final Set<Machine> unrecognized = new HashSet<>();
 
@@ -175,9 +175,9 @@ final class Simulation implements SimulatedSentinel.Observer {
 
   /**
    * Simulates an operator who sends REPLICAOF to servers that the Sentinels no longer recognize.
-   * This is needed because Redis gets a new replication ID when it restarts from its AOF. A
-   * Sentinel that has also restarted then treats that server as unrelated, and does not reconfigure
-   * it.
+   *
+   * <p>Redis gets a new replication ID when it restarts from its AOF. If a Sentinel restarts too,
+   * it mistakes that Redis for an unrelated server, and does not make it a replica again.
    */
   private void adoptUnrecognized(Group group) {
     List<String> reported =
