@@ -40,7 +40,7 @@ class DocumentedTestsTest {
   }
 
   @Test
-  void shouldBuildTheModuleThatHasTheClass() throws Exception {
+  void theScriptShouldBuildTheMavenModuleThatContainsTheRequestedTest() throws Exception {
     assertThat(runTest("PowerCutTest", ONE_TEST, 0).output()).contains("-pl aof-replication -am");
   }
 

@@ -34,7 +34,7 @@ class CpuQuotaTest {
   }
 
   @Test
-  void shouldFindNoParentWithoutACgroupMount() {
+  void shouldFindNoParentCgroupIfNoCgroupFileSystemIsMounted() {
     assertThat(Parent.find(List.of("proc /proc proc rw 0 0"), List.of("0::/"))).isEmpty();
   }
 

@@ -111,7 +111,7 @@ class LatencyCommandTest {
   }
 
   @Test
-  void thePeakBenchmarkShouldFailWithTooFewRewrites() {
+  void thePeakLoadBenchmarkShouldFailIfFewerThanThreeAofRewritesOccur() {
     int status = run(PEAK + "--contenders redis7 --seconds 0.1");
 
     assertThat(status).isEqualTo(ExitCode.SOFTWARE);

@@ -76,7 +76,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldRepeatAMeasurementIfAnotherServerTakesASnapshot() throws Exception {
+  void shouldRepeatABenchmarkRunThatOverlapsAnotherServersBgsave() throws Exception {
     Map<String, Sample> round =
         turns.runRound(
             List.of(ours),
@@ -95,7 +95,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldKeepAMeasurementIfTheMeasuredServerTakesASnapshot() throws Exception {
+  void shouldNotRepeatABenchmarkRunThatOverlapsTheServersOwnBgsave() throws Exception {
     turns.runRound(
         List.of(ours),
         server -> {
@@ -108,7 +108,7 @@ class TurnsTest {
   }
 
   @Test
-  void shouldFailIfSnapshotsOnAnotherServerDisturbEveryMeasurement() {
+  void shouldFailIfEveryBenchmarkRunOverlapsAnotherServersBgsave() {
     assertThatIOException()
         .isThrownBy(() ->
             turns.runRound(

@@ -144,7 +144,7 @@ class ReplicationRunsTest {
   }
 
   @Test
-  void theSlowVolumeBenchmarkShouldReportAMissingCompiler() {
+  void theSlowVolumeBenchmarkShouldReportThatItNeedsACompiler() {
     assertThat(failure(millrace(), "slow-volume --cc /no/such/cc"))
         .contains("a C compiler is required", "/no/such/cc");
   }
@@ -284,7 +284,7 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
-  void shouldMeasureRetainedAofHistory() {
+  void shouldMeasureHowMuchOfTheReplicationStreamTheAofRetains() {
     Map<String, Map<String, String>> table =
         run(
             "history --retention-megabytes 20 --dataset-megabytes 0.5 --rate 10000 --millrace"

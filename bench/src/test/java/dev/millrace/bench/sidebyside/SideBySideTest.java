@@ -63,7 +63,7 @@ class SideBySideTest {
   }
 
   @Test
-  void aTlsBenchmarkShouldStartTheServerAsOftenAsRequested(@TempDir Path directory)
+  void aTlsBenchmarkShouldHonorTheConfiguredNumberOfServerStarts(@TempDir Path directory)
       throws IOException {
     Path log = directory.resolve("millrace.log");
     Path out = directory.resolve("tables.md");
@@ -84,7 +84,7 @@ class SideBySideTest {
   }
 
   @Test
-  void shouldMeasureReplicatedWritesAndLatencyAndMemoryOnRequest() {
+  void shouldRunTheOptionalBenchmarksForLatencyMemoryAndReplication() {
     int status =
         run(
             "--tests lpush --pipelines 1 --connections 2 --rounds 1 --requests 100 --zipf"

@@ -20,7 +20,7 @@ class WorkloadTest {
         "get:redis-benchmark:tls | GET, 50 clients, TLS, redis-benchmark",
         "get:handshakes:tls | GET, a TLS handshake each"
       })
-  void shouldNameEveryModifierInTheTitle(String text, String title) {
+  void aWorkloadTitleShouldListItsOptionsSuchAsClientCountAndTls(String text, String title) {
     assertThat(Workload.parse(text).title()).isEqualTo(title);
   }
 

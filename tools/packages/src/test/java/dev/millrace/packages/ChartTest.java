@@ -239,7 +239,7 @@ class ChartTest {
   }
 
   @Test
-  void shouldPassTheBackupDeploymentOptionOnlyToImagesThatSupportIt() throws Exception {
+  void theBackupCommandShouldOmitTheDeploymentFlagForOldImages() throws Exception {
     String backup = "backup.url=s3://b/p";
     assertThat(render(backup)).contains("\"--deployment=shop/db-millrace\"");
     assertThat(render(backup + ",backup.deployment=eu/db")).contains("\"--deployment=eu/db\"");

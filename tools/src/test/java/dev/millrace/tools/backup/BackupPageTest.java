@@ -28,7 +28,7 @@ class BackupPageTest {
   @TempDir Path root;
 
   @Test
-  void shouldRunEveryCommandOnADirectory() throws Exception {
+  void everyDocumentedCommandForLocalBackupsShouldSucceed() throws Exception {
     Path data = Files.createDirectory(root.resolve("data"));
     List<String> commands = commands().filter(line -> !line.contains("s3://")).toList();
     Map<String, String> replacements =

@@ -116,7 +116,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldStartANewBackupHistoryIfAnObjectIsMissing() throws IOException {
+  void theNextBackupRunShouldBeRestorableEvenIfAnOlderObjectIsMissing() throws IOException {
     MemoryStore store = snapshotOfRunningBackup();
     store.delete(dataObjects(store).get(1));
     try (SteppedBackup next = new SteppedBackup(master, store, root, 2)) {
@@ -303,7 +303,7 @@ class BucketRestoreTest {
   }
 
   @Test
-  void shouldExplainHowToRecoverFromAMissingCatalog() throws IOException {
+  void restoreShouldGiveRecoveryAdviceIfTheBackupCatalogIsMissing() throws IOException {
     MemoryStore store = snapshotOfRunningBackup();
     store.delete("catalog");
     assertThatThrownBy(() -> restoreEnd(store))

@@ -125,7 +125,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void aReplacedWriterShouldStayFencedAfterItsObjectsArePruned() throws IOException {
+  void aFencedBackupProcessShouldStayFencedAfterItsUploadsArePruned() throws IOException {
     try (SteppedBackup second = new SteppedBackup(master, bucket, work, 2)) {
       follow(second, 3);
       second.takeBase();
@@ -146,13 +146,13 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldDetectATakeoverWithinAMinute() throws IOException {
+  void shouldNoticeWithinAMinuteThatAnotherProcessTookOverTheBackup() throws IOException {
     new SteppedBackup(master, bucket, work, 2).close();
     assertThatThrownBy(() -> follow(backup, 60)).hasMessageContaining("has taken over");
   }
 
   @Test
-  void shouldContinueWhenTheReplyToACatalogWriteIsLost() throws IOException {
+  void theBackupShouldContinueIfACatalogUploadSucceedsButItsReplyIsLost() throws IOException {
     client.after((_, name) -> {
       if (name.equals("catalog")) {
         client.after(MemoryStore.Hook.NONE);
@@ -286,7 +286,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void shouldDeleteNothingWhenTheCatalogIsMissing() throws IOException {
+  void shouldDeleteNoObjectsIfTheBackupCatalogIsMissing() throws IOException {
     bucket.delete("catalog");
     assertThatThrownBy(() -> follow(backup, 60)).hasMessageContaining("catalog was deleted");
     List<String> left = names("");
@@ -310,7 +310,7 @@ class BucketWriterTest {
   }
 
   @Test
-  void divergedBackupHistoriesShouldShareObjects() throws IOException {
+  void shouldReuseTheBaseSnapshotAfterAFailoverThatLosesWrites() throws IOException {
     backup.disconnect();
     master.failOver(3);
     follow(backup, 4);

@@ -221,7 +221,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldIgnoreUnfinishedImportsAfterFlushall() throws IOException {
+  void restoreShouldOmitTheKeysOfAnUnfinishedSlotImportEvenAfterFlushall() throws IOException {
     beginImport();
     source.at(11, "DEL|{t}a");
     target.at(11, "FLUSHALL", "MULTI", "PING|millrace:migration in", "SET|{t}a|old", "EXEC");
@@ -231,7 +231,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFailIfTheOldSlotOwnerKeptWriting() throws IOException {
+  void restoreShouldFailIfTwoShardsServedTheSameSlotAtOnce() throws IOException {
     beginImport();
     target.at(12, TAKES_OVER);
     target.at(13, "DEL|{t}a");
@@ -257,7 +257,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void restoreShouldFailIfTheBackupOfOneShardEndsBeforeAMigration() throws IOException {
+  void restoreShouldFailIfASlotMovedToAShardWhoseBackupHadAlreadyEnded() throws IOException {
     beginImport();
     target.seconds = 5;
     source.at(20, MARKS, "UNLINK|{t}a|{t}b", DISCARDS);
@@ -285,7 +285,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldRestoreDuplicateKeysFromTheMigrationSource() throws IOException {
+  void restoreShouldPreferTheSourceShardIfAMigratingKeyIsOnBothShards() throws IOException {
     source.at(1, "SET|{t}a|1", "SET|{t}b|1");
     target.at(10, arrives("{t}a"));
     source.at(10, leaves("{t}a"));
@@ -302,7 +302,7 @@ class ClusterRestoreTest {
   }
 
   @Test
-  void shouldFailIfClockSkewHidesAMigratedKey() throws IOException {
+  void restoreShouldFailIfAMigratingKeyIsOnNeitherShardDueToClockSkew() throws IOException {
     source.at(1, "SET|{t}a|1");
     source.at(10, leaves("{t}a"));
     target.at(11, arrives("{t}a"));

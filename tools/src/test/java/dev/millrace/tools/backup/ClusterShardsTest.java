@@ -37,7 +37,7 @@ class ClusterShardsTest {
   }
 
   @Test
-  void aDrainedShardShouldNotCountAsLost() throws IOException {
+  void shouldReportNoDataLossIfAShardGaveAwayItsSlotsBeforeLeaving() throws IOException {
     ClusterShards shards = ofTwoShards();
     shards.update(List.of(replica("a", "b"), master("b")), 2000);
 
@@ -46,14 +46,14 @@ class ClusterShardsTest {
   }
 
   @Test
-  void aRemovedShardShouldCountAsLostIfItStillOwnedSlots() throws IOException {
+  void shouldReportDataLossIfAShardLeavesTheClusterWhileOwningSlots() throws IOException {
     ofTwoShards().update(List.of(master("b")), 2000);
 
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
   }
 
   @Test
-  void aShardShouldCountAsLostUntilTheOperatorConfirmsItWasDrained() throws IOException {
+  void shouldReportDataLossUntilTheOperatorConfirmsThatARemovedShardWasEmpty() throws IOException {
     ofTwoShards().update(List.of(replica("a", "b"), master("b")), 100_000);
     assertThat(lost()).containsExactly("shard-aaaaaaaa");
 

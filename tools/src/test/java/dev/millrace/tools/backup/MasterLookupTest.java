@@ -41,7 +41,7 @@ class MasterLookupTest {
   }
 
   @Test
-  void shouldMoveToTheSuccessorAfterAPlannedFailover() throws Exception {
+  void theBackupShouldConnectToTheNewMasterAfterAPlannedFailover() throws Exception {
     Path backup = root.resolve("backup");
     try (LiveServer former =
             new LiveServer(

@@ -57,7 +57,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void restoringToATimeBeforeARollbackShouldUseTheOldHistory(boolean inBucket, boolean fullSync)
+  void restoringToATimeBeforeAFailoverShouldIncludeTheWritesThatItLost(boolean inBucket, boolean fullSync)
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
@@ -84,7 +84,7 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  void restoringToATimeAfterTheFirstNewWriteShouldUseTheNewHistory(boolean inBucket)
+  void restoreShouldPreferTheNewMastersDataForTimesAfterItsFirstWrite(boolean inBucket)
       throws IOException {
     try (SteppedBackup backup = diverged(inBucket, false);
         BranchWriter writer = backup.target.append(master.id())) {

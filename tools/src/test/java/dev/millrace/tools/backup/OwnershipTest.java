@@ -82,7 +82,7 @@ class OwnershipTest {
   }
 
   @Test
-  void shouldRejectAnotherDeploymentWithoutTheReplaceOption() throws Exception {
+  void takingOverAnotherDeploymentsBackupShouldRequireTheReplaceOption() throws Exception {
     try (LiveServer production = start("production");
         LiveServer staging = start("staging")) {
       accepted(production);
@@ -131,7 +131,7 @@ class OwnershipTest {
   }
 
   @Test
-  void theOriginalServerShouldRegainOwnershipOfALegacyBackup() throws Exception {
+  void aServerShouldReclaimItsLegacyBackupFromAnotherDeployment() throws Exception {
     Path fixture = Path.of("src/test/resources/backup-0.2.0");
     copy(fixture.resolve("server"), root.resolve("production"));
     copy(fixture.resolve(inBucket ? "bucket" : "directory"), inBucket ? null : Path.of(where()));
@@ -182,7 +182,7 @@ class OwnershipTest {
   }
 
   @Test
-  void shouldRejectAnotherDeploymentEvenBeforeTheFirstSnapshot() throws Exception {
+  void evenAnEmptyBackupShouldRejectWritesFromAnotherDeployment() throws Exception {
     try (LiveServer server = start("server")) {
       server.client().aclSetUser("default", "-psync");
       assertThat(backUp(server, "--deployment", "prod").err()).contains("NOPERM");

@@ -252,7 +252,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldLabelMigrationWritesButNotClientWrites() throws Exception {
+  void theChangeStreamShouldDistinguishSlotMigrationFromClientWrites() throws Exception {
     LiveServer replica = stalledReplicaOf(second);
     send(first, "SET", "{b}1", "base");
     Object id = send(second, "CLUSTER", "MIGRATION", "IMPORT", slot("b"), slot("b"));
@@ -303,7 +303,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void aReassignedReplicaShouldReplyTryagainUntilSynced() throws Exception {
+  void changeStreamReadsShouldGetTryagainUntilAReplicaSyncsWithItsNewMaster() throws Exception {
     LiveServer replica = replicaOf(second);
     send(second, "RPUSH", "{a}", "old");
     send(first, "SET", "{b}", "new");
@@ -320,7 +320,7 @@ class ReshardedClusterTest {
   }
 
   @Test
-  void shouldLabelImportedKeysInASnapshot() throws Exception {
+  void aChangeStreamSnapshotShouldMarkTheKeysOfAnUnfinishedSlotImport() throws Exception {
     stalledReplicaOf(second);
     send(first, "SET", "{b}", "copied");
     send(second, "RPUSH", "{a}", "own");

@@ -124,7 +124,7 @@ class ResumedBaseTest {
   }
 
   @Test
-  void aStalePartialSnapshotShouldNotPreventResuming() throws Exception {
+  void aSnapshotDownloadShouldResumeDespiteALeftoverTempFile() throws Exception {
     Path backup = Files.createDirectory(root.resolve("backup"));
     Files.write(
         backup.resolve("temp-partial-" + "a".repeat(40) + "-7-999999-00000000.rdb"),
@@ -136,7 +136,7 @@ class ResumedBaseTest {
   }
 
   @Test
-  void anUploadIsResumedAfterABrokenLink() throws Exception {
+  void aSnapshotUploadToS3ShouldResumeAfterTheMasterDisconnects() throws Exception {
     backUpWithDisconnect("bucket");
 
     assertThat(link.forwardedBytes()).isLessThan(BASE_BYTES * 5L / 4);

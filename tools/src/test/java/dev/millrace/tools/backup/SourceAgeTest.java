@@ -17,7 +17,7 @@ class SourceAgeTest {
   }
 
   @Test
-  void shouldLogOnceWhenTheSourceBecomesStaleAndOnceWhenItRecovers() throws IOException {
+  void aBackupShouldLogWhenItsSourceReplicaBecomesStaleOrCatchesUp() throws IOException {
     age.update(new InfoText("role:master"));
     note(0, 700);
     assertThat(reported).isEmpty();
@@ -33,7 +33,7 @@ class SourceAgeTest {
   }
 
   @Test
-  void shouldTreatStaleDataAsVeryOldIfItsAgeIsUnknown() throws IOException {
+  void shouldAssumeThatAStaleReplicaIsFarBehindIfItsLagIsUnknown() throws IOException {
     note(1, -1);
 
     assertThat(age.staleMillis()).isGreaterThan(86_400_000);

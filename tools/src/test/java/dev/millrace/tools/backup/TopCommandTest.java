@@ -237,7 +237,7 @@ class TopCommandTest {
   }
 
   @Test
-  void shouldNotGuessMissingWriteTimestamps() throws IOException {
+  void shouldReportWritesThatHaveNoTimestamp() throws IOException {
     backUp("DEL a", "SET untimed 1", "DEL a");
     assertThat(run().out()).contains("times of 2 writes are not known");
     assertFails("are not known", "--to", at(2));

@@ -29,7 +29,7 @@ class ProcessorsTest {
   }
 
   @Test
-  void shouldRestoreTheCpuAffinityOnRelease() throws IOException, InterruptedException {
+  void unpinningTheProcessShouldRestoreItsCpuAffinity() throws IOException, InterruptedException {
     Processors before = Processors.ofThisProcess();
     before.confineThisProcess();
     assertThat(Processors.ofThisProcess().all().size())

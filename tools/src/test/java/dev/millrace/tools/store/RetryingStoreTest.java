@@ -50,7 +50,7 @@ class RetryingStoreTest {
   }
 
   @Test
-  void aRetryThatTimesOutShouldGetOneMoreAttempt() {
+  void shouldTryAgainEvenIfASingleTimeoutUsesUpTheRetryPeriod() {
     Duration retryPeriod = Duration.ofSeconds(1);
     memory.before((_, name) -> {
       if (counts.sent(Operation.LIST) > 1) {

@@ -108,7 +108,7 @@ class MetricsTest {
   }
 
   @Test
-  void shouldExportReplicaMetricsWithEscapedAddressLabels() {
+  void shouldEscapeReplicaAddressesInMetricLabels() {
     InfoReply info =
         info(
             """

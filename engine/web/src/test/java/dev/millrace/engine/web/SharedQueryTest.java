@@ -16,7 +16,7 @@ class SharedQueryTest {
   private final AtomicInteger runs = new AtomicInteger();
 
   @Test
-  void shouldCoalesceOnlyConcurrentRequests() {
+  void onlyConcurrentCallersShouldShareAQueryResult() {
     var query = new SharedQuery<>(executor::add, runs::incrementAndGet, Duration.ofHours(1));
     CompletableFuture<Integer> first = query.get();
     CompletableFuture<Integer> second = query.get();

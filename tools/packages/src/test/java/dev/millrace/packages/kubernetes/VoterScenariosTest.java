@@ -52,7 +52,7 @@ class VoterScenariosTest extends ChartScenarios {
   }
 
   @Test
-  void anUpgradeShouldAllowANewSecretButNotANewPassword() throws Exception {
+  void helmUpgradeShouldAcceptAnotherSecretOnlyIfItHoldsTheSamePassword() throws Exception {
     survives(() -> {
       cluster.putSecret("same", Map.of("password", Release.PASSWORD));
       release.tryUpgrade("auth.existingSecret=same");

@@ -109,7 +109,7 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldNotReconfigureAnEmptyServerThatHasItsOwnReplicas() {
+  void shouldNotDemoteAnEmptyMasterThatHasItsOwnReplicas() {
     replace(MILLRACE, MILLRACE + keys(0));
     world.server("10.0.7.7", 6379).follow(replaced);
     assertThat(isReconfigured()).isFalse();
@@ -129,14 +129,14 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldRecognizeAServerByAnOlderReplicationId() {
+  void shouldRecognizeARestartedReplicaThatRemembersTheMastersReplicationId() {
     replace(MILLRACE, MILLRACE + "master_replids_known:3\r\n" + keys(100));
     replaced.reply("MILLRACE", new Reply.Items(List.of(new Reply.Text(OURS), new Reply.Number(7))));
     assertThat(isReconfigured()).isTrue();
   }
 
   @Test
-  void shouldReconfigureAStockServerThatHasLoadedItsAof() {
+  void shouldRecognizeARedisReplicaThatRestartedFromItsAof() {
     replace("config_file:/b.conf\r\n", "config_file:/b.conf\r\n" + keys(90));
     assertThat(isReconfigured()).isTrue();
   }
@@ -148,13 +148,13 @@ class RecognitionTest {
   }
 
   @Test
-  void shouldNotReconfigureAStockServerWithAVeryDifferentKeyCount() {
+  void shouldTreatARedisServerAsUnrelatedIfItRestartsWithFarFewerKeys() {
     replace("", keys(7));
     assertThat(isReconfigured()).isFalse();
   }
 
   @Test
-  void shouldNotReconfigureAStockServerThatGotAllItsKeysAfterStartup() {
+  void shouldTreatARedisServerAsUnrelatedIfItsKeysWereNotLoadedFromDisk() {
     replace("", "aof_enabled:0\r\nrdb_last_load_keys_loaded:0\r\n" + keys(100));
     assertThat(isReconfigured()).isFalse();
   }

@@ -77,7 +77,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldFallBackToTheMostCommonReplicationId() {
+  void shouldPreferTheMostCommonReplicationIdIfNoReplicaMatchesTheMaster() {
     master.replicationId = "0".repeat(40);
     second.replicationId = "c".repeat(40);
     second.offset = 9_000_000;
@@ -86,7 +86,7 @@ class ReplicaChoiceTest {
   }
 
   @Test
-  void shouldRankADivergedReplicaByItsDivergencePoint() {
+  void shouldRankAReplicaByTheLastOffsetThatItSharesWithTheMaster() {
     second.replicationId = "c".repeat(40);
     second.offset = 9_000_000;
     second.extraInfo = "master_replid2:" + "a".repeat(40) + "\r\nsecond_repl_offset:1101\r\n";

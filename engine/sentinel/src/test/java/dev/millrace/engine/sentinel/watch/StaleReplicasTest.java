@@ -106,7 +106,7 @@ class StaleReplicasTest {
   }
 
   @Test
-  void shouldPromoteAnUnwritableReplicaOnlyIfTheMasterIsDown() {
+  void shouldPromoteAReplicaThatIsOverMaxmemoryOnlyIfTheMasterIsDown() {
     replica.extraInfo = fields("replica_write_obstacle:maxmemory");
     world.advance(12_000);
     assertThat(world.call("failover", "m")).isInstanceOf(Reply.Failure.class);

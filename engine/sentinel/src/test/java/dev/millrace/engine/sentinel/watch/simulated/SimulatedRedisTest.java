@@ -53,7 +53,7 @@ class SimulatedRedisTest {
   }
 
   @Test
-  void shouldHandOverWithoutLosingAWrite() {
+  void theFailoverCommandShouldLoseNoWrite() {
     Caller caller = new Caller(network, master);
     network.slowDown(200);
     caller.send("INCR writes");
