@@ -173,6 +173,7 @@ class BaseRequestsTest {
     store.appendEcho("kept");
     store.awaitWritten();
     assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("kept");
+    await().untilAsserted(() -> assertThat(replicaAofDirectory()).doesNotExist());
   }
 
   @Test
