@@ -57,7 +57,8 @@ class LostSectorTest {
   }
 
   @Test
-  void l5_shouldDetectCorruptionIfACommandAndItsChecksumAreInDifferentSegments() throws IOException {
+  void l5_shouldDetectCorruptionIfACommandAndItsChecksumAreInDifferentSegments()
+      throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.write(stream.add(TestStream.proof(LONG_SET)));
     fixture.writer.roll(0);

@@ -208,7 +208,8 @@ class RetentionTest {
   }
 
   @Test
-  void shouldKeepSegmentsForAnOfflineReplicaUntilNewWritesExceedTheRetentionSize() throws IOException {
+  void shouldKeepSegmentsForAnOfflineReplicaUntilNewWritesExceedTheRetentionSize()
+      throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, LogOptions.DEFAULTS.withRetention(50, Long.MAX_VALUE));
     fixture.log.retention().claim(List.of(Claim.connectedAt(1)));

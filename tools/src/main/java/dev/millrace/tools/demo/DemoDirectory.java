@@ -57,7 +57,7 @@ final class DemoDirectory implements AutoCloseable {
     try {
       Runtime.getRuntime().removeShutdownHook(atShutdown);
     } catch (IllegalStateException e) {
-      // The JVM is already shutting down. Its hook calls end() too, which is idempotent.
+      // The JVM is already shutting down. Its hook calls cleanUp() too, which is idempotent.
       return;
     }
   }

@@ -57,8 +57,8 @@ class OverlappingBranchesTest {
 
   @ParameterizedTest
   @CsvSource({"true,true", "true,false", "false,true", "false,false"})
-  void restoringToATimeBeforeAFailoverShouldIncludeTheWritesThatItLost(boolean inBucket, boolean fullSync)
-      throws IOException {
+  void restoringToATimeBeforeAFailoverShouldIncludeTheWritesThatItLost(
+      boolean inBucket, boolean fullSync) throws IOException {
     try (SteppedBackup backup = diverged(inBucket, fullSync);
         BranchWriter writer = backup.target.append(master.id())) {
       // The backup already covers seconds 1 to 6, including the writes that the failover lost. The

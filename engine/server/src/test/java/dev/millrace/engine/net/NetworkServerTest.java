@@ -253,7 +253,8 @@ class NetworkServerTest {
 
   @ParameterizedTest
   @EnumSource(TransportChoice.class)
-  void shouldNotifyTheExecutorWhenABlockedClientDisconnects(TransportChoice transport) throws Exception {
+  void shouldNotifyTheExecutorWhenABlockedClientDisconnects(TransportChoice transport)
+      throws Exception {
     try (FakeExecutor server = FakeExecutor.on(transport)) {
       // PARK is a test command that blocks like BLPOP. Some clients disconnect right after sending
       // it, and others first wait until they are blocked. Some also send a PING after it.

@@ -37,7 +37,8 @@ class ShutdownDuringScriptTest {
 
   @ParameterizedTest
   @CsvSource({"no, GET", "yes, DEL"})
-  void sigtermShouldAbortAScriptIfNoPartialWritesWouldBePersisted(String appendonly, String command) throws Exception {
+  void sigtermShouldAbortAScriptIfNoPartialWritesWouldBePersisted(String appendonly, String command)
+      throws Exception {
     try (LiveServer server =
         LiveServer.start(
             "--save", "900 1", "--appendonly", appendonly, "--busy-reply-threshold", "10")) {

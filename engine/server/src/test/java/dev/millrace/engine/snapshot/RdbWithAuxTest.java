@@ -20,7 +20,8 @@ class RdbWithAuxTest {
 
   @ParameterizedTest
   @ValueSource(ints = {0, 1, 9, 200_000})
-  void insertingAnAuxFieldShouldNotChangeWhetherTheChecksumIsValid(int bodyBytes) throws IOException {
+  void insertingAnAuxFieldShouldNotChangeWhetherTheChecksumIsValid(int bodyBytes)
+      throws IOException {
     byte[] body = new byte[bodyBytes];
     random.nextBytes(body);
     byte[] original = rdb("REDIS0011", body);

@@ -37,7 +37,8 @@ class CatchUpTest {
   }
 
   @Test
-  void aWipedVoterShouldVoteOnlyForTheCandidateWithTheLongestRaftLog(@TempDir Path directory) throws IOException {
+  void aWipedVoterShouldVoteOnlyForTheCandidateWithTheLongestRaftLog(@TempDir Path directory)
+      throws IOException {
     CatchUp catchUp = new CatchUp(directory);
     VoterReport own = report(A, CANDIDATE, -1);
     catchUp.updateElectable(List.of(own, report(B, CANDIDATE, 3), VoterReport.of(C, UNREACHABLE)));
