@@ -101,7 +101,7 @@ final class Contact {
         && parts.getFirst() instanceof Reply.Text(String kind)
         && kind.equals("message")
         && parts.getLast() instanceof Reply.Text(String text)) {
-      hellos.process(text);
+      hellos.process(text, from instanceof Replica);
     }
   }
 }

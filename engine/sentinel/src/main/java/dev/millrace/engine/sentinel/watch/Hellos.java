@@ -35,16 +35,16 @@ final class Hellos {
     this.succession = succession;
   }
 
-  void process(String message) {
+  void process(String message, boolean viaReplica) {
     Hello hello = Hello.read(message);
     if (hello != null && !hello.id().equals(self.id)) {
-      names.whenResolved(List.of(hello.ip(), hello.masterHost()), () -> process(hello));
+      names.whenResolved(List.of(hello.ip(), hello.masterHost()), () -> process(hello, viaReplica));
     }
   }
 
-  private void process(Hello hello) {
+  private void process(Hello hello, boolean viaReplica) {
     Master master = roster.master(hello.master());
-    if (master == null) {
+    if (master == null || (viaReplica && mayBeOutdated(master, hello))) {
       return;
     }
     Peer peer = sender(master, hello);
@@ -57,6 +57,20 @@ final class Hellos {
         resolveEpochCollision(peer, hello);
       }
     }
+  }
+
+  /**
+   * Whether to ignore a hello that arrived through a replica. A lagging replica replays old hellos,
+   * which would bring back removed Sentinels and old addresses. A live Sentinel also sends its
+   * hello through the master, so nothing is lost while the master is up.
+   */
+  private boolean mayBeOutdated(Master master, Hello hello) {
+    if (master.isDown || hello.configEpoch() > master.configEpoch) {
+      return false;
+    }
+    Peer known = master.peer(hello.id());
+    Address address = usable(hello.ip(), hello.port());
+    return known == null || address == null || !known.address.isSameAs(address);
   }
 
   /**

@@ -123,7 +123,7 @@ public final class Sentinel {
 
   /** Processes another Sentinel's hello message. */
   public void hello(String message) {
-    hellos.process(message);
+    hellos.process(message, false);
   }
 
   /** The names of the monitored masters. */

@@ -132,4 +132,43 @@ class HellosTest {
     assertThat(world.field("flags", "master", "m")).isEqualTo("master");
     assertThat(world.field("config-epoch", "master", "m")).isEqualTo("7");
   }
+
+  @Test
+  void aHelloReplayedByAReplicaShouldNotAddOrMoveASentinel() {
+    FakeServer replica = connectReplica();
+    hello("10.0.1.1,26379," + ID, 0, "m,10.0.0.1,6379", 0);
+
+    replica.publish("10.0.1.8,26379," + ID + ",0,m,10.0.0.1,6379,0");
+    replica.publish("10.0.1.9,26379," + "2".repeat(40) + ",0,m,10.0.0.1,6379,0");
+    world.settle();
+
+    assertThat(world.field("num-other-sentinels", "master", "m")).isEqualTo("1");
+    assertThat(world.field("ip", "sentinels", "m")).isEqualTo("10.0.1.1");
+  }
+
+  @Test
+  void shouldDiscoverSentinelsThroughAReplicaWhileTheMasterIsDown() {
+    FakeServer replica = connectReplica();
+    world.server("10.0.0.1", 6379).stop();
+    world.advance(35_000);
+
+    replica.publish("10.0.1.1,26379," + ID + ",0,m,10.0.0.1,6379,0");
+    world.settle();
+
+    assertThat(world.field("num-other-sentinels", "master", "m")).isEqualTo("1");
+  }
+
+  @Test
+  void shouldLearnOfAFailoverThroughAReplica() {
+    connectReplica().publish("10.0.1.1,26379," + ID + ",1,m,10.0.0.2,6379,1");
+    world.settle();
+
+    assertThat(world.field("ip", "master", "m")).isEqualTo("10.0.0.2");
+  }
+
+  private FakeServer connectReplica() {
+    FakeServer replica = world.server("10.0.0.2", 6379).follow(world.server("10.0.0.1", 6379));
+    world.advance(5_000);
+    return replica;
+  }
 }
