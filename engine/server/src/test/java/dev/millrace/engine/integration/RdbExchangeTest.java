@@ -65,7 +65,8 @@ class RdbExchangeTest {
     String digest;
     List<String> encodings;
     try (LiveServer ours =
-        LiveServer.startIn(directory, "--appendonly", "no", "--rdbcompression", compression)) {
+        LiveServer.startIn(
+            directory, "--appendonly", "no", "--save", "", "--rdbcompression", compression)) {
       fill(ours.client());
       digest = ours.digest();
       encodings = encodings(ours);

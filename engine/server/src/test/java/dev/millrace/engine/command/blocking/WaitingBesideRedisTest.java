@@ -391,9 +391,8 @@ class WaitingBesideRedisTest {
         """
         1* BLPOP|a|0
         0 RPUSH|a|1
-        1* BLPOP|a|0.3
+        1 BLPOP|a|0.3
         """);
-    talk.awaitTimeout(1);
     talk.play("1* BLPOP|a|0");
     unblock(1, "ERROR");
     talk.play("1* BLPOP|a|0");

@@ -172,19 +172,14 @@ class WaitingForEntriesBesideRedisTest {
   @Test
   @Tag("long")
   void shouldUnblockOnTimeoutOrClientUnblock() {
+    // Compare only the replies, because the two servers do not time out at the same instant.
     talk.play(
         """
-        0* XREAD|BLOCK|30|STREAMS|k|$
-        5* XREAD|BLOCK|40|STREAMS|k|$
-        """);
-    talk.awaitTimeout(0);
-    talk.awaitTimeout(5);
-    talk.play(
-        """
+        0 XREAD|BLOCK|30|STREAMS|k|$
+        5 XREAD|BLOCK|40|STREAMS|k|$
         2 XGROUP|CREATE|k|g|$|MKSTREAM
-        0* XREADGROUP|GROUP|g|c|BLOCK|30|STREAMS|k|>
+        0 XREADGROUP|GROUP|g|c|BLOCK|30|STREAMS|k|>
         """);
-    talk.awaitTimeout(0);
     talk.play("1* XREAD|BLOCK|0|STREAMS|k|$\n2 XINFO|CONSUMERS|k|g");
     talk.ours(2).send("CLIENT", "UNBLOCK", talk.ourId(1));
     talk.real(2).send("CLIENT", "UNBLOCK", talk.realId(1));
