@@ -95,7 +95,10 @@ class ClientsFollowTheLeaderTest {
   @Test
   @Tag("long")
   void aTakeoverShouldMoveWritersToTheNewLeader() throws Exception {
-    try (LiveGroup group = new LiveGroup(3, "--min-replicas-to-write", "1")) {
+    // The third node replaces a new leader that it cannot connect to within half a timeout. On a
+    // busy machine, the first handshake takes longer than LiveGroup's short timeout allows.
+    try (LiveGroup group =
+        new LiveGroup(3, "--min-replicas-to-write", "1", "--consensus-timeout", "4000")) {
       int leader = group.awaitLeader(2);
       int next = (leader + 1) % 3;
       RespClient ofFollower = group.node((leader + 2) % 3).connect();

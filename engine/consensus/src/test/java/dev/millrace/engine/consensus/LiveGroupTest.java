@@ -38,6 +38,9 @@ class LiveGroupTest {
 
   private static final int CLIENTS = 4;
 
+  /** How many operations each client must complete before a failure, and again after it. */
+  private static final int OPERATIONS = 10;
+
   @Test
   @Tag("long")
   void shouldStayLinearizableUnderLeaderFailures() throws Exception {
@@ -53,9 +56,9 @@ class LiveGroupTest {
           clients.add(client);
           threads.add(Thread.ofPlatform().daemon().start(client));
         }
-        TimeUnit.MILLISECONDS.sleep(200);
+        awaitMoreOperations(clients);
         String failure = failLeader(group, random, round);
-        TimeUnit.MILLISECONDS.sleep(300);
+        awaitMoreOperations(clients);
         clients.forEach(RecordingClient::stop);
         for (Thread thread : threads) {
           thread.join();
@@ -63,6 +66,13 @@ class LiveGroupTest {
         assertLinearizable(clients, failure, group);
         flushAll(group);
       }
+    }
+  }
+
+  private static void awaitMoreOperations(List<RecordingClient> clients) {
+    for (RecordingClient client : clients) {
+      int wanted = client.completed() + OPERATIONS;
+      await().atMost(Duration.ofSeconds(60)).until(() -> client.completed() >= wanted);
     }
   }
 
@@ -92,7 +102,7 @@ class LiveGroupTest {
         group.partition(leader);
         TimeUnit.MILLISECONDS.sleep(millis);
         group.heal(leader);
-        return "cut off";
+        return "partitioned";
       }
       default -> {
         node.kill();

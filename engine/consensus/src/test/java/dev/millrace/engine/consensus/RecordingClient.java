@@ -10,6 +10,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -26,6 +27,7 @@ final class RecordingClient implements Runnable {
   private final int number;
   private final SplittableRandom random;
   private final Map<String, List<Operation>> history = new HashMap<>();
+  private final AtomicInteger completed = new AtomicInteger();
   private volatile boolean stopped;
   private int written;
   private int target;
@@ -40,6 +42,11 @@ final class RecordingClient implements Runnable {
 
   void stop() {
     stopped = true;
+  }
+
+  /** The number of operations that have succeeded so far. Thread-safe. */
+  int completed() {
+    return completed.get();
   }
 
   Map<String, List<Operation>> history() {
@@ -80,6 +87,7 @@ final class RecordingClient implements Runnable {
         switchNode();
       } else {
         returned = System.nanoTime();
+        completed.incrementAndGet();
         read = value == null && reply != null ? RespClient.render(reply) : null;
       }
     } catch (IOException | UncheckedIOException e) {

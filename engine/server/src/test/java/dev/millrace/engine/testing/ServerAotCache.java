@@ -63,7 +63,7 @@ final class ServerAotCache {
         return aotOptions(ofJars(path, jar), program, main);
       }
     } catch (IOException e) {
-      System.err.println("servers start without kept classes: " + e);
+      System.err.println("servers start without an AOT cache: " + e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
