@@ -31,7 +31,11 @@ import redis.clients.jedis.Jedis;
 @Tag("long")
 @Timeout(300)
 class SlowStoreTest {
-  private static final int MEGABYTES = 60;
+  /**
+   * The master blocks only if the dataset exceeds all buffers on its way: 40 MB for uploads, and up
+   * to 36 MB for the sockets with the defaults of recent Linux kernels.
+   */
+  private static final int MEGABYTES = 90;
 
   @TempDir Path root;
 
