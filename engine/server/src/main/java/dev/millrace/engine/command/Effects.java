@@ -41,6 +41,7 @@ public final class Effects implements AutoCloseable {
   private boolean withoutMulti;
   private boolean renames;
   private boolean sealed;
+  private boolean discards;
   private @Nullable LabeledUnits labeled;
 
   // The arrays database, location and length each have one element per propagated command. They are
@@ -75,8 +76,16 @@ public final class Effects implements AutoCloseable {
     }
   }
 
+  /** Sets whether new effects are discarded instead of being encoded and queued. */
+  public void discard(boolean value) {
+    discards = value;
+  }
+
   /** Propagates the request itself, byte for byte if it arrived as a RESP array. */
   public void verbatim(int databaseIndex, Request request) {
+    if (discards) {
+      return;
+    }
     if (renames && request.command() instanceof Command command) {
       withOriginalName(databaseIndex, request, command);
       return;
@@ -113,12 +122,18 @@ public final class Effects implements AutoCloseable {
    * argc} calls to {@code argument} must follow.
    */
   public Effects command(int databaseIndex, int argc) {
+    if (discards) {
+      return this;
+    }
     add(databaseIndex, ~scratchUsed, 0);
     header((byte) '*', argc);
     return this;
   }
 
   public Effects argument(long address, long bytes) {
+    if (discards) {
+      return this;
+    }
     header((byte) '$', bytes);
     reserve(bytes + 2);
     Memory.copy(address, scratch.address() + scratchUsed, bytes);
@@ -128,6 +143,9 @@ public final class Effects implements AutoCloseable {
   }
 
   public Effects argument(byte[] value) {
+    if (discards) {
+      return this;
+    }
     header((byte) '$', value.length);
     reserve(value.length + 2L);
     Memory.put(scratch.address() + scratchUsed, value, 0, value.length);
@@ -141,6 +159,9 @@ public final class Effects implements AutoCloseable {
   }
 
   public Effects argument(long value) {
+    if (discards) {
+      return this;
+    }
     header((byte) '$', Decimal.length(value));
     reserve(22);
     scratchUsed += Decimal.format(value, scratch.address() + scratchUsed);
@@ -150,12 +171,18 @@ public final class Effects implements AutoCloseable {
 
   /** Adds a double, as text that round-trips exactly. */
   public Effects argumentScore(double value) {
+    if (discards) {
+      return this;
+    }
     long text = constants.address() + SCORE_TEXT_AT;
     return argument(text, ShortRealText.write(value, text));
   }
 
   /** Adds a stream entry ID as two unsigned numbers separated by a hyphen. */
   public Effects argumentId(long millis, long sequence) {
+    if (discards) {
+      return this;
+    }
     header((byte) '$', Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
     reserve(2 * Decimal.MAX_LENGTH + 3);
     long start = scratch.address() + scratchUsed;

@@ -8,6 +8,8 @@ public enum Trait {
    * while the replica's old dataset is still intact.
    */
   CHANGES_ROLE,
+  /** The command opens a transaction, as MULTI does. */
+  BEGINS_TRANSACTION,
   /** Runs the commands queued by MULTI. */
   RUNS_QUEUE,
 

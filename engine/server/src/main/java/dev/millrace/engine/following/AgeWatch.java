@@ -55,6 +55,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
   private @Nullable ProbeSession session;
   private double catchUpBytesPerSecond;
   private Reported reported = Reported.CURRENT;
+  private volatile boolean isCurrent;
 
   AgeWatch(
       Config config,
@@ -131,7 +132,13 @@ final class AgeWatch implements Periodic, AutoCloseable {
     if (saveCooldown.restartIfOver(nowMillis)) {
       save();
       report();
+      isCurrent = link.isConnected() && age.lagMillis() < CAUGHT_UP_MILLIS;
     }
+  }
+
+  /** Whether the link was up at the last check, and the replica not known to lag. Any thread. */
+  boolean isCurrent() {
+    return isCurrent;
   }
 
   /**

@@ -6,10 +6,10 @@ import dev.millrace.engine.persistence.ArrivalTimes;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.util.List;
-import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +33,6 @@ final class Delay implements AutoCloseable {
   private final LongFunction<LogReread> rereadFrom;
   private final ApplyLimitFile limitFile;
   private final LongSupplier clock;
-  private final BooleanSupplier isBasePending;
 
   private @Nullable DelayedApply delayedApply;
   private @Nullable DelayedApply previous; // closed, but may still be reading the AOF
@@ -43,8 +42,6 @@ final class Delay implements AutoCloseable {
    *
    * @param applier applies commands, either on arrival or after their delay
    * @param rereadFrom starts reading our AOF at an offset
-   * @param isBasePending whether a base snapshot is waiting to start. It can start only between two
-   *     AOF segments
    */
   Delay(
       Config config,
@@ -53,8 +50,7 @@ final class Delay implements AutoCloseable {
       StreamIntake intake,
       LongFunction<LogReread> rereadFrom,
       ApplyLimitFile limitFile,
-      LongSupplier clock,
-      BooleanSupplier isBasePending) {
+      LongSupplier clock) {
     this.config = config;
     this.stream = store.stream();
     this.position = store.position();
@@ -63,7 +59,6 @@ final class Delay implements AutoCloseable {
     this.rereadFrom = rereadFrom;
     this.limitFile = limitFile;
     this.clock = clock;
-    this.isBasePending = isBasePending;
   }
 
   /** The delayed applier, or null if commands are applied on arrival. */
@@ -168,8 +163,7 @@ final class Delay implements AutoCloseable {
         offset,
         stream.offset());
     LogReread reread = rereadFrom.apply(offset);
-    delayedApply =
-        new DelayedApply(applier, stream, schedule, limitFile, reread, clock, isBasePending);
+    delayedApply = new DelayedApply(applier, stream, schedule, limitFile, reread, clock);
     position.setDelayed(delayedApply);
   }
 
@@ -190,22 +184,14 @@ final class Delay implements AutoCloseable {
   }
 
   /**
-   * Appends bytes from the master to our replication stream without applying them.
+   * Appends commands from the master to our replication stream without applying them.
    *
    * @throws IOException if they are not valid commands, which makes the link unusable
    */
-  void journal(byte[] bytes, int length) throws IOException {
+  void journal(StreamBatch batch) throws IOException {
     assert delayedApply != null;
-    intake.take(bytes, length);
+    intake.take(batch);
     delayedApply.arrived();
-  }
-
-  /**
-   * Discards received bytes that are not in our replication stream yet. The master resends them
-   * after the reconnect.
-   */
-  void restart() {
-    intake.restart();
   }
 
   /** Applies commands whose delay has elapsed. Returns true if more may be ready to apply. */
@@ -222,6 +208,8 @@ final class Delay implements AutoCloseable {
   /** Frees the buffers. The executor must have stopped. */
   @Override
   public void close() {
-    intake.close();
+    if (delayedApply != null) {
+      delayedApply.close();
+    }
   }
 }

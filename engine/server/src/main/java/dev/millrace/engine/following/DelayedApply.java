@@ -4,11 +4,10 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.persistence.DatasetPosition;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.replication.ApplyControl;
 import java.io.IOException;
-import java.nio.ByteBuffer;
-import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -28,7 +27,6 @@ import org.slf4j.LoggerFactory;
  */
 final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DelayedApply.class);
-  private static final int CHUNKS_PER_ROUND = 4;
 
   private final MasterStream applier;
   private final ReplicationStream stream;
@@ -36,11 +34,7 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   private final ApplyLimitFile limitFile;
   private final LogReread reread;
   private final LongSupplier clock;
-  private final BooleanSupplier isBasePending;
 
-  // End offset of the bytes passed to the applier. It exceeds the applied offset while a command or
-  // transaction is incomplete.
-  private long submittedOffset;
   private @Nullable IOException failure;
 
   /**
@@ -48,8 +42,6 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
    * boundary.
    *
    * @param reread the AOF reader; it must start at the same offset
-   * @param isBasePending whether a base snapshot is waiting to start. It can start only between two
-   *     AOF segments
    */
   DelayedApply(
       MasterStream applier,
@@ -57,16 +49,13 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
       ApplySchedule schedule,
       ApplyLimitFile limitFile,
       LogReread reread,
-      LongSupplier clock,
-      BooleanSupplier isBasePending) {
+      LongSupplier clock) {
     this.applier = applier;
     this.stream = stream;
     this.schedule = schedule;
     this.limitFile = limitFile;
     this.reread = reread;
     this.clock = clock;
-    this.isBasePending = isBasePending;
-    this.submittedOffset = applier.appliedOffset();
   }
 
   /** Called after bytes are appended to our replication stream. */
@@ -78,36 +67,31 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
   boolean run(long nowMillis) {
     long due = schedule.dueOffset(stream.offset(), nowMillis);
     reread.readUpTo(due);
-    for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(due); i++) {
-      applyNext(due);
-      if (isBasePending.getAsBoolean() && isAtSegmentEnd()) {
-        // A base snapshot is waiting, and it can start only between two AOF segments. We have just
-        // finished applying a segment, so pause here to let the snapshot start.
-        return true;
-      }
+    StreamBatch batch = reread.pipe().peek();
+    boolean isDue = batch != null && failure == null && endOfNextUnit(batch) <= due;
+    if (batch != null && isDue) {
+      // One batch at most. No batch spans two AOF segments, so a waiting base snapshot, which can
+      // start only between them, gets its chance.
+      apply(batch, due);
     }
-    schedule.applied(applier.appliedOffset());
-    return canContinue(due);
+    schedule.applied(appliedOffset());
+    return isDue;
   }
 
-  private boolean canContinue(long due) {
-    return reread.next() != null && submittedOffset < due && failure == null;
-  }
-
-  private void applyNext(long due) {
-    ByteBuffer chunk = reread.next();
-    assert chunk != null;
-    int length = (int) Math.min(chunk.remaining(), due - submittedOffset);
+  private void apply(StreamBatch batch, long due) {
     try {
-      applier.apply(chunk.array(), chunk.arrayOffset() + chunk.position(), length);
+      applier.apply(batch, batch.endWithin(due - appliedOffset()));
+      reread.pipe().removeIfApplied();
     } catch (IOException e) {
       failure = e;
-      LOG.error(
-          "cannot apply the AOF after offset {}: {}", applier.appliedOffset(), FileErrors.of(e));
-      return;
+      LOG.error("cannot apply the AOF after offset {}: {}", appliedOffset(), FileErrors.of(e));
     }
-    submittedOffset += length;
-    reread.consume(length);
+  }
+
+  /** The offset after the next command or transaction. An invalid one counts as one byte. */
+  private long endOfNextUnit(StreamBatch batch) {
+    return appliedOffset()
+        + (batch.isApplied() ? 1 : batch.bytesUpTo(batch.endOfUnit(batch.next())));
   }
 
   @Override
@@ -137,7 +121,12 @@ final class DelayedApply implements ApplyControl, DatasetPosition.Applied, AutoC
 
   /** Whether everything up to the apply limit has been applied. */
   private boolean isAtLimit() {
-    return schedule.isAtLimit(submittedOffset, stream.offset(), clock.getAsLong());
+    // The limit may lie within a command. Read the offset before the pipe, which is filled first.
+    long read = reread.readOffset();
+    StreamBatch batch = reread.pipe().peek();
+    long nothingLeftUpTo =
+        batch == null ? Math.max(read, appliedOffset()) : endOfNextUnit(batch) - 1;
+    return schedule.isAtLimit(nothingLeftUpTo, stream.offset(), clock.getAsLong());
   }
 
   /**

@@ -11,6 +11,7 @@ import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.Snapshots;
@@ -56,7 +57,7 @@ public final class Following implements AutoCloseable {
   private final MasterSide masterSide;
   private final CurrentLink link;
   private final ExecutorCalls executor;
-  private final CommandTrial trial;
+
   private final MasterStream applier;
   private final Delay delay;
   private final ReplicaPosition position;
@@ -119,18 +120,19 @@ public final class Following implements AutoCloseable {
 
     Client master = dataset.newInternalClient(clients.nextId());
     clients.master(() -> LinkPeer.of(master, link.get()));
-    trial = new CommandTrial(core.environment(), config, plugins);
-    trial.jsonDialect(dataset.keyspace::jsonDialect);
+    StreamPipes pipes =
+        new StreamPipes(
+            core.commands(),
+            () -> newTrial(core, plugins),
+            config.persistence.skipUnsupportedTypes::value);
     applier =
         new MasterStream(
             dataset.dispatching.serving(),
             store.stream(),
             dataset.keyspace,
             master,
-            core.commands(),
-            trial,
             dataset.clock,
-            storage.digests()::startIfDue,
+            storage.digests(),
             new FailedCommands(
                 core.condition(),
                 dataset.dispatching.serving().unexpectedErrors(),
@@ -140,11 +142,11 @@ public final class Following implements AutoCloseable {
             config,
             store,
             applier,
-            new StreamIntake(store.stream(), core.commands(), trial, link::acknowledge),
-            offset -> new LogReread(store.log(), core.requests()).start(offset),
+            new StreamIntake(store.stream(), link::acknowledge),
+            offset ->
+                new LogReread(store.log(), pipes.fromLog(core.requests()::wake), offset).start(),
             limitFile,
-            dataset.clock,
-            storage.baseRequests()::isBaseDue);
+            dataset.clock);
     position = new ReplicaPosition(core.condition(), delay);
     queue =
         new MasterStreamQueue(
@@ -154,6 +156,8 @@ public final class Following implements AutoCloseable {
             position,
             store.stream(),
             clients,
+            pipes,
+            core.requests(),
             storage.snapshots()::isCongested);
 
     ownership = new StreamOwnership(storage, replication, core.condition(), dataset, clients);
@@ -326,6 +330,11 @@ public final class Following implements AutoCloseable {
     return masterSide.replicasAtEnd(failover);
   }
 
+  /** Whether this is a replica that has caught up with its master. Any thread. */
+  public boolean isCurrent() {
+    return ageWatch.isCurrent();
+  }
+
   /** The task that applies commands received from the master. */
   public Slice applyTask() {
     return queue;
@@ -377,12 +386,20 @@ public final class Following implements AutoCloseable {
   public void close() {
     applier.close();
     delay.close();
-    trial.close();
+    queue.close();
     ageWatch.close();
     stuckFile.close();
     differsFile.close();
     limitFile.close();
     partialBase.close();
+  }
+
+  private static CommandTrial newTrial(Core core, PluginCommands plugins) {
+    CommandTrial trial = new CommandTrial(core.environment(), core.config(), plugins);
+    // Only a full sync changes the dialect, and it ends the stream that this trial checks.
+    JsonDialect dialect = core.dataset().keyspace.jsonDialect();
+    trial.jsonDialect(() -> dialect);
+    return trial;
   }
 
   private static ConditionFile conditionFile(

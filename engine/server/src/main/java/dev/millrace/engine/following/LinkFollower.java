@@ -146,7 +146,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
-  public void apply(MasterLink from, byte[] bytes, int length, Runnable done) {
-    executor.submit(() -> queue.add(from, bytes, length, done));
+  public MasterLink.StreamSink openStream(MasterLink from) throws InterruptedException {
+    return executor.call(() -> queue.open(from));
   }
 }

@@ -5,14 +5,11 @@ import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.following.link.ChunkPool;
+import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.persistence.DiskLog;
-import dev.millrace.engine.pipeline.RequestRing;
 import java.io.IOException;
 import java.nio.ByteBuffer;
-import java.util.ArrayDeque;
 import java.util.concurrent.TimeUnit;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -20,8 +17,7 @@ import org.slf4j.LoggerFactory;
  * Reads commands back from our own AOF for a delayed replica. A background thread reads up to an
  * adjustable offset.
  *
- * <p>The thread pins the range that it reads, so retention cannot delete it (law L3). At most
- * {@value ChunkPool#CHUNKS_MAX} chunks are buffered (law L7).
+ * <p>The thread pins the range that it reads, so retention cannot delete it (law L3).
  *
  * <p>Owned by: executor thread; {@link #read} runs on the {@code delayed-read} thread.
  */
@@ -32,53 +28,51 @@ final class LogReread implements AutoCloseable {
 
   private final Environment environment;
   private final DiskLog log;
-  private final RequestRing requests;
-  // Data read from the AOF that has not been applied yet. Each buffer's position is its first
-  // unconsumed byte.
-  private final ArrayDeque<ByteBuffer> chunks = new ArrayDeque<>();
-  private final ChunkPool pool = new ChunkPool();
+  private final StreamPipe pipe;
+  private final ByteBuffer chunk = ByteBuffer.allocate(MasterLink.CHUNK_BYTES);
+  private volatile long readOffset;
 
   private volatile long end;
   private volatile boolean closed;
   private volatile boolean exited;
 
-  /** Creates the reader. Nothing is read until {@link #start}. */
-  LogReread(DiskLog log, RequestRing requests) {
+  /** Creates a reader at {@code offset}. Nothing is read until {@link #start}. */
+  LogReread(DiskLog log, StreamPipe pipe, long offset) {
     this.environment = log.environment();
     this.log = log;
-    this.requests = requests;
+    this.pipe = pipe;
+    this.readOffset = offset;
+    this.end = offset;
   }
 
   /**
-   * Starts the reader thread at {@code offset}. The thread reads nothing until {@link #readUpTo}
-   * tells it how far to read.
+   * Starts the reader thread. The thread reads nothing until {@link #readUpTo} tells it how far to
+   * read.
    */
-  LogReread start(long offset) {
-    end = offset;
-    environment.newThread("delayed-read", () -> read(offset)).start();
+  LogReread start() {
+    environment.newThread("delayed-read", this::read).start();
     return this;
   }
 
   // Reader thread
 
-  private void read(long from) {
-    try {
-      readFrom(from);
+  private void read() {
+    try (pipe) {
+      readUntilClosed();
     } finally {
       exited = true;
     }
   }
 
-  private void readFrom(long from) {
-    long at = from;
+  private void readUntilClosed() {
     while (!closed) {
-      try (SegmentSource source = open(at)) {
+      try (SegmentSource source = open(readOffset)) {
         while (!closed) {
-          at = readNext(source, at);
+          readNext(source);
         }
       } catch (IOException e) {
         if (!closed) {
-          LOG.error("cannot read the AOF at offset {}: {}", at, FileErrors.of(e));
+          LOG.error("cannot read the AOF at offset {}: {}", readOffset, FileErrors.of(e));
           environment.parkNanos(RETRY_NANOS);
         }
       } catch (InterruptedException e) {
@@ -96,60 +90,45 @@ final class LogReread implements AutoCloseable {
     return source;
   }
 
-  private long readNext(SegmentSource source, long at) throws IOException, InterruptedException {
-    SegmentPiece piece = end > at ? source.next(Math.min(ChunkPool.CHUNK_BYTES, end - at)) : null;
+  private void readNext(SegmentSource source) throws IOException, InterruptedException {
+    long wanted = Math.min(chunk.capacity(), end - readOffset);
+    SegmentPiece piece = wanted > 0 ? source.next(wanted) : null;
     if (piece == null) {
       environment.parkNanos(IDLE_NANOS);
-      return at;
-    }
-    byte[] bytes = pool.take();
-    if (bytes == null) {
-      return at;
+      return;
     }
     int length = (int) piece.bytes();
-    ByteBuffer chunk = ByteBuffer.wrap(bytes, 0, length);
-    try {
-      if (!piece.file().readFully(chunk, piece.filePosition())) {
-        throw new IOException("a segment is truncated");
-      }
-    } catch (IOException e) {
-      pool.release(bytes);
-      throw e;
+    if (!piece.file().readFully(chunk.clear().limit(length), piece.filePosition())) {
+      throw new IOException("a segment is truncated");
     }
     source.advance(length);
-    requests.submit(() -> add(chunk.rewind()));
-    return at + length;
+    deliver(chunk.array(), length);
+  }
+
+  /** Passes on the next bytes of the AOF. */
+  void deliver(byte[] bytes, int length) throws InterruptedException {
+    long after = readOffset + length;
+    pipe.write(bytes, length);
+    readOffset = after;
   }
 
   // Executor thread
-
-  /** Queues a chunk; its data is between the buffer's position and limit. */
-  void add(ByteBuffer chunk) {
-    chunks.add(chunk);
-  }
 
   /** Allows reading up to {@code offset}. */
   void readUpTo(long offset) {
     end = offset;
   }
 
-  /**
-   * Returns the next chunk of AOF data without removing it, or null if none has been read. The
-   * buffer is backed by an array.
-   */
-  @Nullable ByteBuffer next() {
-    return chunks.peek();
+  /** The commands that have been read and not applied. */
+  StreamPipe pipe() {
+    return pipe;
   }
 
-  /** Consumes {@code bytes} bytes of the chunk returned by {@link #next}. */
-  void consume(int bytes) {
-    ByteBuffer chunk = chunks.element();
-    chunk.position(chunk.position() + bytes);
-    if (!chunk.hasRemaining()) {
-      assert chunk.arrayOffset() == 0;
-      chunks.remove();
-      pool.release(chunk.array());
-    }
+  /**
+   * Every command or transaction that ends at or before this offset has entered the {@link #pipe}.
+   */
+  long readOffset() {
+    return readOffset;
   }
 
   /** Whether a segment begins at {@code offset}. */
@@ -167,11 +146,10 @@ final class LogReread implements AutoCloseable {
     return exited;
   }
 
-  /** Discards the buffered chunks and signals the thread to exit. */
+  /** Discards the buffered commands and signals the thread to exit. */
   @Override
   public void close() {
     closed = true;
-    chunks.clear();
-    pool.close();
+    pipe.discard();
   }
 }

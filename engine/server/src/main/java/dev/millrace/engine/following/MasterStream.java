@@ -1,19 +1,19 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.engine.command.Client;
-import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SkippedData;
+import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.ReplicationStream;
-import dev.millrace.engine.pipeline.Unsupported;
-import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
-import dev.millrace.engine.protocol.RequestBuffer;
-import dev.millrace.engine.recovery.CommandTrial;
+import dev.millrace.engine.recovery.StreamApplier;
+import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Applies the master's replication stream and appends it byte for byte to our own (law L1). A
@@ -22,23 +22,16 @@ import java.util.function.LongSupplier;
  *
  * <p>Owned by: executor thread.
  */
-final class MasterStream implements AutoCloseable {
-  private static final int UNIT_BYTES = 4096;
+final class MasterStream implements StreamApplier.Source, AutoCloseable {
+  /** How long commands are applied before this replica's own clients get a turn. */
+  static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
-  private final Dispatcher dispatcher;
+  private final StreamApplier applier;
   private final ReplicationStream stream;
   private final Keyspace keyspace;
-
   private final Client client;
-  private final CommandTrial trial;
-  private final LongSupplier clockMillis;
-  private final Runnable onUnitEnd;
+  private final DigestsAtOffset digests;
   private final FailedCommands failures;
-  private final StreamDecoder decoder;
-  private final StreamDecoder.Target run = this::run;
-  // The commands since MULTI, which are appended to our stream after EXEC has run.
-  private final RequestBuffer unit = new RequestBuffer(UNIT_BYTES);
-  private final Request unitBegin = new Request();
 
   // True if the input comes from our own AOF, and so must not be appended again.
   private boolean rereading;
@@ -49,8 +42,6 @@ final class MasterStream implements AutoCloseable {
    * Creates an instance that applies the master's commands.
    *
    * @param client the client that represents the master; its replies are discarded
-   * @param onUnitEnd called after each command or transaction has been appended to our replication
-   *     stream
    * @param failures notified when a command fails, before that command is appended
    */
   MasterStream(
@@ -58,27 +49,20 @@ final class MasterStream implements AutoCloseable {
       ReplicationStream stream,
       Keyspace keyspace,
       Client client,
-      CommandLookup lookup,
-      CommandTrial trial,
       LongSupplier clockMillis,
-      Runnable onUnitEnd,
+      DigestsAtOffset digests,
       FailedCommands failures) {
-    this.dispatcher = dispatcher;
     this.stream = stream;
     this.keyspace = keyspace;
-
     this.client = client;
-    this.trial = trial;
-    this.clockMillis = clockMillis;
-    this.onUnitEnd = onUnitEnd;
+    this.digests = digests;
     this.failures = failures;
-    this.decoder = new StreamDecoder(lookup);
+    this.applier = new StreamApplier(dispatcher, client, keyspace, clockMillis, this);
   }
 
   /**
-   * Prepares for a new connection to the master. Discards unapplied input, which the master will
-   * resend. Also undoes {@link #rereadFrom}, so new commands are appended to our replication stream
-   * again.
+   * Prepares for a new connection to the master. Undoes {@link #rereadFrom}, so new commands are
+   * appended to our replication stream again.
    */
   void restart() {
     rereading = false;
@@ -101,8 +85,6 @@ final class MasterStream implements AutoCloseable {
   private void restart(int database) {
     client.transaction().close();
     client.select(database);
-    decoder.restart();
-    unit.clear();
   }
 
   /** Replication offset of the dataset. */
@@ -116,72 +98,40 @@ final class MasterStream implements AutoCloseable {
   }
 
   /**
-   * Decodes and applies the next bytes.
+   * Applies the next commands of a batch, for at most about {@link #TURN_NANOS}.
    *
-   * @throws IOException on malformed or unsupported commands, which make the link unusable
+   * @param end the index at which to stop
+   * @throws UnsupportedCommandException if a command cannot be executed
    */
-  void apply(byte[] bytes, int from, int length) throws IOException {
-    ExpiryMode before = keyspace.expiryMode();
-    // Treat no key as expired while applying the master's commands. The master sends a DEL when a
-    // key expires.
-    keyspace.expiryMode(ExpiryMode.IGNORE);
+  void apply(StreamBatch batch, int end) throws IOException {
+    int beforeDigest = batch.endWithin(digests.nextOffset() - 1 - appliedOffset());
     try {
-      decoder.decode(bytes, from, length, run);
+      applier.apply(batch, beforeDigest < end ? batch.endOfUnit(beforeDigest) : end, TURN_NANOS);
     } finally {
-      keyspace.expiryMode(before);
       keyspace.skipped().logGrowth();
     }
+    digests.startIfDue();
   }
 
-  private void run(Request request) throws IOException {
-    boolean inTransaction = client.transaction().isOpen();
-    if (inTransaction && !rereading) {
-      // Before queuing a command in a transaction, check that we support the command and its
-      // options. Finding out during EXEC would be too late, because the earlier commands could not
-      // be undone.
-      StreamDecoder.requireSupported(request, trial);
-    } else if (!Unsupported.isSkipped(request, keyspace.skipped().isAllowed())) {
-      StreamDecoder.requireKnown(request);
-    }
-    long errorsBefore = client.reply().errors();
-    long changesBefore = dispatcher.changesTotal();
-    String unsupported = dispatcher.apply(client, request, clockMillis.getAsLong());
-    if (unsupported != null) {
-      client.reply().truncate(0);
-      boolean executed = inTransaction && !client.transaction().isOpen();
-      // Some commands, such as JSON.MSET, can fail after they have changed data. Report such a
-      // command as partly applied, because running it again would give a different result.
-      boolean changed = dispatcher.changesTotal() != changesBefore;
-      throw UnsupportedCommandException.ofMaster(unsupported, executed || changed);
-    }
-    long errors = client.reply().errors() - errorsBefore;
-    if (errors > 0) {
-      failures.report(request, client.reply(), errors);
-      String failed = dispatcher.failedWrite();
-      // If a write from the master has failed, record it as lost. There are two exceptions, in
-      // which our data is expected to differ from the master's: clients have written to this
-      // replica, or it has skipped keys of unsupported types.
-      if (failed != null
-          && !keyspace.hasLocalWrites()
-          && keyspace.skipped().total(SkippedData.Kind.KEYS) == 0) {
-        failures.condition().lostWrite(failed);
-      }
-    }
-    client.reply().truncate(0);
-    if (client.transaction().isOpen()) {
-      unit.add(request);
-      return;
-    }
-    if (unit.count() > 0) {
-      unit.select(0, unitBegin);
-      advanceStream(unitBegin.wireAddress(), unit.filled());
-      unit.clear();
-    }
-    advanceStream(request.wireAddress(), request.wireLength());
-    onUnitEnd.run();
+  @Override
+  public void unsupported(String description, boolean isPartlyApplied) throws IOException {
+    throw UnsupportedCommandException.ofMaster(description, isPartlyApplied);
   }
 
-  private void advanceStream(long address, long bytes) {
+  @Override
+  public void failed(Request request, long errors, @Nullable String lostWrite) {
+    failures.report(request, client.reply(), errors);
+    // Our data is expected to differ from the master's if clients have written to this replica, or
+    // if it has skipped keys of unsupported types.
+    if (lostWrite != null
+        && !keyspace.hasLocalWrites()
+        && keyspace.skipped().total(SkippedData.Kind.KEYS) == 0) {
+      failures.condition().lostWrite(lostWrite);
+    }
+  }
+
+  @Override
+  public void applied(long address, int bytes) {
     if (rereading) {
       appliedOffset += bytes;
       databaseApplied = client.database();
@@ -193,7 +143,5 @@ final class MasterStream implements AutoCloseable {
   @Override
   public void close() {
     client.transaction().close();
-    decoder.close();
-    unit.close();
   }
 }

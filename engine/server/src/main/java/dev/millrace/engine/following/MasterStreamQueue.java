@@ -4,27 +4,26 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
+import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
-import java.util.ArrayDeque;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Queues the chunks received from the master, and applies them in order. A delayed replica writes
- * them to its AOF instead of applying them. After malformed input, the rest of that connection's
- * data is discarded.
- *
- * <p>The queue is bounded (law L7), because a {@link MasterLink} stops reading while too many of
- * its chunks are queued.
+ * Applies the commands that are waiting in the master link's {@link StreamPipe}. A delayed replica
+ * writes them to its AOF instead of applying them. After malformed input, the rest of that
+ * connection's data is discarded.
  *
  * <p>Owned by: executor thread.
  */
-final class MasterStreamQueue implements Slice {
+final class MasterStreamQueue implements Slice, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MasterStreamQueue.class);
-  static final int CHUNKS_PER_ROUND = 4;
 
   private final CurrentLink link;
   private final MasterStream applier;
@@ -34,11 +33,9 @@ final class MasterStreamQueue implements Slice {
   private final ReplicationStream stream;
   private final Clients clients;
   private final BooleanSupplier isSnapshotCongested;
-  private final ArrayDeque<Chunk> received = new ArrayDeque<>();
-  private boolean disconnected;
-
-  /** Received bytes that have not been processed yet. */
-  private record Chunk(MasterLink from, byte[] bytes, int length, Runnable done) {}
+  private final StreamPipes pipes;
+  private final Runnable onReady;
+  private @Nullable StreamPipe pipe;
 
   MasterStreamQueue(
       CurrentLink link,
@@ -47,7 +44,14 @@ final class MasterStreamQueue implements Slice {
       ReplicaPosition position,
       ReplicationStream stream,
       Clients clients,
+      StreamPipes pipes,
+      RequestRing requests,
       BooleanSupplier isSnapshotCongested) {
+    this.pipes = pipes;
+    // A task runs before the clients' requests, so a read that arrives with a write sees that
+    // write.
+    Runnable apply = () -> applyIfPossible(requests.environment().currentTimeMillis());
+    this.onReady = () -> requests.submit(apply);
     this.isSnapshotCongested = isSnapshotCongested;
     this.link = link;
     this.applier = applier;
@@ -58,18 +62,25 @@ final class MasterStreamQueue implements Slice {
     this.clients = clients;
   }
 
-  /** Queues received bytes. {@code done} runs once they are applied or discarded. */
-  void add(MasterLink from, byte[] bytes, int length, Runnable done) {
-    received.add(new Chunk(from, bytes, length, done));
+  /** Opens the pipe for a connection on which the replication stream begins. */
+  StreamPipe open(MasterLink from) {
+    StreamPipe opened = pipes.fromMaster(delay.isOn(), onReady);
+    if (link.is(from)) {
+      close();
+      pipe = opened;
+    } else {
+      opened.discard();
+    }
+    return opened;
   }
 
   /** Number of queued bytes. */
   long waitingBytes() {
-    return received.stream().mapToLong(Chunk::length).sum();
+    return pipe == null ? 0 : pipe.waitingBytes();
   }
 
   /**
-   * Applies some queued chunks, unless AOF writes or a running snapshot are falling behind (law
+   * Applies some queued commands, unless AOF writes or a running snapshot are falling behind (law
    * L7).
    */
   @Override
@@ -78,9 +89,7 @@ final class MasterStreamQueue implements Slice {
       // CLIENT PAUSE also applies to the master's stream, because the dataset must not change.
       return false;
     }
-    for (int i = 0; i < CHUNKS_PER_ROUND && canContinue(); i++) {
-      applyNext();
-    }
+    applyIfPossible(nowMillis);
     reconnectIfDelayToggled();
     boolean more = !isSnapshotCongested.getAsBoolean() && delay.run(nowMillis);
     UnsupportedCommandException unsupported = delay.unsupported();
@@ -99,8 +108,14 @@ final class MasterStreamQueue implements Slice {
     return false;
   }
 
+  private void applyIfPossible(long nowMillis) {
+    if (canContinue() && !clients.pauses().isPaused(nowMillis)) {
+      applyNext();
+    }
+  }
+
   private boolean canContinue() {
-    return !received.isEmpty() && stream.hasRoom() && !isSnapshotCongested.getAsBoolean();
+    return hasBatch() && stream.hasRoom() && !isSnapshotCongested.getAsBoolean();
   }
 
   /**
@@ -114,42 +129,45 @@ final class MasterStreamQueue implements Slice {
     }
   }
 
-  /** Applies all queued chunks, ignoring pauses and backpressure. */
+  /** Applies all queued commands, ignoring pauses and backpressure. */
   void applyAll() {
-    while (!received.isEmpty()) {
+    while (hasBatch()) {
       applyNext();
     }
   }
 
+  private boolean hasBatch() {
+    return pipe != null && pipe.peek() != null;
+  }
+
   private void applyNext() {
-    Chunk chunk = received.remove();
+    StreamPipe source = Objects.requireNonNull(pipe);
+    StreamBatch batch = Objects.requireNonNull(source.peek());
+    MasterLink from = Objects.requireNonNull(link.get());
     long before = stream.offset();
     try {
-      if (link.is(chunk.from) && !disconnected) {
-        if (delay.isOn()) {
-          delay.journal(chunk.bytes, chunk.length);
-        } else {
-          applier.apply(chunk.bytes, 0, chunk.length);
-        }
-        chunk.from.acks().applied(stream.offset());
-        if (stream.offset() != before && delay.unsupported() == null) {
-          condition.advanced();
-        }
+      if (delay.isOn()) {
+        delay.journal(batch);
+      } else {
+        applier.apply(batch, batch.end());
+      }
+      source.removeIfApplied();
+      from.acks().applied(stream.offset());
+      if (stream.offset() != before && delay.unsupported() == null) {
+        condition.advanced();
       }
     } catch (UnsupportedCommandException e) {
       stuckAt(e);
-      chunk.from.acks().applied(stream.offset());
-      disconnect(chunk.from, e);
+      from.acks().applied(stream.offset());
+      disconnect(from, e);
     } catch (IOException e) {
       LOG.error("dropping the link to the master: {}", e.getMessage());
-      disconnect(chunk.from, e);
-    } finally {
-      chunk.done.run();
+      disconnect(from, e);
     }
   }
 
   private void disconnect(MasterLink from, IOException why) {
-    disconnected = true;
+    close();
     from.disconnect(String.valueOf(why.getMessage()));
   }
 
@@ -163,15 +181,22 @@ final class MasterStreamQueue implements Slice {
   }
 
   /**
-   * Prepares for a new connection to the master. Discards any partly received command or
-   * transaction, which the master will resend.
+   * Prepares for a new connection to the master. Discards the unapplied commands, which the master
+   * will resend.
    */
   void restart() {
-    disconnected = false;
-    if (delay.isOn()) {
-      delay.restart();
-    } else {
+    close();
+    if (!delay.isOn()) {
       applier.restart();
+    }
+  }
+
+  /** Discards the rest of the current connection's commands. */
+  @Override
+  public void close() {
+    if (pipe != null) {
+      pipe.discard();
+      pipe = null;
     }
   }
 }

@@ -7,15 +7,15 @@ import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
-import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decodes a master's replication stream into commands. The input may arrive in chunks of any size.
+ * Decodes a replication stream for a reader that inspects its commands without applying them. The
+ * input may arrive in chunks of any size.
  *
- * <p>Owned by: a single thread, which is the executor when decoding the current master's stream.
+ * <p>Owned by: a single thread.
  */
 public final class StreamDecoder implements AutoCloseable {
   private static final int BUFFER_BYTES = 256 << 10;
@@ -49,13 +49,21 @@ public final class StreamDecoder implements AutoCloseable {
     refuse(Unsupported.byDeclaration(request, false));
   }
 
-  /** Like {@link #requireKnown}, but also checks the command's options with a trial run. */
-  static void requireSupported(Request request, CommandTrial trial)
-      throws UnsupportedCommandException {
-    refuse(trial.unsupported(request));
+  static void requireCanonical(Request request) throws IOException {
+    if (request.wireLength() == 0) {
+      throw new IOException(
+          "the master sent '" + UserData.forLog(request.text(0)) + "' in a non-canonical encoding");
+    }
   }
 
-  private static void refuse(@Nullable String unsupported) throws UnsupportedCommandException {
+  /** Throws after a protocol error, or if the decoder has skipped bytes such as an empty line. */
+  static void requireOnlyCommands(RequestBuffer decoded, long skippedBytes) throws IOException {
+    if (decoded.error() != null || skippedBytes != 0) {
+      throw new IOException("the master sent data that is not a command: " + decoded.error());
+    }
+  }
+
+  static void refuse(@Nullable String unsupported) throws UnsupportedCommandException {
     if (unsupported != null) {
       throw UnsupportedCommandException.ofMaster(unsupported, false);
     }
@@ -78,18 +86,11 @@ public final class StreamDecoder implements AutoCloseable {
     long consumed = 0;
     for (int i = 0; i < buffer.count(); i++) {
       buffer.select(i, request);
-      if (request.wireLength() == 0) {
-        throw new IOException(
-            "the master sent '"
-                + UserData.forLog(request.text(0))
-                + "' in a non-canonical encoding");
-      }
+      requireCanonical(request);
       target.command(request);
       consumed += request.wireLength();
     }
-    if (buffer.error() != null || consumed != decoder.consumed()) {
-      throw new IOException("the master sent data that is not a command: " + buffer.error());
-    }
+    requireOnlyCommands(buffer, decoder.consumed() - consumed);
     if (consumed == 0) {
       // Leave an incomplete command in place: moving it for every chunk would take quadratic time.
       return;

@@ -196,7 +196,7 @@ public final class BaseRequests implements Slice {
    * Whether a base snapshot has been requested and should start now. On a delayed replica, it
    * actually starts only once the dataset has reached the end of an AOF segment.
    */
-  public boolean isBaseDue() {
+  private boolean isBaseDue() {
     if (queue.isEmpty() || isClosed || !isBaseQueued() || !bases.canBegin()) {
       return false;
     }

@@ -104,6 +104,11 @@ public final class DigestsAtOffset {
     next = Math.min(next, offset);
   }
 
+  /** The lowest offset at which a digest is wanted; {@link Long#MAX_VALUE} if there is none. */
+  public long nextOffset() {
+    return next;
+  }
+
   private void removeAbandoned() {
     waiting.removeIf(each -> each.listener().isAbandoned());
     next = waiting.isEmpty() ? Long.MAX_VALUE : waiting.element().offset();

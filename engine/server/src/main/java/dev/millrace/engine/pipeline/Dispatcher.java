@@ -259,26 +259,40 @@ public final class Dispatcher implements AutoCloseable {
   }
 
   /**
-   * Applies a command from the AOF or the master. Skips admission checks and discards the reply.
+   * Runs a command that another server has accepted, without admission checks. If it replies with
+   * an error, {@link #unsupported} and {@link #failedWrite} say why.
    *
-   * @return a description of the command if it is {@link Unsupported}, otherwise null. For EXEC,
-   *     describes the first unsupported command; the rest of the transaction has been applied.
+   * @return the command's end time, by {@code System.nanoTime()}
    */
-  public @Nullable String apply(Client client, Request request, long nowMillis) {
-    failedWrite = null;
+  public long apply(Client client, Request request, long nowMillis, long startNanos) {
     if (request.command() == null && skip(request)) {
-      return null;
+      return startNanos;
     }
-    long errorsBefore = client.reply().errors();
-    boolean queued = client.transaction().isOpen();
-    applying = client;
+    failedWrite = null;
     unsupported = null;
-    dispatch(client, request, nowMillis, environment.nanoTime());
+    applying = client;
+    long endNanos = dispatch(client, request, nowMillis, startNanos);
     applying = null;
-    if (client.reply().errors() == errorsBefore) {
-      return null;
+    return endNanos;
+  }
+
+  /** Like {@link #apply}, for a command that is already in the replication stream. */
+  public long replay(Client client, Request request, long nowMillis, long startNanos) {
+    effects.discard(true);
+    try {
+      return apply(client, request, nowMillis, startNanos);
+    } finally {
+      effects.discard(false);
     }
-    return unsupported != null ? unsupported : Unsupported.byDeclaration(request, queued);
+  }
+
+  /**
+   * Describes the command that failed in the last {@link #apply} if it is {@link Unsupported};
+   * otherwise null. For EXEC, describes the first unsupported command; the rest of the transaction
+   * has been applied.
+   */
+  public @Nullable String unsupported(Request request, boolean wasQueued) {
+    return unsupported != null ? unsupported : Unsupported.byDeclaration(request, wasQueued);
   }
 
   /**

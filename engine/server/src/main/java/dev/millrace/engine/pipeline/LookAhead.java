@@ -28,6 +28,9 @@ public final class LookAhead {
    */
   public static final int GROUP = 16;
 
+  /** The number of commands prefetched together where no client waits for the first of them. */
+  public static final int STREAM_GROUP = 64;
+
   /** The maximum number of keys prefetched for one command; more would not stay in the caches. */
   private static final int KEYS_MAX = 1024;
 
@@ -68,15 +71,18 @@ public final class LookAhead {
     loadBuckets(batch, from + GROUP, databaseIndex);
   }
 
-  /**
-   * Prefetches the data for the first {@link #GROUP} commands of a batch. For callers that run one
-   * batch at a time, such as AOF replay.
-   */
-  public void begin(RequestBuffer batch, int databaseIndex) {
-    loadBuckets(batch, 0, databaseIndex);
-    loadEntries(batch, 0, databaseIndex);
+  /** Prefetches the data of up to {@link #STREAM_GROUP} commands of a replication stream. */
+  public void loadGroup(RequestBuffer batch, int from, int end, int databaseIndex) {
+    for (int i = from; i < end; i += GROUP) {
+      loadBuckets(batch, i, databaseIndex);
+    }
+    for (int i = from; i < end; i += GROUP) {
+      loadEntries(batch, i, databaseIndex);
+    }
     endEntries();
-    loadMembers(batch, 0, databaseIndex);
+    for (int i = from; i < end; i += GROUP) {
+      loadMembers(batch, i, databaseIndex);
+    }
     endMembers();
   }
 

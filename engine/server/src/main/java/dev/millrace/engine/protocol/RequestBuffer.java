@@ -57,9 +57,10 @@ public class RequestBuffer implements AutoCloseable {
 
   private int argumentsPeak;
 
-  private Region argumentRegion = Region.staggered(8L * INITIAL_ARGUMENTS);
-  private long arguments = argumentRegion.address();
-  private int argumentCapacity = INITIAL_ARGUMENTS;
+  private final int initialArguments;
+  private Region argumentRegion;
+  private long arguments;
+  private int argumentCapacity;
   private int argumentCount;
 
   private int count;
@@ -77,15 +78,26 @@ public class RequestBuffer implements AutoCloseable {
 
   /** Creates a buffer with the given initial capacity. */
   public RequestBuffer(int initialBytes) {
-    this(initialBytes, null);
+    this(initialBytes, INITIAL_ARGUMENTS);
+  }
+
+  /**
+   * Creates a buffer whose index holds {@code initialArguments} arguments before it has to grow.
+   */
+  protected RequestBuffer(int initialBytes, int initialArguments) {
+    this(initialBytes, initialArguments, null);
   }
 
   /** Creates a default-sized buffer that grows using its thread's pool of spare regions. */
   protected RequestBuffer(SpareRegions spares) {
-    this(INITIAL_BYTES, spares);
+    this(INITIAL_BYTES, INITIAL_ARGUMENTS, spares);
   }
 
-  private RequestBuffer(int initialBytes, @Nullable SpareRegions spares) {
+  private RequestBuffer(int initialBytes, int initialArguments, @Nullable SpareRegions spares) {
+    this.initialArguments = initialArguments;
+    argumentRegion = Region.staggered(8L * initialArguments);
+    arguments = argumentRegion.address();
+    argumentCapacity = initialArguments;
     this.spares = spares;
     initial = Region.staggered(initialBytes);
     initialView = initial.view();
@@ -112,6 +124,21 @@ public class RequestBuffer implements AutoCloseable {
         wireLength[i],
         commands[i],
         keyHashes[i]);
+  }
+
+  /** {@link Request#command} of command i, without moving a cursor there. */
+  public final @Nullable KnownCommand command(int i) {
+    return commands[i];
+  }
+
+  /** The position after the first {@code commands} commands, if their encoding is canonical. */
+  public final int positionAfter(int commands) {
+    return commands == 0 ? 0 : wireStart[commands - 1] + wireLength[commands - 1];
+  }
+
+  /** The address of the first byte. It changes when the buffer grows. */
+  public final long base() {
+    return base;
   }
 
   /** {@link Request#keyHash} of command i, without moving a cursor there. */
@@ -161,7 +188,7 @@ public class RequestBuffer implements AutoCloseable {
    * from a pool that all clients share.
    */
   public final long heldBytes() {
-    long index = argumentCapacity > INITIAL_ARGUMENTS ? argumentCapacity : argumentCount;
+    long index = argumentCapacity > initialArguments ? argumentCapacity : argumentCount;
     return (capacity > INITIAL_BYTES ? capacity : filled) + 8L * index;
   }
 
@@ -318,10 +345,10 @@ public class RequestBuffer implements AutoCloseable {
     }
     base = initial.address();
     capacity = (int) initial.bytes();
-    if (argumentCapacity > INITIAL_ARGUMENTS) {
-      argumentRegion = argumentRegion.exchange(8L * INITIAL_ARGUMENTS);
+    if (argumentCapacity > initialArguments) {
+      argumentRegion = argumentRegion.exchange(8L * initialArguments);
       arguments = argumentRegion.address();
-      argumentCapacity = INITIAL_ARGUMENTS;
+      argumentCapacity = initialArguments;
     }
     Arrays.fill(commands, 0, count, null);
     filled = 0;
@@ -340,10 +367,6 @@ public class RequestBuffer implements AutoCloseable {
   }
 
   // Methods for the decoder.
-
-  final long base() {
-    return base;
-  }
 
   final int argumentCount() {
     return argumentCount;
@@ -433,7 +456,7 @@ public class RequestBuffer implements AutoCloseable {
       throw new IllegalStateException("nothing can be appended to borrowed bytes");
     }
     long needed = (long) filled + bytes;
-    long target = Math.max(needed, 2L * capacity);
+    long target = Math.max(needed, Math.min(2L * capacity, Integer.MAX_VALUE));
     if (expected > needed && expected <= 2 * target) {
       target = expected;
     }

@@ -102,7 +102,7 @@ public final class DatasetLoader {
         commands,
         replay -> {
           if (skipUnsupported) {
-            replay.readAs(LogReplay.Source.OWN);
+            replay.readAs(LogReplay.Origin.OWN);
           }
           long keys = 0;
           long baseBytes = from == null ? 0 : from.bytes();

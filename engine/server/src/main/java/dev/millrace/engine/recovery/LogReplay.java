@@ -10,12 +10,9 @@ import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.pipeline.Dispatcher;
-import dev.millrace.engine.pipeline.LookAhead;
 import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.CommandLookup;
-import dev.millrace.engine.protocol.ProtocolError;
 import dev.millrace.engine.protocol.Request;
-import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.snapshot.WorkAhead;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
@@ -23,29 +20,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays the AOF into the keyspace, command by command, as a replica would. Another thread decodes
- * ahead.
+ * Replays the AOF into the keyspace. Another thread decodes ahead.
  *
  * <p>Owned by: executor thread, before its main loop starts.
  */
-public final class LogReplay implements ReplayTarget, AutoCloseable {
+public final class LogReplay implements ReplayTarget, StreamApplier.Source, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LogReplay.class);
 
   /**
    * The number of command batches decoded ahead. Enough to absorb pauses in the decoding or the
    * applying thread.
    */
-  private static final int PARTS = 8;
+  private static final int BATCHES = 8;
 
   private static final long REPORT_EVERY_BYTES = 256L << 20;
   private static final int WARNINGS_MAX = 10;
 
   /** The origin of the AOF, which determines how a failed write is handled. */
-  enum Source {
+  enum Origin {
     /**
      * This server's own AOF. A failed write is skipped with a warning, because a server must always
      * be able to load its own AOF.
@@ -64,21 +61,21 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   }
 
   private final Environment environment;
-  private final Dispatcher dispatcher;
+  private final StreamApplier applier;
   private final Client client;
-  private final LongSupplier clockMillis;
+
   private final Runnable afterEach;
   private final CommandLookup lookup;
-  private final LookAhead lookAhead;
+
   private final boolean skipsAbsentTypes;
-  private final List<DecodedPart> parts = new ArrayList<>();
-  private final Request request = new Request();
+  private final List<StreamBatch> batches = new ArrayList<>();
   private long commands;
   private long bytes;
   private LongConsumer readListener = read -> {};
   private long nextReport = REPORT_EVERY_BYTES;
   private long lastUnitBoundary;
-  private Source source = Source.PAST;
+  private long batchOffset;
+  private Origin origin = Origin.PAST;
   private long warnings;
   private long skipped;
   private long misreadOffset = Manifest.NOT_MISREAD;
@@ -88,7 +85,7 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
    *
    * @param dispatcher must not propagate writes, because they are already in the AOF
    * @param client the internal client, whose replies are dropped
-   * @param afterEach called after each command
+   * @param afterEach called once for each command
    */
   public LogReplay(
       Dispatcher dispatcher,
@@ -98,15 +95,15 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
       LongSupplier clockMillis,
       Runnable afterEach) {
     this.environment = dispatcher.environment();
-    this.dispatcher = dispatcher;
+
     this.client = client;
-    this.clockMillis = clockMillis;
+
     this.afterEach = afterEach;
     this.lookup = lookup;
     this.skipsAbsentTypes = keyspace.skipped().isAllowed();
-    this.lookAhead = new LookAhead(keyspace);
-    for (int i = 0; i < PARTS; i++) {
-      parts.add(new DecodedPart());
+    this.applier = new StreamApplier(dispatcher, client, keyspace, clockMillis, this);
+    for (int i = 0; i < BATCHES; i++) {
+      batches.add(new StreamBatch());
     }
   }
 
@@ -115,8 +112,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
     readListener = listener;
   }
 
-  void readAs(Source origin) {
-    source = origin;
+  void readAs(Origin value) {
+    origin = value;
   }
 
   /** How many commands were skipped as unsupported. */
@@ -169,83 +166,74 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   public void replay(long offset, MemorySegment stream) throws IOException {
     long start = stream.address();
     Memory.adopt(start, stream.byteSize());
-    StreamDecoding decoding = new StreamDecoding(lookup, start, stream.byteSize());
+    StreamDecoding decoding = new StreamDecoding(lookup, offset, start, stream.byteSize());
     lastUnitBoundary = offset;
+    batchOffset = offset;
     if (client.database() != 0 && !StockBarrier.beginsWithSelect(stream)) {
       misreadOffset = offset;
     }
-    try (WorkAhead<DecodedPart> ahead =
-        new WorkAhead<>(environment, "log-decoder", parts, decoding)) {
+    try (WorkAhead<StreamBatch> ahead =
+        new WorkAhead<>(environment, "log-decoder", batches, decoding)) {
       WorkAhead.IdleCallback waiting = () -> readListener.accept(bytes);
-      for (DecodedPart part = ahead.take(waiting); part != null; part = ahead.take(waiting)) {
-        apply(part, offset + part.from);
-        bytes += part.end - part.from;
+      for (StreamBatch batch = ahead.take(waiting); batch != null; batch = ahead.take(waiting)) {
+        applier.apply(batch, batch.end(), StreamApplier.UNLIMITED);
+        bytes += batch.bytes();
+        batchOffset += batch.bytes();
         if (!client.transaction().isOpen()) {
-          lastUnitBoundary = offset + part.end;
+          lastUnitBoundary = batchOffset;
         }
-        part.commands.clear();
-        ahead.recycle(part);
+        ahead.recycle(batch);
         readListener.accept(bytes);
         report();
       }
     } finally {
-      parts.forEach(part -> part.commands.clear());
+      batches.forEach(StreamBatch::clear);
       Memory.disown(start);
     }
   }
 
-  private void apply(DecodedPart part, long offset) throws IOException {
-    RequestBuffer buffer = part.commands;
-    if (part.torn || buffer.error() != null) {
-      throw new NoCommandException(
-          offset, part.torn ? "the data ends in the middle of a command" : reason(buffer));
+  @Override
+  public boolean admit(Request request) throws IOException {
+    if (request.wireLength() == 0) {
+      throw new NoCommandException(batchOffset, "a line terminator is missing or misplaced");
     }
-    lookAhead.begin(buffer, client.database());
-    for (int i = 0; i < buffer.count(); i++) {
-      if (i % LookAhead.GROUP == 0) {
-        lookAhead.advance(buffer, i, client.database());
-      }
-      buffer.select(i, request);
-      if (request.wireLength() == 0) {
-        throw new NoCommandException(offset, "a line terminator is missing or misplaced");
-      }
-      Command command = (Command) request.command();
-      if (command == null && !Unsupported.isSkipped(request, skipsAbsentTypes)) {
-        throw new UnsupportedCommandException(
-            "the AOF contains the unknown command '"
-                + request.text(0)
-                + "'"
-                + after(offset)
-                + "; it was written by a server that supports commands this one does not"
-                + Unsupported.hint(request));
-      }
-      if (command == null || !command.has(Trait.HEARD_ONCE)) {
-        String unsupported = dispatcher.apply(client, request, clockMillis.getAsLong());
-        client.reply().truncate(0);
-        if (unsupported != null) {
-          stopOrSkip(unsupported, offset, source == Source.OWN);
-          skipped++;
-        }
-        String failed = dispatcher.failedWrite();
-        if (failed != null && source != Source.PAST) {
-          stopOrSkip(failed, offset, source == Source.OWN || skipsAbsentTypes);
-        }
-      }
-      commands++;
-      afterEach.run();
+    Command command = (Command) request.command();
+    if (command == null && !Unsupported.isSkipped(request, skipsAbsentTypes)) {
+      throw new UnsupportedCommandException(
+          "the AOF contains the unknown command '"
+              + request.text(0)
+              + "'"
+              + position()
+              + "; it was written by a server that supports commands this one does not"
+              + Unsupported.hint(request));
+    }
+    commands++;
+    afterEach.run();
+    return command == null || !command.has(Trait.HEARD_ONCE);
+  }
+
+  @Override
+  public void unsupported(String description, boolean isPartlyApplied) throws IOException {
+    stopOrSkip(description, origin == Origin.OWN);
+    skipped++;
+  }
+
+  @Override
+  public void failed(Request request, long errors, @Nullable String lostWrite) throws IOException {
+    if (lostWrite != null && origin != Origin.PAST) {
+      stopOrSkip(lostWrite, origin == Origin.OWN || skipsAbsentTypes);
     }
   }
 
-  private void stopOrSkip(String command, long offset, boolean skips)
-      throws UnsupportedCommandException {
+  private void stopOrSkip(String command, boolean skips) throws UnsupportedCommandException {
     if (!skips) {
-      throw new UnsupportedCommandException("the AOF" + after(offset) + " contains " + command);
+      throw new UnsupportedCommandException("the AOF" + position() + " contains " + command);
     }
     if (warnings++ < WARNINGS_MAX) {
       LOG.warn(
           "The AOF{} contains {}. It is skipped, so the dataset lacks that write. If this"
               + " server is a replica, give it a full sync",
-          after(offset),
+          position(),
           command);
     }
   }
@@ -253,13 +241,8 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   /**
    * Formats the offset for a message. Empty for an imported AOF, which has no replication offsets.
    */
-  private String after(long offset) {
-    return source == Source.IMPORTED ? "" : " after offset " + offset;
-  }
-
-  private static String reason(RequestBuffer buffer) {
-    ProtocolError error = buffer.error();
-    return error == null ? "" : error.reason();
+  private String position() {
+    return origin == Origin.IMPORTED ? "" : " after offset " + batchOffset;
   }
 
   private void report() {
@@ -272,6 +255,6 @@ public final class LogReplay implements ReplayTarget, AutoCloseable {
   @Override
   public void close() {
     client.transaction().close();
-    parts.forEach(DecodedPart::close);
+    batches.forEach(StreamBatch::close);
   }
 }

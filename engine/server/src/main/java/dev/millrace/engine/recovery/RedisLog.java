@@ -172,7 +172,7 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
     loader.replay(
         lookup(commands),
         replay -> {
-          replay.readAs(LogReplay.Source.IMPORTED);
+          replay.readAs(LogReplay.Origin.IMPORTED);
           Loading loading = new Loading(config, dataset, loader, progress, replay);
           for (Path file : files) {
             loading.load(file, file.equals(files.getLast()));

@@ -1,6 +1,7 @@
 package dev.millrace.engine.recovery;
 
 import dev.millrace.engine.protocol.CommandLookup;
+import dev.millrace.engine.protocol.ProtocolError;
 import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
@@ -13,51 +14,51 @@ import dev.millrace.engine.snapshot.WorkAhead;
  *
  * <p>Owned by: the decoder thread.
  */
-final class StreamDecoding implements WorkAhead.Producer<DecodedPart> {
-  /**
-   * Commands per batch. Small enough that short commands do not make the buffer's argument index
-   * grow.
-   */
+final class StreamDecoding implements WorkAhead.Producer<StreamBatch> {
+
   private static final int COMMANDS = 512;
 
   private static final long CHUNK_BYTES = 1 << 20;
 
   private final RequestDecoder decoder;
+  private final long offset;
   private final long start;
   private final long bytes;
   private long at;
-  private boolean finished;
 
   /**
+   * @param offset the replication offset of the first command
    * @param start address of the first command; the memory must stay valid until decoding ends
    */
-  StreamDecoding(CommandLookup commands, long start, long bytes) {
+  StreamDecoding(CommandLookup commands, long offset, long start, long bytes) {
     this.decoder = new RequestDecoder(new RecentCommands(commands), new RequestLimits());
     decoder.unlimitedBulk(true);
     decoder.readsLog(true);
+    this.offset = offset;
     this.start = start;
     this.bytes = bytes;
   }
 
   @Override
-  public boolean fill(DecodedPart into) {
+  public boolean fill(StreamBatch into) throws NoCommandException {
+    long from = at;
     long chunk = Math.min(CHUNK_BYTES, bytes - at);
-    while (chunk > 0 && !finished) {
-      into.commands.clear();
-      into.commands.borrow(start + at, (int) chunk);
+    while (chunk > 0) {
+      into.clear();
+      into.borrow(start + at, (int) chunk);
       decoder.reset();
-      decoder.decode(into.commands, COMMANDS);
+      decoder.decode(into, COMMANDS);
       int decoded = decoder.consumed();
-      long maxChunk = Math.min(RequestLimits.COMMAND_BYTES_MAX, bytes - at);
-      into.from = at;
-      into.torn = decoded == 0 && chunk == maxChunk;
-      at += decoded;
-      into.end = at;
-      if (into.torn || into.commands.error() != null) {
-        finished = true;
-        return true;
+      if (decoded == 0 && chunk == Math.min(RequestLimits.COMMAND_BYTES_MAX, bytes - at)) {
+        throw new NoCommandException(offset + at, "the data ends in the middle of a command");
       }
-      if (into.commands.count() > 0) {
+      ProtocolError error = into.error();
+      if (error != null) {
+        throw new NoCommandException(offset + at, error.reason());
+      }
+      at += decoded;
+      if (into.count() > 0) {
+        into.seal(into.count(), Math.toIntExact(at - from), null);
         return true;
       }
       // No command was decoded. If the next command is longer than this chunk, retry with twice the

@@ -112,8 +112,14 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
       for (int i = 0; i < buffer.count() && failed == null; i++) {
         buffer.select(i, request);
         long errors = reply.errors();
-        String unsupported = dispatcher.apply(dataset.internal, request, dataset.clock.getAsLong());
+        boolean isQueued = dataset.internal.transaction().isOpen();
+        dispatcher.apply(
+            dataset.internal,
+            request,
+            dataset.clock.getAsLong(),
+            dispatcher.environment().nanoTime());
         if (reply.errors() != errors) {
+          String unsupported = dispatcher.unsupported(request, isQueued);
           failed =
               unsupported != null
                   ? unsupported

@@ -175,6 +175,10 @@ public final class Server {
     return link;
   }
 
+  boolean isCurrentReplica() {
+    return subsystems.following().isCurrent();
+  }
+
   private void serveDuringScript(Client running, String refusal) {
     Membership cluster = subsystems.plugins().membership();
     if (cluster != null) {

@@ -26,8 +26,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Warms up the JIT compiler for the request path before real clients arrive. If the dataset is slow
- * to load, the warm-up runs during the load. Otherwise it waits until the server is a replica, and
- * then runs to prepare for a promotion. A completed warm-up is never repeated.
+ * to load, the warm-up runs during the load. Otherwise it waits until the server is a replica that
+ * has caught up, and then runs to prepare for a promotion. A completed warm-up is never repeated.
  *
  * <p>The warm-up sends its requests to a temporary, empty server in this process. That server
  * shares no state with the real one (decision 0056).
@@ -44,8 +44,7 @@ final class WarmUp {
   private static final Duration SHORT_LOAD = Duration.ofSeconds(1);
 
   /**
-   * How long a connected replica waits before warming up, so that it can use the CPU to catch up
-   * first.
+   * How long a replica must have been current before it warms up. Catching up needs the CPU first.
    */
   private static final Duration CATCH_UP_DELAY = Duration.ofSeconds(10);
 
@@ -76,17 +75,19 @@ final class WarmUp {
 
   private final Config config;
   private final CurrentLink link;
+  private final BooleanSupplier isCurrent;
   private final CountDownLatch loaded = new CountDownLatch(1);
   private final Semaphore roleChanges = new Semaphore(0);
 
-  private WarmUp(Config config, CurrentLink link) {
+  private WarmUp(Config config, CurrentLink link, BooleanSupplier isCurrent) {
+    this.isCurrent = isCurrent;
     this.config = config;
     this.link = link;
   }
 
   /** Starts the warm-up thread, if enabled. Call before the server starts. */
   static WarmUp begin(Config config, Server server) {
-    WarmUp warmUp = new WarmUp(config, server.link());
+    WarmUp warmUp = new WarmUp(config, server.link(), server::isCurrentReplica);
     if (config.mode().hasDataset() && config.server.warmUp.value()) {
       server.onRoleChange(warmUp.roleChanges::release);
       Thread.ofPlatform().daemon().name("warm-up").start(warmUp::run);
@@ -107,7 +108,7 @@ final class WarmUp {
       }
       do {
         awaitSettledReplica();
-      } while (!runWorkload(link::isSet));
+      } while (!runWorkload(() -> link.isSet() && isCurrent.getAsBoolean()));
       LOG.info("The request path is warmed up for a promotion");
     } catch (ExecutionException e) {
       LOG.info(
@@ -118,14 +119,14 @@ final class WarmUp {
   }
 
   private void awaitSettledReplica() throws InterruptedException {
-    boolean wasConnected;
+    boolean wasCurrent;
     do {
       while (!link.isSet()) {
         roleChanges.acquire();
       }
-      wasConnected = link.isConnected();
+      wasCurrent = isCurrent.getAsBoolean();
       Thread.sleep(CATCH_UP_DELAY);
-    } while (!wasConnected || !link.isConnected());
+    } while (!wasCurrent || !isCurrent.getAsBoolean());
   }
 
   /** Runs the warm-up workload. Returns false if {@code shouldContinue} stopped it early. */

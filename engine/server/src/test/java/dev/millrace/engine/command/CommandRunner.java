@@ -404,7 +404,7 @@ public final class CommandRunner implements AutoCloseable {
       if (input.error() != null || decoder.consumed() != bytes.length) {
         throw new IllegalArgumentException("not whole commands");
       }
-      lookAhead.begin(input, client.database());
+      lookAhead.loadGroup(input, 0, input.count(), client.database());
       for (int i = 0; i < input.count(); i++) {
         if (i % LookAhead.GROUP == 0) {
           lookAhead.advance(input, i, client.database());

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.command.CommandError;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.Objects;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -115,7 +114,7 @@ class DelayTest {
   @Test
   void shouldClearAStopOffsetThatWasAlreadyPassed() throws IOException {
     byte[] first = FollowerParts.bytes("NOTE first");
-    parts.applier.apply(first, 0, first.length);
+    parts.apply(first);
     parts.config.replication.replApplyUntil.value(1);
     delay.reconfigure(true);
     parts.journal("NOTE second");
@@ -128,10 +127,10 @@ class DelayTest {
   void shouldStopApplyingAtACorruptCommandInTheAof() throws IOException {
     delay.reconfigure(true);
     byte[] sent = FollowerParts.bytes("NOTE lost");
-    delay.journal(sent, sent.length);
+
     byte[] corrupt = sent.clone();
     corrupt[1] = 'x';
-    parts.reread.add(ByteBuffer.wrap(corrupt));
+    parts.journal(sent, corrupt);
     advanceMillis(DELAY_MILLIS);
     assertThat(applying().state()).isEqualTo("failed");
     assertThat(applying().appliedOffset()).isZero();

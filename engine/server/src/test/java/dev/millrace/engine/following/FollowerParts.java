@@ -22,6 +22,7 @@ import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.recovery.CommandTrial;
+import dev.millrace.engine.recovery.StreamBatch;
 import dev.millrace.engine.replication.MasterSide;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
@@ -31,6 +32,8 @@ import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fixture that holds the components of a replica, without a server, threads or files. The test
@@ -52,8 +55,11 @@ final class FollowerParts implements AutoCloseable {
   final Replication replication = master.replication();
   final ReplicationStream stream;
   final Dispatcher dispatcher;
-  private final CommandTrial trial =
-      new CommandTrial(Environment.SYSTEM, config, on -> table -> {});
+  final StreamPipes pipes =
+      new StreamPipes(
+          commands,
+          () -> new CommandTrial(Environment.SYSTEM, config, on -> table -> {}),
+          () -> false);
   final MasterStream applier;
   final Delay delay;
   final ReplicaCondition condition = core.condition();
@@ -71,7 +77,9 @@ final class FollowerParts implements AutoCloseable {
    * The reader through which a delayed replica reads commands back from its own AOF. The fixture
    * replaces the reader each time the delay is turned on.
    */
-  LogReread reread;
+  private @Nullable LogReread reread;
+
+  private final List<StreamPipe> rereadPipes = new ArrayList<>();
 
   long nowMillis = CommandRunner.START_MILLIS;
 
@@ -98,20 +106,17 @@ final class FollowerParts implements AutoCloseable {
             stream,
             dataset.keyspace,
             client,
-            commands,
-            trial,
             () -> nowMillis,
-            () -> {},
+            storage.digests(),
             new FailedCommands(condition, dispatcher.unexpectedErrors(), () -> {}));
-    reread = new LogReread(store.log(), requests);
     delay =
         new Delay(
             config,
             store,
             applier,
-            new StreamIntake(stream, commands, trial, () -> {}),
+            new StreamIntake(stream, () -> {}),
             offset -> {
-              reread = new LogReread(store.log(), requests);
+              reread = new LogReread(store.log(), rereadPipe(), offset);
               return reread;
             },
             new ApplyLimitFile(
@@ -119,10 +124,16 @@ final class FollowerParts implements AutoCloseable {
                 config.persistence.logDirectory(),
                 requests::submit,
                 () -> nowMillis),
-            () -> nowMillis,
-            () -> false);
+            () -> nowMillis);
     position = new ReplicaPosition(condition, delay);
-    queue = new MasterStreamQueue(link, applier, delay, position, stream, clients, () -> false);
+    queue =
+        new MasterStreamQueue(
+            link, applier, delay, position, stream, clients, pipes, requests, () -> false);
+  }
+
+  private StreamPipe rereadPipe() {
+    rereadPipes.add(pipes.fromLog(() -> {}));
+    return rereadPipes.getLast();
   }
 
   /**
@@ -167,9 +178,32 @@ final class FollowerParts implements AutoCloseable {
    * {@link #reread}.
    */
   void journal(String... sent) throws IOException {
-    byte[] bytes = bytes(sent);
-    delay.journal(bytes, bytes.length);
-    reread.add(ByteBuffer.wrap(bytes));
+    journal(bytes(sent), bytes(sent));
+  }
+
+  void journal(byte[] bytes, byte[] readBack) throws IOException {
+    try (StreamPipe received = pipes.fromMaster(true, () -> {})) {
+      received.write(bytes, bytes.length);
+      delay.journal(Objects.requireNonNull(received.peek()));
+      received.discard();
+      Objects.requireNonNull(reread).deliver(readBack, readBack.length);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
+  }
+
+  /** Applies whole commands without a link. */
+  void apply(byte[] bytes) throws IOException {
+    try (StreamPipe received = pipes.fromMaster(false, () -> {})) {
+      received.write(bytes, bytes.length);
+      StreamBatch batch = Objects.requireNonNull(received.peek());
+      while (!batch.isApplied()) {
+        applier.apply(batch, batch.end());
+      }
+      received.discard();
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   @Override
@@ -177,7 +211,8 @@ final class FollowerParts implements AutoCloseable {
     applier.close();
     dispatcher.close();
     delay.close();
-    trial.close();
+    queue.close();
+    rereadPipes.forEach(StreamPipe::close);
     master.close();
     store.close();
     core.close();

@@ -18,25 +18,36 @@ class MasterStreamQueueTest {
   private final FollowerParts parts = new FollowerParts();
   private final MasterStreamQueue queue = parts.queue;
   private final MasterLink link = FollowerParts.newLink();
-  private int done;
+  private StreamPipe pipe;
 
   @BeforeEach
   void follow() {
     parts.link.set(link);
+    pipe = queue.open(link);
+  }
+
+  private void reconnect() {
+    pipe.close();
     queue.restart();
+    pipe = queue.open(link);
   }
 
   @AfterEach
   void close() throws IOException {
+    pipe.close();
     parts.close();
   }
 
-  private void receive(MasterLink from, byte[] bytes) {
-    queue.add(from, bytes, bytes.length, () -> done++);
+  private void receive(byte[] bytes) {
+    try {
+      pipe.write(bytes, bytes.length);
+    } catch (InterruptedException e) {
+      throw new AssertionError(e);
+    }
   }
 
   private void receive(String... commands) {
-    receive(link, FollowerParts.bytes(commands));
+    receive(FollowerParts.bytes(commands));
   }
 
   private boolean run() {
@@ -44,17 +55,16 @@ class MasterStreamQueueTest {
   }
 
   @Test
-  void shouldLimitTheChunksAppliedPerLoopIteration() {
-    List<String> words = IntStream.range(0, 7).mapToObj(i -> "word" + i).toList();
+  void shouldApplyOneBatchPerLoopIteration() {
+    List<String> words = IntStream.range(0, 2).mapToObj(i -> "word" + i).toList();
     words.forEach(word -> receive("NOTE " + word));
     long waiting = queue.waitingBytes();
     assertThat(run()).isTrue();
-    assertThat(done).isEqualTo(MasterStreamQueue.CHUNKS_PER_ROUND);
-    assertThat(parts.applied).isEqualTo(words.subList(0, done));
+
+    assertThat(parts.applied).isEqualTo(words.subList(0, 1));
     assertThat(parts.stream.offset() + queue.waitingBytes()).isEqualTo(waiting);
     assertThat(run()).isFalse();
     assertThat(parts.applied).isEqualTo(words);
-    assertThat(done).isEqualTo(words.size());
   }
 
   @Test
@@ -64,7 +74,7 @@ class MasterStreamQueueTest {
     byte[] sent = FollowerParts.bytes("NOTE first", "MULTI", "NOTE a", "NOTE b", "EXEC", "NOTE z");
     for (int from = 0; from < sent.length; ) {
       int to = Math.min(sent.length, from + random.nextInt(1, 12));
-      receive(link, Arrays.copyOfRange(sent, from, to));
+      receive(Arrays.copyOfRange(sent, from, to));
       from = to;
     }
     queue.applyAll();
@@ -79,8 +89,7 @@ class MasterStreamQueueTest {
     queue.applyAll();
     assertThat(parts.applied).containsExactly("good");
     assertThat(parts.stream.offset()).isEqualTo(FollowerParts.bytes("NOTE good").length);
-    assertThat(done).as("the link may hand over more").isEqualTo(2);
-    queue.restart();
+    reconnect();
     receive("NOTE again");
     queue.applyAll();
     assertThat(parts.applied).containsExactly("good", "again");
@@ -89,10 +98,10 @@ class MasterStreamQueueTest {
   @Test
   void shouldDiscardAPartialCommandOnReconnect() {
     byte[] sent = FollowerParts.bytes("NOTE whole");
-    receive(link, Arrays.copyOf(sent, sent.length - 3));
+    receive(Arrays.copyOf(sent, sent.length - 3));
     queue.applyAll();
-    queue.restart();
-    receive(link, sent);
+    reconnect();
+    receive(sent);
     queue.applyAll();
     assertThat(parts.applied).containsExactly("whole");
     assertThat(parts.stream.offset()).isEqualTo(sent.length);
@@ -102,13 +111,11 @@ class MasterStreamQueueTest {
   void shouldDropInputFromAStaleLink() {
     receive("NOTE former");
     parts.link.set(FollowerParts.newLink());
-    queue.applyAll();
-    parts.link.set(null);
+    reconnect();
     receive("NOTE late");
     queue.applyAll();
     assertThat(parts.applied).isEmpty();
     assertThat(parts.stream.offset()).isZero();
-    assertThat(done).isEqualTo(2);
   }
 
   @Test
@@ -130,7 +137,7 @@ class MasterStreamQueueTest {
     receive("NOTE later");
     assertThat(run()).as("whether the executor should come back at once").isFalse();
     assertThat(parts.applied).isEmpty();
-    assertThat(done).isZero();
+    assertThat(queue.waitingBytes()).isPositive();
   }
 
   @Test

@@ -32,7 +32,7 @@ class StreamOwnershipTest {
     stream.becomeReplica();
     stream.adoptHistory(ReplicationHistory.ofMaster(MASTER_ID));
     byte[] sent = FollowerParts.bytes("NOTE word");
-    parts.applier.apply(sent, 0, sent.length);
+    parts.apply(sent);
   }
 
   @AfterEach

@@ -106,7 +106,7 @@ abstract class TakeoverFixture {
 
   final void replicate(String word) throws IOException {
     byte[] sent = FollowerParts.bytes("NOTE " + word);
-    parts.applier.apply(sent, 0, sent.length);
+    parts.apply(sent);
     parts.stream.publish();
   }
 

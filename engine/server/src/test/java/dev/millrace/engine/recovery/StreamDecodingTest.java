@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class StreamDecodingTest {
   private static final long SEED = Long.getLong("millrace.seed", 1);
 
-  private long stopsAt = -1;
+  private String failure = "";
 
   private static String command(String... arguments) {
     StringBuilder text = new StringBuilder("*" + arguments.length + "\r\n");
@@ -37,24 +37,25 @@ class StreamDecodingTest {
     byte[] bytes = stream.getBytes(StandardCharsets.ISO_8859_1);
     Request request = new Request();
     try (Region region = new Region(Math.max(1, bytes.length));
-        DecodedPart one = new DecodedPart();
-        DecodedPart other = new DecodedPart()) {
+        StreamBatch one = new StreamBatch();
+        StreamBatch other = new StreamBatch()) {
       Memory.put(region.address(), bytes, 0, bytes.length);
       StreamDecoding decoding =
-          new StreamDecoding((name, length) -> null, region.address(), bytes.length);
-      try (WorkAhead<DecodedPart> ahead =
+          new StreamDecoding((name, length) -> null, 0, region.address(), bytes.length);
+      try (WorkAhead<StreamBatch> ahead =
           new WorkAhead<>(Environment.SYSTEM, "test", List.of(one, other), decoding)) {
-        for (DecodedPart p = ahead.take(() -> {}); p != null; p = ahead.take(() -> {})) {
-          for (int i = 0; i < p.commands.count(); i++) {
-            p.commands.select(i, request);
+        for (StreamBatch p = ahead.take(() -> {}); p != null; p = ahead.take(() -> {})) {
+          for (int i = 0; i < p.count(); i++) {
+            p.select(i, request);
             found.add(request.text(request.argc() - 1));
           }
-          stopsAt = p.torn || p.commands.error() != null ? p.from : -1;
           ahead.recycle(p);
         }
+      } catch (NoCommandException e) {
+        failure = String.valueOf(e.getMessage());
       }
-      one.commands.clear();
-      other.commands.clear();
+      one.clear();
+      other.clear();
     }
     return found;
   }
@@ -71,7 +72,7 @@ class StreamDecodingTest {
       last.add(value);
     }
     assertThat(decoded(stream.toString())).as("seed %d", SEED).isEqualTo(last);
-    assertThat(stopsAt).isEqualTo(-1);
+    assertThat(failure).isEmpty();
     assertThat(decoded("")).isEmpty();
   }
 
@@ -79,9 +80,9 @@ class StreamDecodingTest {
   void shouldReportThePositionOfTruncatedOrMalformedInput() throws IOException {
     String whole = command("SET", "k", "v");
     assertThat(decoded(whole + "*1\r\n$4\r\nPI")).containsExactly("v");
-    assertThat(stopsAt).isEqualTo(whole.length());
-    assertThat(decoded(whole + "*1\r\n!\r\n")).containsExactly("v");
-    assertThat(stopsAt).isZero();
+    assertThat(failure).contains("offset " + whole.length(), "middle of a command");
+    assertThat(decoded(whole + "*1\r\n!\r\n")).isEmpty();
+    assertThat(failure).contains("offset 0");
   }
 
   @Test

@@ -181,7 +181,11 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   @Override
-  public void apply(MasterLink link, byte[] bytes, int length, Runnable done) {
+  public MasterLink.StreamSink openStream(MasterLink link) {
+    return (bytes, length) -> apply(link, bytes, length);
+  }
+
+  private void apply(MasterLink link, byte[] bytes, int length) {
     try {
       stream.take(bytes, length);
       out.flush();
@@ -195,8 +199,6 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
       // It is unknown how much was applied, so start over with a full sync.
       hasBase = false;
       link.disconnect(String.valueOf(e.getMessage()));
-    } finally {
-      done.run();
     }
   }
 

@@ -42,7 +42,7 @@ public final class TransactionCommands implements CommandGroup {
     table.add(
         plain("multi", "1.2.0", "Starts a transaction: the following commands are queued.")
             .arity(1)
-            .traits(Trait.NEVER_QUEUED)
+            .traits(Trait.NEVER_QUEUED, Trait.BEGINS_TRANSACTION)
             .complexity("O(1)")
             .handledBy(this::multi));
     table.add(

@@ -2,6 +2,7 @@ package dev.millrace.engine.following.link;
 
 import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.aof.zstd.UndecodableException;
+import dev.millrace.backlog.Cooldown;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
@@ -27,12 +28,15 @@ import org.slf4j.LoggerFactory;
  *                    (RDB on a second connection while the stream is buffered)
  * </pre>
  *
- * <p>At most {@value ChunkPool#CHUNKS_MAX} chunks are queued for the executor (law L7). Beyond
- * that, reading stops, which applies TCP backpressure to the master.
+ * <p>While the executor is behind, reading stops, which applies TCP backpressure to the master (law
+ * L7).
  *
  * <p>Owned by: its own thread; any thread may call the accessors and {@link #close}.
  */
 public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
+  /** The most bytes of the replication stream that are read at once. */
+  public static final int CHUNK_BYTES = 64 << 10;
+
   /** The connection state. */
   public enum State {
     CONNECT("connect"),
@@ -76,6 +80,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     void close() throws IOException;
   }
 
+  /** Receives the replication stream of one connection. */
+  public interface StreamSink extends AutoCloseable {
+    /** Takes the next bytes. Blocks while too many earlier ones are waiting to be applied. */
+    void write(byte[] bytes, int length) throws InterruptedException;
+
+    /** Called when the connection has ended. Complete commands are still applied. */
+    @Override
+    default void close() {}
+  }
+
   /** The link's callbacks into the server. Called on the master link thread. */
   public interface Follower extends MasterHistory.Reader {
     /** Applies all received commands, and returns the replication ID and offset for PSYNC. */
@@ -111,23 +125,22 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       return null;
     }
 
-    /**
-     * Delivers the next bytes of the replication stream. Once they are applied, the implementation
-     * must run {@code done} to release the array for reuse.
-     */
-    void apply(MasterLink link, byte[] bytes, int length, Runnable done);
+    /** Called when the replication stream begins, after a partial resync or a full sync. */
+    StreamSink openStream(MasterLink link) throws InterruptedException;
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
+  private static final long IMMEDIATE_RETRY_INTERVAL_MILLIS = 1000;
 
   private final Environment environment;
   private final ReplicaOf master;
   private final Follower follower;
   private final MasterLinkSettings settings;
   private final ReplicationCounters counters;
-  private final ChunkPool chunks = new ChunkPool();
+  private final byte[] chunk = new byte[CHUNK_BYTES];
   private final Thread thread;
   private final Wakeup closing;
+  private final Cooldown immediateRetry = new Cooldown(IMMEDIATE_RETRY_INTERVAL_MILLIS);
 
   // True if this link was created for FAILOVER and its peer has not replied to PSYNC FAILOVER yet.
   private volatile boolean failover;
@@ -268,9 +281,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   public void close() {
     closed = true;
     disconnect();
-    // Wake the link thread if it is waiting for a free buffer. That wait could be long, because the
-    // executor frees no buffers while clients are paused.
-    chunks.close();
+
     closing.signal();
     acks.sendSoon();
   }
@@ -333,6 +344,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   @Override
   public void run() {
     while (!closed) {
+      boolean wasConnected;
       try {
         history.attempted();
         replicate();
@@ -347,7 +359,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       } catch (InterruptedException e) {
         break;
       } finally {
-        if (state == State.CONNECTED) {
+        wasConnected = state == State.CONNECTED;
+        if (wasConnected) {
           history.lost(environment.currentTimeMillis());
         }
         state = State.CONNECT;
@@ -356,10 +369,20 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
         channel.closeStreamAhead();
         closeStream();
       }
-      if (!pause(closing, datasets.retryMillis(settings.retryMillis()))) {
+      if (!pause(closing, retryMillis(wasConnected))) {
         break;
       }
     }
+  }
+
+  /**
+   * The pause before the next attempt. A lost link is retried at once, but not twice in a short
+   * time: a replica that is stuck at a command loses each new link immediately.
+   */
+  private long retryMillis(boolean wasConnected) {
+    return wasConnected && immediateRetry.restartIfOver(environment.currentTimeMillis())
+        ? 0
+        : datasets.retryMillis(settings.retryMillis());
   }
 
   private void closeStream() {
@@ -393,20 +416,25 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       datasets.offerResumption(conn);
       StreamInput input = new StreamInput(conn::read, conn.hasOfferedZstd());
       stream = input;
-      if (resync(conn, input)) {
+      if (!resync(conn, input)) {
+        return;
+      }
+      try (StreamSink sink = follower.openStream(this)) {
         StreamAhead buffered = channel.streamAhead();
         if (buffered != null) {
           buffered.stopBuffering();
-          receive((into, from, length) -> {
-            if (buffered.bufferedBytes() == 0) {
-              connected(conn);
-            }
-            return buffered.take(into, from, length);
-          });
+          receive(
+              sink,
+              (into, from, length) -> {
+                if (buffered.bufferedBytes() == 0) {
+                  connected(conn);
+                }
+                return buffered.take(into, from, length);
+              });
           channel.closeStreamAhead();
         }
         connected(conn);
-        receive(input::read);
+        receive(sink, input::read);
       }
     }
   }
@@ -513,30 +541,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     needsFullSync = false;
   }
 
-  /**
-   * Passes the replication stream to the {@link Follower} until the input ends or the link is
-   * closed.
-   */
-  private void receive(StreamAhead.Source from) throws IOException, InterruptedException {
+  /** Passes on the replication stream until the input ends or the link is closed. */
+  private void receive(StreamSink sink, StreamAhead.Source from)
+      throws IOException, InterruptedException {
     while (!closed) {
-      byte[] chunk = chunks.take();
-      if (chunk == null) {
+      int length = from.read(chunk, 0, chunk.length);
+      if (length < 0) {
         return;
       }
-      boolean handedOver = false;
-      try {
-        int n = from.read(chunk, 0, chunk.length);
-        if (n < 0) {
-          return;
-        }
-        recordActivity();
-        follower.apply(this, chunk, n, () -> chunks.release(chunk));
-        handedOver = true;
-      } finally {
-        if (!handedOver) {
-          chunks.release(chunk);
-        }
-      }
+      recordActivity();
+      sink.write(chunk, length);
     }
   }
 

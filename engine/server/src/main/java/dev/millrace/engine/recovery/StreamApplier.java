@@ -1,0 +1,169 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.pipeline.Dispatcher;
+import dev.millrace.engine.pipeline.LookAhead;
+import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.protocol.Request;
+import java.io.IOException;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Applies a replication stream to the dataset. This is the only loop that does so: for the master's
+ * stream, a delayed replica, the AOF at a start, and a rollback. They differ only in their {@link
+ * Source}.
+ *
+ * <p>A replica has to apply a stream faster than its master wrote it. So the commands arrive
+ * decoded and hashed, their data is prefetched far ahead, nothing is propagated, and progress is
+ * reported for many commands at once.
+ *
+ * <p>Owned by: the thread that owns the dataset.
+ */
+public final class StreamApplier {
+  /** A time limit that is never reached. */
+  public static final long UNLIMITED = Long.MAX_VALUE;
+
+  /** Replies are discarded together, because that returns a buffer to its pool. */
+  private static final int REPLY_BYTES_MAX = 2048;
+
+  /** Where a stream comes from: decides what a failed command means, and records the progress. */
+  public interface Source {
+    /** Called before each command. Returns false to skip it. */
+    default boolean admit(Request request) throws IOException {
+      return true;
+    }
+
+    /**
+     * Reports that whole commands and transactions have been applied.
+     *
+     * @param address their first byte
+     */
+    default void applied(long address, int bytes) {}
+
+    /**
+     * Reports a command that this server cannot execute. If this returns, the command is skipped.
+     *
+     * @param isPartlyApplied whether the command or its transaction may have changed the dataset
+     */
+    void unsupported(String description, boolean isPartlyApplied) throws IOException;
+
+    /**
+     * Reports a command or transaction that replied with errors.
+     *
+     * @param lostWrite describes the first write that failed because of the data; null if none did
+     */
+    void failed(Request request, long errors, @Nullable String lostWrite) throws IOException;
+  }
+
+  private final Dispatcher dispatcher;
+  private final Client client;
+  private final ReplyWriter reply;
+  private final Keyspace keyspace;
+  private final LongSupplier clockMillis;
+  private final Source source;
+  private final LookAhead lookAhead;
+  private final Request request = new Request();
+
+  /**
+   * Creates an applier.
+   *
+   * @param client the internal client that runs the commands
+   */
+  public StreamApplier(
+      Dispatcher dispatcher,
+      Client client,
+      Keyspace keyspace,
+      LongSupplier clockMillis,
+      Source source) {
+    this.dispatcher = dispatcher;
+    this.client = client;
+    this.reply = client.reply();
+    this.keyspace = keyspace;
+    this.clockMillis = clockMillis;
+    this.source = source;
+    this.lookAhead = new LookAhead(keyspace);
+  }
+
+  /**
+   * Applies a batch from its next command on.
+   *
+   * @param end the index at which to stop
+   * @param nanosMax after this time, stops at the end of the current command or transaction
+   */
+  public void apply(StreamBatch batch, int end, long nanosMax) throws IOException {
+    ExpiryMode before = keyspace.expiryMode();
+    // No key expires by the clock, because the stream contains a DEL for each one that did.
+    keyspace.expiryMode(ExpiryMode.IGNORE);
+    try {
+      long startNanos = dispatcher.environment().nanoTime();
+      int index = batch.next();
+      long leftNanos = nanosMax;
+      while (index < end && (leftNanos > 0 || client.transaction().isOpen())) {
+        int groupEnd = Math.min(end, index + LookAhead.STREAM_GROUP);
+        lookAhead.loadGroup(batch, index, groupEnd, client.database());
+        index = applyGroup(batch, index, groupEnd, leftNanos);
+        leftNanos = nanosMax - (dispatcher.environment().nanoTime() - startNanos);
+      }
+      reportUpTo(batch, index);
+    } finally {
+      reply.truncate(0);
+      keyspace.expiryMode(before);
+    }
+  }
+
+  /** Returns the index of the first command that was not applied. */
+  private int applyGroup(StreamBatch batch, int from, int end, long nanosMax) throws IOException {
+    long nowMillis = clockMillis.getAsLong();
+    long startNanos = dispatcher.environment().nanoTime();
+    long nowNanos = startNanos;
+    for (int i = from; i < end; i++) {
+      batch.select(i, request);
+      if (request.keyHash() == 0) {
+        // A command without a key may use the replication offset, as FLUSHALL does when it saves.
+        reportUpTo(batch, i);
+      }
+      if (source.admit(request)) {
+        nowNanos = run(batch, i, nowMillis, nowNanos);
+      }
+      if (nowNanos - startNanos > nanosMax && !client.transaction().isOpen()) {
+        return i + 1;
+      }
+    }
+    return end;
+  }
+
+  private long run(StreamBatch batch, int index, long nowMillis, long startNanos)
+      throws IOException {
+    boolean isQueued = client.transaction().isOpen();
+    long errorsBefore = reply.errors();
+    long changesBefore = dispatcher.changesTotal();
+    long endNanos = dispatcher.replay(client, request, nowMillis, startNanos);
+    if (reply.errors() != errorsBefore) {
+      if (!isQueued) {
+        reportUpTo(batch, index);
+      }
+      String unsupported = dispatcher.unsupported(request, isQueued);
+      if (unsupported != null) {
+        // Some commands, such as JSON.MSET, can fail after they have changed data.
+        boolean wasExec = isQueued && !client.transaction().isOpen();
+        source.unsupported(unsupported, wasExec || dispatcher.changesTotal() != changesBefore);
+      }
+      source.failed(request, reply.errors() - errorsBefore, dispatcher.failedWrite());
+    }
+    if (reply.bytesPending() > REPLY_BYTES_MAX) {
+      reply.truncate(0);
+    }
+    return endNanos;
+  }
+
+  /** Reports the commands before {@code index} as applied, unless that is within a transaction. */
+  private void reportUpTo(StreamBatch batch, int index) {
+    if (index > batch.next() && !client.transaction().isOpen()) {
+      source.applied(batch.nextAddress(), batch.bytesUpTo(index));
+      batch.advanceTo(index);
+    }
+  }
+}

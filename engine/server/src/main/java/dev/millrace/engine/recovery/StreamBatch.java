@@ -1,0 +1,116 @@
+package dev.millrace.engine.recovery;
+
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.protocol.RequestBuffer;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Consecutive commands of a replication stream, decoded by one thread for a {@link StreamApplier}
+ * on another. A <em>unit</em> is a single command or a whole transaction.
+ *
+ * <p>Owned by: one thread at a time; the hand-over provides safe publication.
+ */
+public final class StreamBatch extends RequestBuffer {
+  private static final int BYTES = 256 << 10;
+  private static final int ARGUMENTS = 16 << 10;
+
+  private int next;
+  private int end;
+  private int bytes;
+  private @Nullable IOException failure;
+
+  public StreamBatch() {
+    super(BYTES, ARGUMENTS);
+  }
+
+  /**
+   * Ends the batch. Anything that was decoded after it belongs to the next batch.
+   *
+   * @param streamBytes how much of the stream the batch covers
+   * @param cause why the stream cannot continue after this batch, or null
+   */
+  public void seal(int commands, int streamBytes, @Nullable IOException cause) {
+    end = commands;
+    bytes = streamBytes;
+    failure = cause;
+  }
+
+  /** The index of the first command that has not been applied. */
+  public int next() {
+    return next;
+  }
+
+  /** The first byte of the {@link #next} command. */
+  public long nextAddress() {
+    return base() + positionAfter(next);
+  }
+
+  /** Marks the commands before {@code index} as applied. */
+  public void advanceTo(int index) {
+    next = index;
+  }
+
+  /** The index after the last command. */
+  public int end() {
+    return end;
+  }
+
+  /** How much of the stream the batch covers. */
+  public int bytes() {
+    return bytes;
+  }
+
+  /** The length of the commands from {@link #next} up to {@code index}. */
+  public int bytesUpTo(int index) {
+    return positionAfter(index) - positionAfter(next);
+  }
+
+  /** Whether every command has been applied. */
+  public boolean isApplied() {
+    return next == end;
+  }
+
+  /** Throws if the stream cannot continue after this batch. */
+  public void throwIfFailed() throws IOException {
+    if (failure != null) {
+      throw failure;
+    }
+  }
+
+  /** Whether the command at {@code index} is known and has a trait. */
+  public boolean has(int index, Trait trait) {
+    return command(index) instanceof Command command && command.has(trait);
+  }
+
+  /** The index after the unit that begins at {@code first}. The batch must hold that whole unit. */
+  public int endOfUnit(int first) {
+    int last = first;
+    if (has(first, Trait.BEGINS_TRANSACTION)) {
+      while (!has(last, Trait.ENDS_TRANSACTION)) {
+        last++;
+      }
+    }
+    return last + 1;
+  }
+
+  /** The index after the last unit that ends within {@code bytesMax} of {@link #next}. */
+  public int endWithin(long bytesMax) {
+    if (bytesUpTo(end) <= bytesMax) {
+      return end;
+    }
+    int index = next;
+    while (index < end && bytesUpTo(endOfUnit(index)) <= bytesMax) {
+      index = endOfUnit(index);
+    }
+    return index;
+  }
+
+  @Override
+  public void clear() {
+    super.clear();
+    next = 0;
+    seal(0, 0, null);
+  }
+}
