@@ -160,7 +160,6 @@ class EngineArchitectureTest {
                     "DelayAtStart",
                     "ConfiguredLink",
                     "StreamDecoder",
-                    "StreamIntake",
                     "MasterDialect"),
             "limits", List.of("Limits"),
             "startup", List.of("Startup", "StartLoading"),

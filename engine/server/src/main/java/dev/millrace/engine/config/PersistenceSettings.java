@@ -28,6 +28,14 @@ public final class PersistenceSettings {
     NO
   }
 
+  /** When the reply to a write waits for the AOF write. */
+  public enum WriteBeforeReply {
+    /** While a replica keeps up, and the disk does too. */
+    AUTO,
+    YES,
+    NO
+  }
+
   /** Which RDB and RESTORE payloads get deep validation. */
   public enum SanitizeDumpPayload {
     NO,
@@ -47,7 +55,7 @@ public final class PersistenceSettings {
   public final BooleanDirective aofLoadTruncated;
   public final BooleanDirective skipUnsupportedTypes;
   public final ChoiceDirective<JsonDialect> jsonSourceDialect;
-  public final BooleanDirective aofWriteBeforeReply;
+  public final ChoiceDirective<WriteBeforeReply> aofWriteBeforeReply;
 
   /** Accepted but ignored: the AOF's base snapshot is always an RDB file. */
   public final BooleanDirective aofUseRdbPreamble;
@@ -139,7 +147,7 @@ public final class PersistenceSettings {
     aofLoadTruncated = declare.bool("aof-load-truncated", true);
     skipUnsupportedTypes = declare.bool("skip-unsupported-types", false, IMMUTABLE);
     jsonSourceDialect = declare.choice("json-source-dialect", JsonDialect.UNKNOWN);
-    aofWriteBeforeReply = declare.bool("aof-write-before-reply", false);
+    aofWriteBeforeReply = declare.choice("aof-write-before-reply", WriteBeforeReply.AUTO);
     aofUseRdbPreamble = declare.bool("aof-use-rdb-preamble", true);
     aofTimestampEnabled = declare.bool("aof-timestamp-enabled", false);
     aofRewriteIncrementalFsync = declare.bool("aof-rewrite-incremental-fsync", true);

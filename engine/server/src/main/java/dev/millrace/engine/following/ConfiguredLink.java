@@ -78,6 +78,11 @@ public class ConfiguredLink implements MasterLinkSettings {
   }
 
   @Override
+  public boolean isDelayed() {
+    return DelayAtStart.isEnabled(config);
+  }
+
+  @Override
   public final long streamAheadBytesMax() {
     return config.replication.replicaFullSyncBufferLimit.value();
   }

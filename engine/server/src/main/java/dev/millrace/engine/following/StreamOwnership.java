@@ -67,7 +67,7 @@ final class StreamOwnership {
    * resync when they reconnect.
    */
   void disconnectReplicas() {
-    replication.closeReplicas();
+    replication.finishReplicas();
   }
 
   /** Switches to the replica role: from now on the stream comes from a master. */

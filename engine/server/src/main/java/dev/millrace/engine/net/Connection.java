@@ -8,7 +8,9 @@ import io.netty.util.NetUtil;
 import java.net.Inet6Address;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,7 @@ public final class Connection implements ReplySink {
   private final boolean unix;
   private final int descriptor;
   private final AtomicLong outstanding = new AtomicLong();
+  private final AtomicInteger repliesHeld = new AtomicInteger();
   private final AtomicReference<@Nullable Waiter> waiter = new AtomicReference<>();
   private volatile boolean restricted;
   private volatile Wait wait = Wait.SERVER;
@@ -69,6 +72,8 @@ public final class Connection implements ReplySink {
   // Executor thread only.
   private @Nullable Object attachment;
   private long replyBytes;
+  private @Nullable HeldReplies heldIn;
+  private long awaitedOffset;
   private long trafficSeen = -1;
   private long trafficCheckedMillis;
   private long idleSinceMillis;
@@ -284,11 +289,25 @@ public final class Connection implements ReplySink {
     if (completes != null) {
       waitFor(Wait.SERVER);
     }
-    if (first != null) {
-      outstanding.addAndGet(first.chainMemoryBytes());
-      replyBytes += first.chainBytes();
-      first.addressTo(this, completes, closeAfter);
-      mailbox.offer(first);
+    long awaited = awaitedOffset;
+    awaitedOffset = 0;
+    boolean followsHeld = hasHeldReplies();
+    // The end of a batch or of the connection must not overtake a held reply either.
+    ReplyBuffer reply =
+        first == null && followsHeld && (completes != null || closeAfter)
+            ? ReplyBuffer.mark(() -> {})
+            : first;
+    if (reply != null) {
+      outstanding.addAndGet(reply.chainMemoryBytes());
+      replyBytes += reply.chainBytes();
+      reply.addressTo(this, completes, closeAfter);
+      if (awaited > 0 || followsHeld) {
+        reply.awaitedOffset(awaited);
+        repliesHeld.incrementAndGet();
+        Objects.requireNonNull(heldIn).add(reply);
+      } else {
+        mailbox.offer(reply);
+      }
       return;
     }
     if (completes != null) {
@@ -297,6 +316,27 @@ public final class Connection implements ReplySink {
     if (closeAfter) {
       mailbox.offer((Runnable) intake::closeAfterReplies);
     }
+  }
+
+  /**
+   * Makes the next {@link #send} wait in a queue for a replication offset, unless that is 0.
+   * Executor thread only.
+   */
+  public void holdNext(HeldReplies queue, long offset) {
+    heldIn = queue;
+    awaitedOffset = offset;
+  }
+
+  /** Whether replies are waiting because of {@link #holdNext}. */
+  public boolean hasHeldReplies() {
+    return repliesHeld.get() > 0;
+  }
+
+  /** Passes a held reply to the event loop, and returns the mailbox that the caller must wake. */
+  LoopMailbox sendHeld(ReplyBuffer reply) {
+    mailbox.offer(reply);
+    repliesHeld.decrementAndGet();
+    return mailbox;
   }
 
   @Override
@@ -314,11 +354,24 @@ public final class Connection implements ReplySink {
    * is lent out by {@link #takeSocket}.
    */
   public void write(ByteBuffer slice, Runnable released) {
+    enqueue(slice, released);
+    mailbox.wake();
+  }
+
+  /** Like {@link #write}, but the bytes may wait until {@link #flush}. */
+  public void enqueue(ByteBuffer slice, Runnable released) {
     outstanding.addAndGet(slice.remaining());
     ReplyBuffer bytes = ReplyBuffer.of(slice, released);
     bytes.addressTo(this, null, false);
     mailbox.offer(bytes);
-    mailbox.wake();
+  }
+
+  /**
+   * Sends the queued output. {@code offered} runs on the event loop once the socket has taken as
+   * much of it as fits, so it never waits for the peer.
+   */
+  public void flush(Runnable offered) {
+    mailbox.runAfterSends(offered);
   }
 
   /**

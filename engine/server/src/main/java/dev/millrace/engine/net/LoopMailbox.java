@@ -29,6 +29,8 @@ final class LoopMailbox {
   /** The maximum number of messages handled between two socket polls. */
   private static final int BURST = 4096;
 
+  private record AfterSends(Runnable action) {}
+
   private final Driver driver;
   private final Offering offering;
   private final BatchPool batches = new BatchPool();
@@ -45,6 +47,7 @@ final class LoopMailbox {
 
   private @Nullable Intake[] unflushed = new @Nullable Intake[64];
   private int unflushedCount;
+  private final ArrayDeque<Runnable> afterSends = new ArrayDeque<>();
 
   // Written only by the event loop.
   private final AtomicLong bytesRead = new AtomicLong();
@@ -81,15 +84,26 @@ final class LoopMailbox {
     wake();
   }
 
+  /** Like {@link #run}, after the output that was queued before has been offered to its sockets. */
+  void runAfterSends(Runnable action) {
+    offer(new AfterSends(action));
+    wake();
+  }
+
   /** Processes pending work between two polls; returns how long the next poll may block. */
   Wait take() {
     awake.setRelease(true);
+    completeSends();
     retryPostponed();
     offering.wakeExecutor();
     if (drain()) {
       offering.replied();
       if (driver.sendsInPoll()) {
         return Wait.NEVER;
+      }
+      if (completeSends()) {
+        drain();
+        completeSends();
       }
     }
     if (offering.staysAwake() || !queue.isEmpty()) {
@@ -102,6 +116,15 @@ final class LoopMailbox {
       return Wait.NEVER;
     }
     return postponed.isEmpty() ? Wait.INDEFINITELY : Wait.BRIEFLY;
+  }
+
+  /** Runs the actions that waited for sends; false when there was none. */
+  private boolean completeSends() {
+    boolean any = !afterSends.isEmpty();
+    while (!afterSends.isEmpty()) {
+      afterSends.remove().run();
+    }
+    return any;
   }
 
   /** Handles a burst of messages; false when there was none. */
@@ -128,6 +151,7 @@ final class LoopMailbox {
       case ReplyBuffer replies -> ((Connection) replies.sink()).intake().write(replies);
       case RequestBatch batch -> batch.connection().intake().returned(batch);
       case Runnable action -> action.run();
+      case AfterSends after -> afterSends.add(after.action);
       default -> throw new IllegalStateException("not a message: " + message.getClass());
     }
   }
@@ -219,7 +243,7 @@ final class LoopMailbox {
         case RequestBatch batch -> releaseBatch(batch);
 
         default -> {
-          // The message is a Runnable. Drop it, because all sockets are already closed.
+          // The message is an action. Drop it, because all sockets are already closed.
         }
       }
     }

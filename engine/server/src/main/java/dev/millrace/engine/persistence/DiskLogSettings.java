@@ -42,7 +42,9 @@ public final class DiskLogSettings {
     if (fsync(settings) == FsyncPolicy.ALWAYS) {
       return ReplyGate.Until.DURABLE;
     }
-    return settings.aofWriteBeforeReply.value() ? ReplyGate.Until.WRITTEN : ReplyGate.Until.NOW;
+    return settings.aofWriteBeforeReply.value() == PersistenceSettings.WriteBeforeReply.YES
+        ? ReplyGate.Until.WRITTEN
+        : ReplyGate.Until.NOW;
   }
 
   /** The current write and retention options of the AOF. */

@@ -73,7 +73,7 @@ public final class LogKeeper implements KeptLog {
    * reports no higher offset as written or fsynced. Otherwise progress in the new AOF would make
    * writes to the old AOF look durable.
    */
-  private long switchedAt = Long.MAX_VALUE;
+  private volatile long switchedAt = Long.MAX_VALUE;
 
   // Read by the journal's thread too.
   private volatile Purpose purpose = Purpose.NONE;
@@ -202,7 +202,14 @@ public final class LogKeeper implements KeptLog {
    * AOF.
    */
   long crashSafeOffset() {
-    return isReadAtStart() ? Math.min(disk.require().writtenOffset(), switchedAt) : Long.MAX_VALUE;
+    return isReadAtStart() ? writtenOffset() : Long.MAX_VALUE;
+  }
+
+  /**
+   * The offset up to which the AOF, which must exist, is written. May be called from any thread.
+   */
+  long writtenOffset() {
+    return Math.min(disk.require().writtenOffset(), switchedAt);
   }
 
   /**

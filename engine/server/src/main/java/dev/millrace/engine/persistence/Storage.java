@@ -17,6 +17,7 @@ import dev.millrace.engine.pipeline.BackPressure;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyGate;
+import dev.millrace.engine.pipeline.ReplyOrder;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
@@ -144,7 +145,13 @@ public final class Storage implements StorageAtShutdown {
         new DiskPressure(new JournalProgress(store, keeper, snapshots), environment::nanoTime);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
-    gate = new ReplyGate(keeper::crashSafeOffset, keeper::acknowledgeableOffset, core.commit());
+    ReplyOrder order =
+        new ReplyOrder(
+            config.persistence.aofWriteBeforeReply::value,
+            environment::nanoTime,
+            keeper::isReadAtStart,
+            keeper::writtenOffset);
+    gate = new ReplyGate(order, keeper::acknowledgeableOffset, core.commit());
   }
 
   /** The replication stream, with its backlog and its AOF. */

@@ -136,7 +136,6 @@ public final class StreamStore {
   void repliesWait(ReplyGate.Until until) {
     repliesWait = until;
     paceJournal();
-    awaitWrites(false);
   }
 
   /**
@@ -165,7 +164,7 @@ public final class StreamStore {
    * thread is woken, and reports its progress after each AOF write.
    */
   void awaitWrites(boolean awaited) {
-    log.notifyOfWrites(awaited || repliesWait == ReplyGate.Until.WRITTEN);
+    log.notifyOfWrites(awaited);
     if (awaited) {
       journalPace.wakeUp();
     }

@@ -200,7 +200,7 @@ public final class Executor implements Runnable {
   }
 
   private long nextWake(long now, boolean room) {
-    long nextTick = ticks.dueNanos();
+    long nextTick = gate.order().nextCheck(ticks.dueNanos());
     if (slicePauseNanos >= 0) {
       return now + slicePauseNanos;
     }
@@ -302,6 +302,7 @@ public final class Executor implements Runnable {
       withOutput.add(running);
     }
     stream.publish();
+    gate.order().published(offset);
     network.run();
   }
 
@@ -543,6 +544,7 @@ public final class Executor implements Runnable {
       withOutput.clear();
     }
     stream.publish();
+    gate.order().published(stream.offset());
     backPressure.published();
     network.run();
   }

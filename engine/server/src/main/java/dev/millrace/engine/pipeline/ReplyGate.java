@@ -11,13 +11,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Holds each reply until all earlier writes are safe. Depending on the settings, safe means written
- * to the AOF ({@code aof-write-before-reply}), fsynced ({@code appendfsync always}), or committed
- * (synchronous replication).
+ * Holds each reply until all earlier writes are safe. Depending on the settings, safe means fsynced
+ * ({@code appendfsync always}) or committed (synchronous replication). Without voters, a reply then
+ * takes its place in the {@link ReplyOrder}.
  *
- * <p>In the last two modes, replies to reads are held too, because they may expose an unsafe write.
- * Commands that read no data, such as PING and INFO, never wait for the disk. On a follower, a
- * linearizable read waits for the leader's confirmation.
+ * <p>Replies to reads are held too, because they may expose an unsafe write. Commands that read no
+ * data, such as PING and INFO, never wait for the disk. On a follower, a linearizable read waits
+ * for the leader's confirmation.
  *
  * <p>Writes that arrive during one fsync share the next fsync (group commit). After an fsync, the
  * AOF writer wakes the executor to send the replies.
@@ -37,6 +37,7 @@ public final class ReplyGate {
 
   private static final class Held {
     long offset;
+    long ownWrite;
     long ticket;
     long bytes;
     @Nullable Client client;
@@ -57,7 +58,7 @@ public final class ReplyGate {
     }
   }
 
-  private final LongSupplier writtenOffset;
+  private final ReplyOrder order;
   private final LongSupplier durableOffset;
   private final CommitOffset commit;
   private final ArrayDeque<Held> held = new ArrayDeque<>();
@@ -67,12 +68,11 @@ public final class ReplyGate {
   /**
    * Creates a gate that initially does not wait for the disk.
    *
-   * @param writtenOffset the offset up to which the stream survives a process crash
    * @param durableOffset the offset up to which the AOF is fsynced
    */
-  public ReplyGate(LongSupplier writtenOffset, LongSupplier durableOffset, CommitOffset commit) {
+  public ReplyGate(ReplyOrder order, LongSupplier durableOffset, CommitOffset commit) {
     this.commit = commit;
-    this.writtenOffset = writtenOffset;
+    this.order = order;
     this.durableOffset = durableOffset;
   }
 
@@ -105,6 +105,7 @@ public final class ReplyGate {
     if (entry == null || entry.isPending == null || !client.equals(entry.client)) {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
+      entry.ownWrite = 0;
       entry.ticket = Reads.NO_TICKET;
       entry.bytes = 0;
       entry.closeAfter = false;
@@ -133,15 +134,22 @@ public final class ReplyGate {
     if (connection == null) {
       return;
     }
+    // An offset beyond the end is from before a full sync.
+    long ownWrite =
+        sawData && !commit.isSynchronous() && client.writtenOffset() <= offset
+            ? client.writtenOffset()
+            : 0;
     long ticket = sawKeys ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
     if (ticket == Reads.NO_TICKET
         && maySend(client, sawData, offset)
         && !(gotMessage && holdsMessage(offset))) {
+      order.beforeReply(connection, ownWrite);
       client.reply().flush(completes, client.isClosing());
       return;
     }
     Held entry = spare.isEmpty() ? new Held() : spare.pop();
     entry.offset = offset;
+    entry.ownWrite = ownWrite;
     entry.ticket = ticket;
     entry.client = client;
     entry.first = client.reply().take();
@@ -169,8 +177,7 @@ public final class ReplyGate {
       return !sawData || commit.allowsReply(offset);
     }
     return switch (until) {
-      case NOW -> true;
-      case WRITTEN -> !sawData || client.writtenOffset() <= writtenOffset.getAsLong();
+      case NOW, WRITTEN -> true;
       case DURABLE ->
           !(sawData || client.isSubscriber() || client.isMonitor())
               || offset <= durableOffset.getAsLong();
@@ -179,6 +186,7 @@ public final class ReplyGate {
 
   /** Sends held replies in order, and stops at the first one that must still wait. */
   void release() {
+    order.update();
     if (held.isEmpty()) {
       return;
     }
@@ -190,9 +198,14 @@ public final class ReplyGate {
       held.poll();
       Connection connection = connectionOf(entry);
       connection.addHeldBytes(-entry.bytes);
+      order.beforeReply(connection, entry.ownWrite);
       connection.send(entry.first, entry.completes, entry.closeAfter);
       recycle(entry);
     }
+  }
+
+  public ReplyOrder order() {
+    return order;
   }
 
   private long safeOffset() {
@@ -200,8 +213,7 @@ public final class ReplyGate {
       return commit.releasable();
     }
     return switch (until) {
-      case NOW -> Long.MAX_VALUE;
-      case WRITTEN -> writtenOffset.getAsLong();
+      case NOW, WRITTEN -> Long.MAX_VALUE;
       case DURABLE -> durableOffset.getAsLong();
     };
   }

@@ -24,6 +24,7 @@ public abstract sealed class ReplyBuffer {
   private @Nullable ReplySink sink;
   private @Nullable RequestBuffer completes;
   private boolean closeAfter;
+  private long awaitedOffset;
 
   private ReplyBuffer(long address, int capacity) {
     this.address = address;
@@ -105,6 +106,15 @@ public abstract sealed class ReplyBuffer {
   /** Whether the connection closes after this reply is sent. */
   public boolean closeAfter() {
     return closeAfter;
+  }
+
+  /** The replication offset that this reply waits for while it is held. */
+  public long awaitedOffset() {
+    return awaitedOffset;
+  }
+
+  public void awaitedOffset(long offset) {
+    awaitedOffset = offset;
   }
 
   /** The total length of the chain from this buffer on. */

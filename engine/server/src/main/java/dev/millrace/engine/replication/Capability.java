@@ -12,6 +12,8 @@ enum Capability {
   RDB_CHANNEL_REPL,
   /** Can fetch the RDB over a second connection, as Valkey does. */
   DUAL_CHANNEL,
+  /** Applies the replication stream later ({@code repl-apply-delay}), so no reply waits for it. */
+  DELAYED,
   /** Accepts a zstd-compressed RDB and replication stream. */
   ZSTD,
   /** The replica is a Millrace server, even if it announces a Valkey version. */

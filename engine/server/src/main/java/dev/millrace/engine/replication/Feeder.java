@@ -3,8 +3,10 @@ package dev.millrace.engine.replication;
 import com.lmax.disruptor.EventHandler;
 import dev.millrace.backlog.Pace;
 import dev.millrace.backlog.StreamEvent;
-import java.util.concurrent.CopyOnWriteArrayList;
+import dev.millrace.engine.pipeline.ReplyOrder;
+import java.util.List;
 import java.util.function.LongSupplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -18,10 +20,11 @@ import org.slf4j.LoggerFactory;
  * {@link FeederPacing} lets replicas get the data first if replication is synchronous, or if AOF
  * writes have stalled.
  *
- * <p>Threads: {@link #feed} runs on the journal thread or on the feeder thread, which reads the
- * ring buffer of stream events. The executor adds and removes senders and sets the {@link Order}.
+ * <p>Threads: {@link #feed} runs on the journal thread, the executor or the feeder thread, which
+ * reads the ring buffer of stream events. The executor adds and removes senders and sets the {@link
+ * Order}.
  */
-public final class Feeder implements EventHandler<StreamEvent> {
+public final class Feeder implements EventHandler<StreamEvent>, ReplyOrder.Recipients {
   private static final Logger LOG = LoggerFactory.getLogger(Feeder.class);
 
   /** Whether replicas get stream data immediately or only after the journal has written it. */
@@ -30,7 +33,9 @@ public final class Feeder implements EventHandler<StreamEvent> {
     AFTER_JOURNAL
   }
 
-  private final CopyOnWriteArrayList<ReplicaSender> senders = new CopyOnWriteArrayList<>();
+  // Replaced, never modified.
+  private volatile List<ReplicaSender> senders = List.of();
+  private final Runnable onHanded;
   private final LongSupplier writtenOffset;
   private final Runnable wakeJournal;
   private volatile Order order = Order.AFTER_JOURNAL;
@@ -41,8 +46,10 @@ public final class Feeder implements EventHandler<StreamEvent> {
    *
    * @param writtenOffset supplies the offset up to which the AOF is written, or {@link
    *     Long#MAX_VALUE} if replicas need not wait for AOF writes
+   * @param onHanded called on an event loop when {@link #handedOffset} may have advanced
    */
-  Feeder(LongSupplier writtenOffset, Runnable wakeJournal) {
+  Feeder(LongSupplier writtenOffset, Runnable wakeJournal, Runnable onHanded) {
+    this.onHanded = onHanded;
     this.writtenOffset = writtenOffset;
     this.wakeJournal = wakeJournal;
   }
@@ -77,11 +84,35 @@ public final class Feeder implements EventHandler<StreamEvent> {
   }
 
   void add(ReplicaSender sender) {
-    senders.add(sender);
+    senders = Stream.concat(senders.stream(), Stream.of(sender)).toList();
   }
 
   void remove(ReplicaSender sender) {
-    senders.remove(sender);
+    senders = senders.stream().filter(other -> !other.equals(sender)).toList();
+  }
+
+  @Override
+  public long handedOffset() {
+    List<ReplicaSender> all = senders;
+    long lowest = Long.MAX_VALUE;
+    for (int i = 0; i < all.size(); i++) {
+      lowest = Math.min(lowest, all.get(i).handedOffset());
+    }
+    return lowest;
+  }
+
+  /** Called on an event loop after it has offered a part of the stream to a replica's socket. */
+  void handed() {
+    onHanded.run();
+  }
+
+  @Override
+  public void hurry() {
+    if (limit() == Long.MAX_VALUE) {
+      feed();
+    } else {
+      wakeJournal.run();
+    }
   }
 
   @Override

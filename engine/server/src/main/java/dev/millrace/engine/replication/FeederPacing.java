@@ -3,6 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.backlog.Pace;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.ReplyOrder;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
@@ -20,9 +21,9 @@ final class FeederPacing implements Periodic {
   private static final long IDLE_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * Under heavy load, writes are batched for this long before they are sent to replicas, which
-   * saves socket writes. Redis batches them for one event loop iteration, which takes at least as
-   * long under the same load.
+   * Under heavy load, writes whose replies do not wait for them are batched for this long before
+   * they are sent to replicas, which saves socket writes. Redis batches them for one event loop
+   * iteration, which takes at least as long under the same load.
    */
   private static final long BUSY_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -41,6 +42,7 @@ final class FeederPacing implements Periodic {
   private final StreamStore store;
   private final LongSupplier writtenOffset;
   private final Replication replication;
+  private final ReplyOrder replyOrder;
   private long lastOffset;
   private long lastMillis;
   private long lastWritten;
@@ -58,7 +60,9 @@ final class FeederPacing implements Periodic {
       Pace pace,
       StreamStore store,
       LongSupplier writtenOffset,
-      Replication replication) {
+      Replication replication,
+      ReplyOrder replyOrder) {
+    this.replyOrder = replyOrder;
     this.feeder = feeder;
     this.pace = pace;
     this.store = store;
@@ -91,8 +95,11 @@ final class FeederPacing implements Periodic {
       lingerNanos = IDLE_LINGER_NANOS;
     }
     boolean journalFeeds = feeder.limit() != Long.MAX_VALUE;
+    // If replies wait for the replicas and there is no journal to wait for, the executor feeds
+    // them.
+    boolean repliesWait = replyOrder.hasRecipients() && !store.stream().isFollowing();
     pace.napNanos(journalFeeds ? IDLE_LINGER_NANOS : lingerNanos);
-    store.limitLinger(journalFeeds ? lingerNanos : IDLE_LINGER_NANOS);
+    store.limitLinger(!journalFeeds ? IDLE_LINGER_NANOS : repliesWait ? 0 : lingerNanos);
     if (!journalFeeds) {
       // Replicas may now get data that is not in the AOF yet, for example because the disk has
       // stalled or is full. Send the data that was waiting for an AOF write.

@@ -14,6 +14,7 @@ import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.ReplyOrder;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pubsub.MessageRoute;
 import dev.millrace.engine.replication.transfer.TransferThreads;
@@ -49,10 +50,17 @@ public final class MasterSide implements AutoCloseable {
     ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
     LongSupplier written = storage.keeper()::sendableOffset;
-    Feeder feeder = new Feeder(written, store::wakeJournal);
+    ReplyOrder order = storage.replyGate().order();
+    Feeder feeder = new Feeder(written, store::wakeJournal, order::advanced);
+    order.recipients(feeder);
     Pace pace = store.addConsumer("feeder", feeder);
     feeder.pacedBy(pace);
-    store.log().afterWrite(feeder::feed);
+    store
+        .log()
+        .afterWrite(() -> {
+          feeder.feed();
+          order.advanced();
+        });
     transfers =
         new TransferThreads(
             core.environment(),
@@ -85,7 +93,7 @@ public final class MasterSide implements AutoCloseable {
             storage.keptLog(),
             new ReplicationDirectives(settings, config.persistence),
             core.clock());
-    feederPacing = new FeederPacing(feeder, pace, store, written, replication);
+    feederPacing = new FeederPacing(feeder, pace, store, written, replication, order);
     lags = new LagWatch(core.environment(), replication, settings.replBacklogSize::value);
     minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
     saver = new BackgroundThread(core.environment(), core.requests()::submit);

@@ -78,6 +78,11 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private final AtomicInteger pumpRequests = new AtomicInteger();
 
   private volatile boolean fromMemory;
+  // True if the last send pass reached the end of the stream, instead of a full connection.
+  private volatile boolean keepsUp;
+  private volatile boolean precedesReplies;
+  private volatile long handedOffset;
+  private volatile long finalOffset = Long.MAX_VALUE;
   private volatile boolean closed;
   private volatile long sentOffset;
   private volatile boolean hasAcknowledged;
@@ -137,6 +142,32 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     return hasAcknowledged;
   }
 
+  /**
+   * Makes replies wait until their writes were handed to this socket, while the replica keeps up.
+   */
+  void precedeReplies() {
+    precedesReplies = true;
+  }
+
+  /** See {@link ReplyOrder.Recipients#handedOffset}. Any thread. */
+  long handedOffset() {
+    return precedesReplies && hasAcknowledged && keepsUp ? handedOffset : Long.MAX_VALUE;
+  }
+
+  /**
+   * Sends the stream up to {@code end}, as far as that needs no wait for the replica, and then
+   * closes the connection. Executor thread.
+   */
+  void finishAt(long end) {
+    finalOffset = Math.min(finalOffset, sendLimit.applyAsLong(end));
+    if (keepsUp) {
+      pump();
+    } else {
+      close();
+      connection.close();
+    }
+  }
+
   /** Whether the current source is the backlog rather than files. Any thread. */
   boolean isFedFromMemory() {
     return fromMemory;
@@ -184,6 +215,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    * transfer thread that has caught up.
    */
   void follow(BacklogReader from) {
+    handedOffset = from.offset();
     sentOffset = from.offset();
     reader = from;
     fromMemory = true;
@@ -316,31 +348,45 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   private void sendFromBacklog(BacklogReader from) {
-    long end = sendLimit.applyAsLong(feeds.feeder().limit());
+    long start = from.offset();
+    long end = Math.min(sendLimit.applyAsLong(feeds.feeder().limit()), finalOffset);
+    boolean reachedEnd = false;
     while (connection.isBelow(feeds.windowBytes())) {
       long maxBytes = Math.min(SLICE_BYTES_MAX, end - from.offset());
       BlockSlice slice = maxBytes <= 0 ? null : from.next((int) maxBytes);
       if (slice == null) {
+        reachedEnd = !from.fellBehind();
         break;
       }
       counters.sentFromBacklog(slice.lengthBytes());
       if (compression == null) {
         counters.wrote(slice.lengthBytes());
-        connection.write(slice.buffer(), slice::release);
+        connection.enqueue(slice.buffer(), slice::release);
       } else if (!writeFrame(slice, compression)) {
         closeBacklogReader(from);
         return;
       }
     }
-    sentOffset = from.offset();
-    if (from.fellBehind()) {
+    long sent = from.offset();
+    sentOffset = sent;
+    keepsUp = reachedEnd;
+    if (sent > start) {
+      connection.flush(() -> handed(sent));
+    }
+    if (sent >= finalOffset || (!reachedEnd && finalOffset != Long.MAX_VALUE)) {
+      connection.flush(() -> {
+        closed = true;
+        connection.close();
+      });
+      closeBacklogReader(from);
+    } else if (from.fellBehind()) {
       closeBacklogReader(from);
       counters.demoted();
       LOG.info(
           "replica {} fell behind the backlog and is now served from the AOF",
           connection.remoteAddress());
       handToTransfer(null, sentOffset);
-    } else if (!connection.isBelow(feeds.windowBytes()) && !waitsForSocket && connection.isOpen()) {
+    } else if (!reachedEnd && !waitsForSocket && connection.isOpen()) {
       // Wait only if the connection is open. A closed connection calls back at once, which would
       // loop forever.
       waitsForSocket = true;
@@ -367,12 +413,18 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
 
   private void closeBacklogReader(BacklogReader from) {
     fromMemory = false;
+    keepsUp = false;
     reader = null;
     from.close();
     if (frames != null) {
       frames.close();
       frames = null;
     }
+  }
+
+  private void handed(long offset) {
+    handedOffset = offset;
+    feeds.feeder().handed();
   }
 
   private void onWritable() {

@@ -269,6 +269,9 @@ public final class Replication implements Periodic {
             feeds.compressionFor(replica, settings),
             new Progress(replica),
             consensus.waitsFor(replica));
+    if (replica.isServer() && !replica.has(Capability.DELAYED)) {
+      sender.precedeReplies();
+    }
     replica.sender(sender);
     replica.client().replyMode(Client.ReplyMode.STREAM);
     replica.resetTimeout(nowMillis);
@@ -319,6 +322,23 @@ public final class Replication implements Periodic {
       }
       close(replica);
     }
+    rdbChannels.closeAll();
+  }
+
+  /**
+   * Like {@link #closeReplicas}, but a replica that keeps up is first sent the rest of the stream.
+   */
+  public void finishReplicas() {
+    stream.publish();
+    for (Replica replica : List.copyOf(replicas.attached())) {
+      ReplicaSender sender = replica.sender();
+      if (sender == null) {
+        close(replica);
+      } else {
+        sender.finishAt(stream.offset());
+      }
+    }
+    feeds.feeder().wakeUp();
     rdbChannels.closeAll();
   }
 

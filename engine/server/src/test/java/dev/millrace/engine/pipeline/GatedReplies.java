@@ -1,6 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.net.DetachedConnection;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -35,7 +36,12 @@ public final class GatedReplies {
   private record Reply(Client client, Consumer<Boolean> sent) {}
 
   private final CommitOffset commit = new CommitOffset();
-  private final ReplyGate gate = new ReplyGate(() -> 0, () -> 0, commit);
+  private final ReplyGate gate =
+      new ReplyGate(
+          new ReplyOrder(
+              () -> PersistenceSettings.WriteBeforeReply.AUTO, () -> 0, () -> true, () -> 0),
+          () -> 0,
+          commit);
   private final ArrayDeque<Reply> held = new ArrayDeque<>();
 
   /**

@@ -54,6 +54,9 @@ final class MasterHandshake {
     }
     boolean withoutDataset = settings.syncLess() && requestSyncLess(connection);
     List<String> args = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+    if (settings.isDelayed()) {
+      args.addAll(List.of("capa", "delayed"));
+    }
     if (settings.rdbChannel()) {
       // Redis 8 and Millrace call this capability rdb-channel-repl; Valkey calls it dual-channel.
       args.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));

@@ -28,6 +28,9 @@ public interface MasterLinkSettings {
   /** Whether to request only the replication stream, without the initial RDB. */
   boolean syncLess();
 
+  /** Whether {@code repl-apply-delay} is set. */
+  boolean isDelayed();
+
   /** The maximum number of stream bytes to buffer while the RDB is loading. */
   long streamAheadBytesMax();
 

@@ -1,0 +1,155 @@
+package dev.millrace.engine.pipeline;
+
+import dev.millrace.engine.config.PersistenceSettings.WriteBeforeReply;
+import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.net.HeldReplies;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongSupplier;
+import java.util.function.Supplier;
+
+/**
+ * Keeps Redis's order for a write: the AOF, then the replicas' sockets, then the reply ({@code
+ * aof-write-before-reply}).
+ *
+ * <p>Replicas are sent only what is in the AOF, so waiting for their sockets gives the whole order.
+ * That wait must not turn a slow disk into slow replies, so it is suspended while writes take more
+ * than {@value #LATE_MILLIS} ms to get there. Only {@code yes} waits for the AOF itself, however
+ * long that takes.
+ *
+ * <p>Owned by: executor thread; any thread may call {@link #advanced}.
+ */
+public final class ReplyOrder {
+  static final long LATE_MILLIS = 8;
+  private static final long LATE_NANOS = TimeUnit.MILLISECONDS.toNanos(LATE_MILLIS);
+
+  /** How long no write must have been late before replies wait again. */
+  static final long RECOVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  private static final long NOT_WATCHING = -1;
+
+  /** The replicas that keep up with the replication stream. */
+  public interface Recipients {
+    /**
+     * The offset up to which the stream was handed to all their sockets; {@link Long#MAX_VALUE} if
+     * there is no such replica. Any thread.
+     */
+    long handedOffset();
+
+    /** Sends the published stream without delay, because replies are waiting. */
+    default void hurry() {}
+  }
+
+  private final Supplier<WriteBeforeReply> setting;
+  private final LongSupplier nanoClock;
+  private final BooleanSupplier hasAof;
+  private final LongSupplier writtenOffset;
+  private final HeldReplies held = new HeldReplies(this::reachedOffset);
+  private Recipients recipients = () -> Long.MAX_VALUE;
+
+  // What replies wait for now. Read by the threads that release them.
+  private volatile boolean awaitsAof;
+  private volatile boolean awaitsRecipients;
+
+  // One write at a time is timed on its way to the sockets.
+  private long watchedOffset = NOT_WATCHING;
+  private long watchedSinceNanos;
+  private long lateNanos;
+  private long latestWrite = NOT_WATCHING;
+
+  /**
+   * Creates the order for a server without replicas.
+   *
+   * @param hasAof whether a restart would load the AOF
+   * @param writtenOffset how far the AOF is written; called on any thread
+   */
+  public ReplyOrder(
+      Supplier<WriteBeforeReply> setting,
+      LongSupplier nanoClock,
+      BooleanSupplier hasAof,
+      LongSupplier writtenOffset) {
+    this.setting = setting;
+    this.nanoClock = nanoClock;
+    this.hasAof = hasAof;
+    this.writtenOffset = writtenOffset;
+    this.lateNanos = nanoClock.getAsLong() - RECOVERY_NANOS;
+  }
+
+  /** Sets the replicas' side. Only during startup. */
+  public void recipients(Recipients value) {
+    recipients = value;
+  }
+
+  /** Whether writes go to a replica before they are acknowledged, unless they are late. */
+  public boolean hasRecipients() {
+    return setting.get() != WriteBeforeReply.NO && recipients.handedOffset() != Long.MAX_VALUE;
+  }
+
+  /** Sends the replies that may leave, after a write to the AOF or to a replica's socket. */
+  public void advanced() {
+    held.release();
+  }
+
+  private long reachedOffset() {
+    return Math.min(
+        awaitsAof ? writtenOffset.getAsLong() : Long.MAX_VALUE,
+        awaitsRecipients ? recipients.handedOffset() : Long.MAX_VALUE);
+  }
+
+  /** Decides what replies wait for. Call before they are sent. */
+  void update() {
+    boolean aof = setting.get() == WriteBeforeReply.YES && hasAof.getAsBoolean();
+    boolean hasRecipients = hasRecipients();
+    if (!hasRecipients || recipients.handedOffset() >= watchedOffset) {
+      watchedOffset = NOT_WATCHING;
+    }
+    boolean sockets = hasRecipients && isPrompt(nanoClock.getAsLong());
+    if (aof != awaitsAof || sockets != awaitsRecipients) {
+      awaitsAof = aof;
+      awaitsRecipients = sockets;
+    }
+  }
+
+  private boolean isPrompt(long nowNanos) {
+    if (watchedOffset != NOT_WATCHING && nowNanos - watchedSinceNanos >= LATE_NANOS) {
+      lateNanos = nowNanos;
+    }
+    return nowNanos - lateNanos >= RECOVERY_NANOS;
+  }
+
+  /**
+   * Holds a connection's next reply, if necessary, for its client's write that ends at {@code
+   * offset}.
+   */
+  void beforeReply(Connection connection, long offset) {
+    latestWrite = Math.max(latestWrite, offset);
+    connection.holdNext(held, offset > reachedOffset() ? offset : 0);
+  }
+
+  /**
+   * Called once the replication stream is published up to {@code end}, after the replies to those
+   * writes.
+   */
+  void published(long end) {
+    // A full sync can restart the stream at a lower offset.
+    latestWrite = Math.min(latestWrite, end);
+    if (watchedOffset == NOT_WATCHING
+        && hasRecipients()
+        && latestWrite > recipients.handedOffset()) {
+      watchedOffset = latestWrite;
+      watchedSinceNanos = nanoClock.getAsLong();
+    }
+    if (!held.isEmpty()) {
+      recipients.hurry();
+      held.release();
+    }
+  }
+
+  /**
+   * The time by which {@link #update} must be called again, or {@code nanos} if that is earlier.
+   */
+  long nextCheck(long nanos) {
+    long due = watchedSinceNanos + LATE_NANOS;
+    return watchedOffset != NOT_WATCHING && due - lateNanos > 0 && due - nanos < 0 ? due : nanos;
+  }
+}
