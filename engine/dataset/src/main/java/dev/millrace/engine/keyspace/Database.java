@@ -123,7 +123,11 @@ public final class Database {
    * stage, after {@link #likely}. Keys are not compared, so the dict may belong to another key.
    */
   public long membersDict(long hash) {
-    long entry = tables.likely(hash);
+    return membersDictOf(tables.likely(hash));
+  }
+
+  /** Like {@link #membersDict}, for an entry or 0. */
+  public long membersDictOf(long entry) {
     return entry == 0 ? 0 : store.typeOf(entry).membersDict(entry);
   }
 

@@ -301,6 +301,16 @@ public final class Dict extends DictTables implements AutoCloseable {
     return entry == 0 ? 0 : Memory.getByte(entry);
   }
 
+  /** The address of the bucket for a hash, in a dict saved by {@link #store}. */
+  public static long bucketStored(long state, long hash) {
+    return DictState.bucket(state, hash);
+  }
+
+  /** Like {@link #likely}, in a dict saved by {@link #store}. */
+  public static long likelyStored(long state, long hash) {
+    return DictState.likely(state, hash);
+  }
+
   /**
    * Visits the entries at a cursor, starting from 0. The visitor may insert and remove entries,
    * because resizing and chain compaction are suspended during the visit.

@@ -357,10 +357,18 @@ public final class Tree extends TreeNodes implements AutoCloseable {
 
   /** Binds this object to a tree saved by {@link #store}, leaving the previous tree untouched. */
   public void load(long state) {
-    root = Memory.getLong(state);
+    root = storedRoot(state);
     size = Memory.getLong(state + 8);
     nodeBytes = Memory.getLong(state + 16);
-    height = Memory.getInt(state + 24);
+    height = storedHeight(state);
+  }
+
+  static long storedRoot(long state) {
+    return Memory.getLong(state);
+  }
+
+  static int storedHeight(long state) {
+    return Memory.getInt(state + 24);
   }
 
   /** Binds this object to a new empty tree, leaving the previous tree untouched. */

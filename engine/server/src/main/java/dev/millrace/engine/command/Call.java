@@ -264,6 +264,11 @@ public final class Call {
     changes += count;
   }
 
+  /** The number of changes that the running command has recorded. */
+  public long changes() {
+    return changes;
+  }
+
   /** Records one change to the dataset. */
   public void changed() {
     changes++;

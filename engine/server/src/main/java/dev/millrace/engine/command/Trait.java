@@ -8,6 +8,8 @@ public enum Trait {
    * while the replica's old dataset is still intact.
    */
   CHANGES_ROLE,
+  /** With short arguments the command is as quick as those that Redis flags as fast. */
+  CONSTANT_TIME,
   /** The command opens a transaction, as MULTI does. */
   BEGINS_TRANSACTION,
   /** Runs the commands queued by MULTI. */

@@ -22,6 +22,11 @@ public final class Transaction {
   private @Nullable RequestBuffer queue;
   private @Nullable TransactionQueues pool;
 
+  // The commands that were queued without a copy.
+  private @Nullable RequestBuffer borrowed;
+  private int borrowedFrom;
+  private int borrowedCount;
+
   /** True between MULTI and EXEC or DISCARD. */
   public boolean isOpen() {
     return open;
@@ -61,6 +66,17 @@ public final class Transaction {
     target.add(request);
   }
 
+  /**
+   * Makes the commands {@code [from, end)} of a buffer the whole queue, without copying or checking
+   * them. EXEC must be the next command to run.
+   */
+  public void borrow(RequestBuffer commands, int from, int end) {
+    assert open && queue == null;
+    borrowed = commands;
+    borrowedFrom = from;
+    borrowedCount = end - from;
+  }
+
   private void noteKind(Command command) {
     for (int i = 0; i < kinds.size(); i++) {
       if (kinds.get(i).isRefusedLike(command)) {
@@ -82,7 +98,7 @@ public final class Transaction {
 
   /** Number of commands queued. */
   public int size() {
-    return queue == null ? 0 : queue.count();
+    return queue == null ? borrowedCount : queue.count();
   }
 
   /** Bytes held by the queue. */
@@ -97,9 +113,9 @@ public final class Transaction {
 
   /** Points {@code into} at the queued command {@code index}. */
   public void select(int index, Request into) {
-    RequestBuffer source = queue;
+    RequestBuffer source = queue == null ? borrowed : queue;
     assert source != null;
-    source.select(index, into);
+    source.select(borrowedFrom + index, into);
   }
 
   /** Ends the transaction and returns its queue buffer to the pool. */
@@ -108,6 +124,9 @@ public final class Transaction {
     aborted = false;
     queuesWrite = false;
     kinds.clear();
+    borrowed = null;
+    borrowedFrom = 0;
+    borrowedCount = 0;
     if (queue != null) {
       Objects.requireNonNull(pool).recycle(queue);
       queue = null;

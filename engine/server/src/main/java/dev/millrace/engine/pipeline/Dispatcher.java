@@ -15,7 +15,6 @@ import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.TransactionQueues;
 import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.command.transaction.TransactionRunner;
-import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
@@ -29,7 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>This class is the hot path. {@link ErrorReplies} replies to a command that is rejected or
  * fails. Commands that do not come directly from a client are run by {@link TransactionDispatch}
- * (EXEC), {@link ScriptDispatch} (scripts) and {@link WaiterDispatch} (blocked on a key).
+ * (EXEC), {@link ScriptDispatch} (scripts), {@link StreamDispatch} (replication) and {@link
+ * WaiterDispatch} (blocked on a key).
  *
  * <p>Owned by: executor thread.
  */
@@ -46,13 +46,11 @@ public final class Dispatcher implements AutoCloseable {
   private final WaiterDispatch waiters;
   private final TransactionDispatch transactions;
   private final ScriptDispatch scripts;
+  private final StreamDispatch streams;
   private final TransactionQueues queues = new TransactionQueues();
   private @Nullable String busyError;
 
-  // The client and the results of the apply() call in progress.
-  private @Nullable Client applying;
-  private @Nullable String unsupported;
-  private @Nullable String failedWrite;
+  private long runningSinceNanos;
 
   private UnitEnd unitEnd = client -> {};
   private AccessCheck access = AccessCheck.NONE;
@@ -92,7 +90,8 @@ public final class Dispatcher implements AutoCloseable {
     this.observers = observers.toArray(new CallObserver[0]);
     this.errors = new ErrorReplies(environment, call, statistics, this.observers);
     this.waiters = new WaiterDispatch(environment, this, call, effects, sink, errors);
-    this.transactions = new TransactionDispatch(environment, this, effects, sink, errors);
+    this.transactions = new TransactionDispatch(this, effects, sink, errors);
+    this.streams = new StreamDispatch(environment, this, call, effects);
     this.scripts = new ScriptDispatch(environment, this, effects, statistics, this.observers);
   }
 
@@ -258,81 +257,6 @@ public final class Dispatcher implements AutoCloseable {
     }
   }
 
-  /**
-   * Runs a command that another server has accepted, without admission checks. If it replies with
-   * an error, {@link #unsupported} and {@link #failedWrite} say why.
-   *
-   * @return the command's end time, by {@code System.nanoTime()}
-   */
-  public long apply(Client client, Request request, long nowMillis, long startNanos) {
-    if (request.command() == null && skip(request)) {
-      return startNanos;
-    }
-    failedWrite = null;
-    unsupported = null;
-    applying = client;
-    long endNanos = dispatch(client, request, nowMillis, startNanos);
-    applying = null;
-    return endNanos;
-  }
-
-  /** Like {@link #apply}, for a command that is already in the replication stream. */
-  public long replay(Client client, Request request, long nowMillis, long startNanos) {
-    effects.discard(true);
-    try {
-      return apply(client, request, nowMillis, startNanos);
-    } finally {
-      effects.discard(false);
-    }
-  }
-
-  /**
-   * Describes the command that failed in the last {@link #apply} if it is {@link Unsupported};
-   * otherwise null. For EXEC, describes the first unsupported command; the rest of the transaction
-   * has been applied.
-   */
-  public @Nullable String unsupported(Request request, boolean wasQueued) {
-    return unsupported != null ? unsupported : Unsupported.byDeclaration(request, wasQueued);
-  }
-
-  /**
-   * Describes the first write that failed during the last {@link #apply}, or returns null if none
-   * did. Unsupported commands are not reported here.
-   */
-  public @Nullable String failedWrite() {
-    return failedWrite;
-  }
-
-  /** The number of changes to the dataset since startup, including changes by failed commands. */
-  public long changesTotal() {
-    return call.changesTotal();
-  }
-
-  private void failedToApply(Client client, Request request, Command command, Throwable error) {
-    String description =
-        error instanceof CommandError refusal ? Unsupported.byError(command, refusal) : null;
-    unsupported = unsupported == null ? description : unsupported;
-    // Do not count a write that failed inside a script. A master propagates a script even if one of
-    // its commands fails, so the same write may have failed on the master too.
-    if (description == null && command.isWrite() && call.isReplayed() && !client.runsScript()) {
-      String failed = Unsupported.countFailed(call.keyspace().skipped(), request, command, error);
-      failedWrite = failedWrite == null ? failed : failedWrite;
-    }
-  }
-
-  /**
-   * Returns whether {@code skip-unsupported-types} allows skipping this unknown command, and if so
-   * counts the skip.
-   */
-  private boolean skip(Request request) {
-    SkippedData skipped = call.keyspace().skipped();
-    String feature = skipped.isAllowed() ? AbsentFeatures.ofSkippable(request) : null;
-    if (feature != null) {
-      skipped.count(SkippedData.Kind.COMMANDS, feature, request.address(1), request.length(1));
-    }
-    return feature != null;
-  }
-
   private @Nullable Command resolve(Client client, Request request) {
     Command command = (Command) request.command();
     if (command == null) {
@@ -429,6 +353,7 @@ public final class Dispatcher implements AutoCloseable {
     CommandHandler handler = command.handler();
     assert handler != null;
     statistics.commandStarted();
+    runningSinceNanos = startNanos;
     if (command.feedsMonitorFirst()) {
       for (CallObserver observer : observers) {
         observer.begins(client, request, command);
@@ -436,7 +361,10 @@ public final class Dispatcher implements AutoCloseable {
     }
     boolean failed = invokeHandler(client, request, command, handler, nowMillis);
     client.countCommand();
-    long endNanos = environment.nanoTime();
+    long endNanos =
+        streams.isInBulk()
+            ? streams.endNanos(request, command, startNanos)
+            : environment.nanoTime();
     if (client.blocker() instanceof KeyWait wait) {
       wait.spent(endNanos - startNanos);
       if (call.repliesAsRedis70()) {
@@ -478,9 +406,7 @@ public final class Dispatcher implements AutoCloseable {
     } catch (CommandError | MemoryRefusedError error) {
       failed = true;
       errors.failed(client, replyMark, error);
-      if (client == applying) {
-        failedToApply(client, request, command, error);
-      }
+      streams.failed(client, request, command, error);
     }
     call.replyBytes(client.reply().bytesPending() - replyMark);
     call.end();
@@ -507,6 +433,16 @@ public final class Dispatcher implements AutoCloseable {
   /** Runs the commands that scripts call. */
   public ScriptRunner scripts() {
     return scripts;
+  }
+
+  /** Runs the commands that another server has accepted. */
+  public StreamDispatch streams() {
+    return streams;
+  }
+
+  /** The start time of the latest command. */
+  long runningSinceNanos() {
+    return runningSinceNanos;
   }
 
   Statistics statistics() {

@@ -28,9 +28,6 @@ public final class LookAhead {
    */
   public static final int GROUP = 16;
 
-  /** The number of commands prefetched together where no client waits for the first of them. */
-  public static final int STREAM_GROUP = 64;
-
   /** The maximum number of keys prefetched for one command; more would not stay in the caches. */
   private static final int KEYS_MAX = 1024;
 
@@ -69,21 +66,6 @@ public final class LookAhead {
       endMembers();
     }
     loadBuckets(batch, from + GROUP, databaseIndex);
-  }
-
-  /** Prefetches the data of up to {@link #STREAM_GROUP} commands of a replication stream. */
-  public void loadGroup(RequestBuffer batch, int from, int end, int databaseIndex) {
-    for (int i = from; i < end; i += GROUP) {
-      loadBuckets(batch, i, databaseIndex);
-    }
-    for (int i = from; i < end; i += GROUP) {
-      loadEntries(batch, i, databaseIndex);
-    }
-    endEntries();
-    for (int i = from; i < end; i += GROUP) {
-      loadMembers(batch, i, databaseIndex);
-    }
-    endMembers();
   }
 
   /** Prefetches the keys' hash buckets for the group of commands at index {@code from}. */

@@ -1,6 +1,5 @@
 package dev.millrace.engine.pipeline;
 
-import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
@@ -19,7 +18,7 @@ import java.util.Objects;
  * <p>Owned by: executor thread.
  */
 final class TransactionDispatch implements TransactionRunner {
-  private final Environment environment;
+
   private final Dispatcher dispatcher;
   private final Effects effects;
   private final Effects.Sink sink;
@@ -27,12 +26,8 @@ final class TransactionDispatch implements TransactionRunner {
   private final Request queued = new Request();
 
   TransactionDispatch(
-      Environment environment,
-      Dispatcher dispatcher,
-      Effects effects,
-      Effects.Sink sink,
-      ErrorReplies errors) {
-    this.environment = environment;
+      Dispatcher dispatcher, Effects effects, Effects.Sink sink, ErrorReplies errors) {
+
     this.dispatcher = dispatcher;
     this.effects = effects;
     this.sink = sink;
@@ -59,7 +54,7 @@ final class TransactionDispatch implements TransactionRunner {
     long replyStart = client.reply().bytesPending();
     client.reply().array(transaction.size());
     client.executing();
-    long at = environment.nanoTime();
+    long at = dispatcher.runningSinceNanos();
     for (int i = 0; i < transaction.size(); i++) {
       transaction.select(i, queued);
       at = runQueued(client, nowMillis, at);

@@ -1,10 +1,15 @@
 package dev.millrace.engine.recovery;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.pipeline.Dispatcher;
-import dev.millrace.engine.pipeline.LookAhead;
+import dev.millrace.engine.pipeline.StreamDispatch;
+import dev.millrace.engine.pipeline.StreamLookAhead;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;
@@ -31,7 +36,7 @@ public final class StreamApplier {
 
   /** Where a stream comes from: decides what a failed command means, and records the progress. */
   public interface Source {
-    /** Called before each command. Returns false to skip it. */
+    /** Called before each command. Returns false to skip it, which a write never is. */
     default boolean admit(Request request) throws IOException {
       return true;
     }
@@ -58,13 +63,14 @@ public final class StreamApplier {
     void failed(Request request, long errors, @Nullable String lostWrite) throws IOException;
   }
 
-  private final Dispatcher dispatcher;
+  private final Environment environment;
+  private final StreamDispatch dispatcher;
   private final Client client;
   private final ReplyWriter reply;
   private final Keyspace keyspace;
   private final LongSupplier clockMillis;
   private final Source source;
-  private final LookAhead lookAhead;
+  private final StreamLookAhead lookAhead;
   private final Request request = new Request();
 
   /**
@@ -78,13 +84,14 @@ public final class StreamApplier {
       Keyspace keyspace,
       LongSupplier clockMillis,
       Source source) {
-    this.dispatcher = dispatcher;
+    this.environment = dispatcher.environment();
+    this.dispatcher = dispatcher.streams();
     this.client = client;
     this.reply = client.reply();
     this.keyspace = keyspace;
     this.clockMillis = clockMillis;
     this.source = source;
-    this.lookAhead = new LookAhead(keyspace);
+    this.lookAhead = new StreamLookAhead(keyspace);
   }
 
   /**
@@ -98,14 +105,16 @@ public final class StreamApplier {
     // No key expires by the clock, because the stream contains a DEL for each one that did.
     keyspace.expiryMode(ExpiryMode.IGNORE);
     try {
-      long startNanos = dispatcher.environment().nanoTime();
+      long startNanos = environment.nanoTime();
       int index = batch.next();
       long leftNanos = nanosMax;
       while (index < end && (leftNanos > 0 || client.transaction().isOpen())) {
-        int groupEnd = Math.min(end, index + LookAhead.STREAM_GROUP);
-        lookAhead.loadGroup(batch, index, groupEnd, client.database());
+        int groupEnd = Math.min(end, index + StreamLookAhead.GROUP);
+        if (groupEnd - index > 1) {
+          lookAhead.load(batch, index, groupEnd, client.database());
+        }
         index = applyGroup(batch, index, groupEnd, leftNanos);
-        leftNanos = nanosMax - (dispatcher.environment().nanoTime() - startNanos);
+        leftNanos = nanosMax - (environment.nanoTime() - startNanos);
       }
       reportUpTo(batch, index);
     } finally {
@@ -117,9 +126,9 @@ public final class StreamApplier {
   /** Returns the index of the first command that was not applied. */
   private int applyGroup(StreamBatch batch, int from, int end, long nanosMax) throws IOException {
     long nowMillis = clockMillis.getAsLong();
-    long startNanos = dispatcher.environment().nanoTime();
+    long startNanos = environment.nanoTime();
     long nowNanos = startNanos;
-    for (int i = from; i < end; i++) {
+    for (int i = from; i < end; ) {
       batch.select(i, request);
       if (request.keyHash() == 0) {
         // A command without a key may use the replication offset, as FLUSHALL does when it saves.
@@ -128,11 +137,47 @@ public final class StreamApplier {
       if (source.admit(request)) {
         nowNanos = run(batch, i, nowMillis, nowNanos);
       }
+      i =
+          request.keyHash() == 0 && batch.has(i, Trait.BEGINS_TRANSACTION)
+              ? queueInPlace(batch, i + 1, end)
+              : i + 1;
       if (nowNanos - startNanos > nanosMax && !client.transaction().isOpen()) {
-        return i + 1;
+        return i;
       }
     }
     return end;
+  }
+
+  /**
+   * Queues a transaction's commands without copying them, if they are valid writes and EXEC follows
+   * before {@code end}. Returns the index of the next command to run.
+   */
+  private int queueInPlace(StreamBatch batch, int first, int end) throws IOException {
+    int exec = first;
+    while (exec < end && isValidWrite(batch, exec)) {
+      exec++;
+    }
+    Transaction transaction = client.transaction();
+    if (exec == end
+        || !batch.has(exec, Trait.RUNS_QUEUE)
+        || !transaction.isOpen()
+        || transaction.size() > 0) {
+      return first;
+    }
+    for (int i = first; i < exec; i++) {
+      batch.select(i, request);
+      boolean _ = source.admit(request);
+    }
+    transaction.borrow(batch, first, exec);
+    return exec;
+  }
+
+  private boolean isValidWrite(StreamBatch batch, int index) {
+    batch.select(index, request);
+    return request.command() instanceof Command command
+        && command.isWrite()
+        && !command.isContainer()
+        && command.accepts(request.argc());
   }
 
   private long run(StreamBatch batch, int index, long nowMillis, long startNanos)
@@ -140,7 +185,9 @@ public final class StreamApplier {
     boolean isQueued = client.transaction().isOpen();
     long errorsBefore = reply.errors();
     long changesBefore = dispatcher.changesTotal();
-    long endNanos = dispatcher.replay(client, request, nowMillis, startNanos);
+    long endNanos =
+        dispatcher.replay(
+            client, request, nowMillis, startNanos, batch.end() >= StreamLookAhead.GROUP);
     if (reply.errors() != errorsBefore) {
       if (!isQueued) {
         reportUpTo(batch, index);

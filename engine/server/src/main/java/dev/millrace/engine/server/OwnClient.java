@@ -113,13 +113,15 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
         buffer.select(i, request);
         long errors = reply.errors();
         boolean isQueued = dataset.internal.transaction().isOpen();
-        dispatcher.apply(
-            dataset.internal,
-            request,
-            dataset.clock.getAsLong(),
-            dispatcher.environment().nanoTime());
+        dispatcher
+            .streams()
+            .apply(
+                dataset.internal,
+                request,
+                dataset.clock.getAsLong(),
+                dispatcher.environment().nanoTime());
         if (reply.errors() != errors) {
-          String unsupported = dispatcher.unsupported(request, isQueued);
+          String unsupported = dispatcher.streams().unsupported(request, isQueued);
           failed =
               unsupported != null
                   ? unsupported

@@ -36,6 +36,7 @@ import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.LookAhead;
 import dev.millrace.engine.pipeline.Statistics;
+import dev.millrace.engine.pipeline.StreamLookAhead;
 import dev.millrace.engine.protocol.DoubleFormat;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -87,6 +88,7 @@ public final class CommandRunner implements AutoCloseable {
   private final Call call;
   private final Dispatcher dispatcher;
   private final LookAhead lookAhead;
+  private final StreamLookAhead streamLookAhead;
   private final ScriptEngine scriptEngine;
   private final Scripts scripts;
   private final Libraries libraries;
@@ -145,6 +147,7 @@ public final class CommandRunner implements AutoCloseable {
         };
     keyspace = new Keyspace(memory, clock, new SplittableRandom(seed), DATABASES, hashing);
     lookAhead = new LookAhead(keyspace);
+    streamLookAhead = new StreamLookAhead(keyspace);
     decoder = new RequestDecoder(table.on(hashing), new RequestLimits());
     types = new ValueTypes(memory, config.encodings, keyspace);
     watches = new Watches(keyspace, memory);
@@ -404,7 +407,13 @@ public final class CommandRunner implements AutoCloseable {
       if (input.error() != null || decoder.consumed() != bytes.length) {
         throw new IllegalArgumentException("not whole commands");
       }
-      lookAhead.loadGroup(input, 0, input.count(), client.database());
+      streamLookAhead.load(
+          input, 0, Math.min(input.count(), StreamLookAhead.GROUP), client.database());
+      lookAhead.loadBuckets(input, 0, client.database());
+      lookAhead.loadEntries(input, 0, client.database());
+      lookAhead.endEntries();
+      lookAhead.loadMembers(input, 0, client.database());
+      lookAhead.endMembers();
       for (int i = 0; i < input.count(); i++) {
         if (i % LookAhead.GROUP == 0) {
           lookAhead.advance(input, i, client.database());

@@ -14,6 +14,7 @@ import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.SkippedKeys;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.string.StringOptions.Expiry;
 import dev.millrace.engine.command.string.ValueComparison.Condition;
 import dev.millrace.engine.config.KeyspaceEvents;
@@ -52,6 +53,7 @@ final class SetCommands implements CommandGroup {
     table.add(
         Command.named("set")
             .group("string")
+            .traits(Trait.CONSTANT_TIME)
             .since("1.0.0")
             .arity(-3)
             .flags(WRITE, DENYOOM)
