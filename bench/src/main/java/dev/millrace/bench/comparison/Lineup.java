@@ -19,6 +19,19 @@ public record Lineup(List<Contender> ours, List<Contender> others, List<Contende
     return Stream.of(ours, others, peers).flatMap(List::stream).toList();
   }
 
+  /** Whether the contender is a peer, or another configuration of one. */
+  public boolean runsPeer(Contender contender) {
+    return peers.stream().anyMatch(peer -> peer.program().equals(contender.program()));
+  }
+
+  /**
+   * Chooses the executable of a contender's stock replica. A peer gets its own, because an older
+   * Redis could not load its RDB file.
+   */
+  public String replicaProgram(Contender master, String redisServer) {
+    return runsPeer(master) ? master.program().getFirst() : redisServer;
+  }
+
   /** Returns a copy with only the servers that have these titles. */
   public Lineup only(Set<String> titles) {
     UnaryOperator<List<Contender>> kept =

@@ -30,8 +30,9 @@ public final class LineupOptions {
       split = ",",
       description =
           "Any of millrace, epoll (Millrace with io-transport epoll), redis7, redis8, valkey9."
-              + " Default: all that are installed; bench/latency leaves out redis7. REDIS8 and"
-              + " VALKEY9 name the directories of the last two.")
+              + " Default: all that are installed; bench/latency leaves out redis7, and"
+              + " bench/replication also epoll. REDIS8 and VALKEY9 name the directories of the last"
+              + " two.")
   private @Nullable List<String> contenders;
 
   @Option(
@@ -47,10 +48,12 @@ public final class LineupOptions {
               + " 'Before=../old/millrace server'. It does not count as a peer. Repeatable.")
   private List<String> also = List.of();
 
-  @Option(names = "--redis-server", description = "The executable of redis7 and of stock replicas.")
+  @Option(
+      names = "--redis-server",
+      description = "The executable of redis7 and of Millrace's stock replicas.")
   private String redisServer = "redis-server";
 
-  @Option(names = "--clusters", description = "Also run each server as a single-node cluster.")
+  @Option(names = "--clusters", description = "Also run each server as a cluster of one master.")
   private boolean clusters;
 
   public String redisServer() {
@@ -65,13 +68,7 @@ public final class LineupOptions {
    */
   public Lineup lineup(Contender checkout, List<String> defaults, Consumer<String> warnings)
       throws IOException {
-    Contender millrace =
-        launcher == null
-            ? checkout
-            : new Contender(
-                checkout.title(),
-                List.of(launcher.toAbsolutePath().toString(), "server"),
-                List.of());
+    Contender millrace = launcher == null ? checkout : Contender.millrace(launcher);
     List<Contender> ours = new ArrayList<>();
     List<Contender> peers = new ArrayList<>();
     List<Contender> others = new ArrayList<>(also.stream().map(Contender::parse).toList());

@@ -129,7 +129,8 @@ final class Peak extends LatencyCommand {
       Entrant entrant =
           startEntrant(
               contender, List.of("--appendonly", "yes"), generator, TRAFFIC, keys, resources);
-      entrant.server().attachReplica(replicaProgram(contender), machine.serverPrefix());
+      String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
+      entrant.server().attachReplica(replica, machine.serverPrefix());
       entrant.server().awaitReplicas();
       entrant.warmUpAtRate(warmupNanos(), perSecond);
       // Rewrite the AOF first, so that every server starts from the same state regardless of its
@@ -145,16 +146,6 @@ final class Peak extends LatencyCommand {
       entrant.server().awaitReplicas();
       return new Result(contender.title(), sample, work);
     }
-  }
-
-  /**
-   * Chooses the replica's executable. The replica of a reference server runs the same executable as
-   * its master, because an older Redis could not load the master's RDB file.
-   */
-  private String replicaProgram(Contender contender) {
-    return lineup.peers().contains(contender)
-        ? contender.program().getFirst()
-        : lineupOptions.redisServer();
   }
 
   @Override

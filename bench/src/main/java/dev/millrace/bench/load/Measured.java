@@ -19,7 +19,7 @@ public record Measured(long requests, long nanos, Histogram latency) {
     return latency.getValueAtPercentile(percentile) / 1000.0;
   }
 
-  static Histogram newHistogram() {
+  public static Histogram newHistogram() {
     return new Histogram(60_000_000, 3);
   }
 }

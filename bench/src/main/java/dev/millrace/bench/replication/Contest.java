@@ -11,10 +11,12 @@ import java.io.IOException;
 import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
@@ -54,6 +56,11 @@ final class Contest {
       description = "A directive for all masters. Repeatable.")
   private List<String> allDirectives = List.of();
 
+  @Option(
+      names = "--launcher",
+      description = "The launcher of the Millrace to measure. Default: this checkout's ./millrace.")
+  private @Nullable Path launcher;
+
   @Option(names = "--millrace-only", description = "Measure only Millrace.")
   private boolean millraceOnly;
 
@@ -86,7 +93,8 @@ final class Contest {
   }
 
   Contender millrace() {
-    return millrace.with(millrace.title(), directives(millraceDirectives));
+    Contender build = launcher == null ? millrace : Contender.millrace(launcher);
+    return build.with(millrace.title(), directives(millraceDirectives));
   }
 
   /**

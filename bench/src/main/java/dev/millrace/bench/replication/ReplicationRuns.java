@@ -9,7 +9,7 @@ import picocli.CommandLine.ParseResult;
 
 /**
  * The {@code bench/replication} command. It benchmarks Millrace and Redis in turn, each as a master
- * with a stock replica, and prints one table for both.
+ * with a replica, and prints one table for both.
  *
  * <p>Owned by: the main thread.
  */
@@ -29,6 +29,9 @@ public final class ReplicationRuns {
   static CommandLine commandLine(Contender millrace, PrintStream out) {
     return new CommandLine(new ReplicationRuns())
         .addSubcommand(new Apply(millrace, out))
+        .addSubcommand(new Race(millrace, out))
+        .addSubcommand(new Delay(millrace, out))
+        .addSubcommand(new NewReplica(millrace, out))
         .addSubcommand(new FullSyncLoop(millrace, out))
         .addSubcommand(new CompressedLinks(millrace, out))
         .addSubcommand(new CompressionCost(millrace, out))

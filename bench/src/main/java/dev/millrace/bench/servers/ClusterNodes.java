@@ -24,9 +24,13 @@ public final class ClusterNodes {
         server.title() + ", a cluster", List.of(ENABLED, "yes", "--cluster-port", busPort));
   }
 
+  public static boolean isNode(MeasuredServer server) {
+    return server.contender().ownDirectives().contains(ENABLED);
+  }
+
   /** If the server is a cluster node, assigns all slots to it and waits until it serves them. */
   public static void assignSlots(MeasuredServer server) throws IOException, InterruptedException {
-    if (!server.contender().ownDirectives().contains(ENABLED)) {
+    if (!isNode(server)) {
       return;
     }
     try (PlainClient client = new PlainClient(server.port())) {

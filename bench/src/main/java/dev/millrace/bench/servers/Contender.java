@@ -21,8 +21,13 @@ public record Contender(String title, List<String> program, List<String> ownDire
     if (home == null) {
       throw new IOException("start this with its script in bench/");
     }
+    return millrace(Path.of(home, "millrace"));
+  }
+
+  /** Returns the Millrace server that the given launcher script starts. */
+  public static Contender millrace(Path launcher) {
     return new Contender(
-        "Millrace", List.of(Path.of(home, "millrace").toString(), "server"), List.of());
+        "Millrace", List.of(launcher.toAbsolutePath().toString(), "server"), List.of());
   }
 
   /** A {@code redis-server}, or any server that accepts the same directives. */

@@ -57,6 +57,11 @@ public final class PlainClient implements AutoCloseable {
   public void run(String encoded) throws IOException {
     send(encoded);
     client.requests().flush();
+    receive();
+  }
+
+  /** Waits for the next reply or Pub/Sub message, and discards it. Throws if it is an error. */
+  public void receive() throws IOException {
     if (client.replies().read() instanceof Reply.Failure failure) {
       throw new IOException("the server replied: -" + failure.text());
     }

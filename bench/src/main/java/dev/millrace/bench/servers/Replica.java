@@ -120,11 +120,8 @@ public final class Replica implements AutoCloseable {
   public void close() throws IOException {
     try (server;
         client) {
-      // Closing the server sends SIGTERM. A suspended process cannot handle that signal, so resume
-      // it first.
-      server.resume();
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
+      // SIGTERM would end neither a suspended process nor a Redis that writes its first AOF.
+      server.kill();
     }
   }
 }

@@ -178,7 +178,8 @@ public final class SideBySide implements Callable<Integer> {
                 new MeasuredServer(contender, machine.serverPrefix(), durability.directives())));
         servers.getLast().prepare();
         for (int i = 0; i < replicas; i++) {
-          servers.getLast().attachReplica(lineupOptions.redisServer(), machine.serverPrefix());
+          String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
+          servers.getLast().attachReplica(replica, machine.serverPrefix());
         }
       }
       for (int i = 0; i < workloads.size(); i++) {

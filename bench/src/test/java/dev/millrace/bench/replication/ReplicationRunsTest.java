@@ -11,6 +11,7 @@ import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.DoubleSummaryStatistics;
 import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,9 +32,65 @@ class ReplicationRunsTest {
   private static final String MILLRACE = "Millrace";
   private static final String REDIS = "Redis";
   private static final String NO_DELAY = "repl-diskless-sync-delay=0";
+  private static final String PAIRS = " --contenders millrace,redis7";
   private static final String SHORT_PEAK =
       "slow-volume --seconds 2.5 --kills 1 --warm-seconds 0.5 --rate 2000 --keys 500"
           + " --connections 4";
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldCompareAReplicaWithItsMasterOnEveryWorkload() {
+    Map<String, String> millrace =
+        column(run("race --contenders millrace --keys 1000 --writes 2000 --rounds 1"), MILLRACE);
+    DoubleSummaryStatistics ratios =
+        Arrays.stream(RaceWorkload.values())
+            .mapToDouble(each -> number(millrace, each.title + ": ratio"))
+            .summaryStatistics();
+    assertThat(ratios.getMin()).isPositive();
+    assertThat(number(millrace, "geometric mean of the ratios"))
+        .isBetween(ratios.getMin(), ratios.getMax());
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldRaceTheReplicasOfClustersAndPeersWithoutAFullSync() {
+    assertThat(run("race --clusters --only expiry --keys 1000 --writes 20000 --rounds 1" + PAIRS))
+        .hasSize(4)
+        .containsKey("Millrace, a cluster");
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldFailARaceThatMeasuresAFullSync() {
+    Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
+    assertThat(
+            failure(smallBacklog, "race --only set --keys 100 --writes 20000 --rounds 1" + PAIRS))
+        .contains("Small needed a full sync");
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldReportWhenAWriteIsVisibleOnTheReplica() {
+    Map<String, Map<String, String>> table =
+        run("delay --loads 0,500 --seconds 0.3 --warmup-seconds 0.1" + PAIRS);
+    assertThat(table).hasSize(2);
+    for (Map<String, String> each : table.values()) {
+      assertThat(number(each, "500 writes/s: reply, p50, µs"))
+          .isBetween(1.0, number(each, "500 writes/s: visible, p50, µs"));
+      assertThat(each).containsKey("0 writes/s: reads that miss the write, %");
+    }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void shouldTimeTheFullSyncOfEachNewReplica() {
+    Map<String, Map<String, String>> table = run("full-sync --keys 5000" + PAIRS);
+    assertThat(table).hasSize(2);
+    for (Map<String, String> each : table.values()) {
+      assertThat(number(each, "replica 1: caught up after, s")).isPositive();
+      assertThat(number(each, "replica 2: caught up after, s")).isPositive();
+    }
+  }
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)

@@ -1,0 +1,102 @@
+package dev.millrace.bench.replication;
+
+import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.load.Form;
+import dev.millrace.bench.load.LoadGenerator;
+import dev.millrace.bench.load.NativeLoad;
+import dev.millrace.bench.load.Traffic;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.MeasuredServer;
+import dev.millrace.bench.servers.Replica;
+import java.io.IOException;
+import java.io.PrintStream;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/**
+ * Runs a {@link DelayProbe} while the master takes other writes at several rates.
+ *
+ * <p>Owned by: the main thread.
+ */
+@Command(
+    name = "delay",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    showDefaultValues = true,
+    description = "Measure how soon a write is visible on a replica that keeps up.")
+final class Delay implements Callable<Integer> {
+  private static final Traffic TRAFFIC = new Traffic(Form.SET, 50, 1, 64, Traffic.Security.PLAIN);
+  private static final int KEYS = 100_000;
+  private static final int WARMUP_RATE = 20_000;
+
+  @Option(names = "--loads", split = ",", description = "Other writes per second.")
+  private List<Integer> loads = List.of(0, 1000, 10_000);
+
+  @Option(names = "--seconds", description = "Duration of each load.")
+  private double seconds = 8;
+
+  @Option(names = "--warmup-seconds", description = "Duration of the warm-up at 20,000 writes/s.")
+  private double warmupSeconds = 22;
+
+  @Mixin private final Pairs pairs;
+
+  Delay(Contender millrace, PrintStream out) {
+    pairs = new Pairs(millrace, out);
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    pairs.requirePositive("--seconds", "--warmup-seconds");
+    pairs.require(loads.stream().allMatch(rate -> rate >= 0), "--loads must not be negative");
+    try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.EPOLL, false)) {
+      pairs.compare(
+          Markdown.format("%.1f s at each load. Times are from sending the write.", seconds),
+          List.of(),
+          (pair, table) -> measure(pair, generator, table));
+    }
+    return 0;
+  }
+
+  private void measure(Pair pair, LoadGenerator generator, Table table)
+      throws IOException, InterruptedException {
+    Path keys = generator.drawKeys(KEYS, Contest.randomKeys(KEYS));
+    MeasuredServer server = pair.startEmpty();
+    try (Replica _ = pair.attach(server);
+        NativeLoad load = generator.connect(pair.master().port(), TRAFFIC, keys);
+        DelayProbe probe = new DelayProbe(pair.client(), server)) {
+      var _ = probe(probe, load, WARMUP_RATE, Contest.nanos(warmupSeconds));
+      for (int rate : loads.stream().distinct().toList()) {
+        DelayProbe.Result result = probe(probe, load, rate, Contest.nanos(seconds));
+        String row = Markdown.format("%,d writes/s: ", rate);
+        table.count(row + "reply, p50, µs", result.replied().getValueAtPercentile(50));
+        table.count(row + "visible, p50, µs", result.visible().getValueAtPercentile(50));
+        table.count(row + "visible, p99, µs", result.visible().getValueAtPercentile(99));
+        table.count(row + "with WAIT 1, p50, µs", result.waited().getValueAtPercentile(50));
+        table.decimal(row + "reads that miss the write, %", result.missedPercent());
+      }
+    }
+  }
+
+  private static DelayProbe.Result probe(DelayProbe probe, NativeLoad load, int rate, long nanos)
+      throws IOException, InterruptedException {
+    if (rate == 0) {
+      return probe.run(nanos);
+    }
+    try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
+      Future<?> others = thread.submit(() -> load.runAtRate(nanos, rate, 1));
+      DelayProbe.Result result = probe.run(nanos);
+      others.get();
+      return result;
+    } catch (ExecutionException e) {
+      throw new IOException("the load failed", e.getCause());
+    }
+  }
+}
