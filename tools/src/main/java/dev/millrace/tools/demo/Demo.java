@@ -34,9 +34,9 @@ final class Demo {
 
   /**
    * How often INFO is polled while latency is measured. The baseline measurement polls at the same
-   * rate.
+   * rate. A catch-up may take less than a second, and its end is known only to this precision.
    */
-  private static final int WATCH_MILLIS = 200;
+  private static final int WATCH_MILLIS = 10;
 
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(120);
   private static final long RETENTION_BYTES_MIN = 1L << 30;
@@ -141,8 +141,8 @@ final class Demo {
         awaitInitialSync(toMaster, toReplica);
         Counters before = Counters.of(toMaster);
         long disconnectOffset = disconnect(replica, toMaster, toReplica);
-        missWrites(toMaster);
-        Outcome outcome = reconnect(master, replica, toMaster, toReplica, disconnectOffset, before);
+        Outage outage = missWrites(toMaster, disconnectOffset);
+        Outcome outcome = reconnect(master, replica, toMaster, toReplica, outage, before);
         boolean passed = outcome.print(screen);
         if (kept) {
           screen.println("");
@@ -301,7 +301,8 @@ final class Demo {
     return offset;
   }
 
-  private void missWrites(RespConnection toMaster) throws IOException, InterruptedException {
+  private Outage missWrites(RespConnection toMaster, long disconnectOffset)
+      throws IOException, InterruptedException {
     screen.println(
         format(
             ROOT,
@@ -320,6 +321,7 @@ final class Demo {
       pace(written, began);
     }
     screen.progressDone();
+    return new Outage(disconnectOffset, written, secondsSince(began));
   }
 
   /**
@@ -339,7 +341,7 @@ final class Demo {
       ServerProcess replica,
       RespConnection toMaster,
       RespConnection toReplica,
-      long disconnectOffset,
+      Outage outage,
       Counters before)
       throws IOException, InterruptedException {
     Histogram baseline = WriteLoad.histogram();
@@ -371,17 +373,16 @@ final class Demo {
       replica.resume();
       long linked = awaitLink(toMaster);
       load.recordInto(busy);
-      long caughtUpOffset = watch(toMaster, toReplica, disconnectOffset, linked);
+      long caughtUpOffset = watch(toMaster, toReplica, outage.offset(), linked);
       load.recordInto(unmeasured);
-      timing = new Timing(returned, linked, System.nanoTime(), caughtUpOffset - disconnectOffset);
+      timing = new Timing(returned, linked, System.nanoTime(), caughtUpOffset - outage.offset());
     }
     screen.println("6. Stop the client and compare master and replica.");
     awaitCaughtUp(toMaster, toReplica, System.nanoTime() + TIMEOUT_NANOS);
     Counters after = Counters.of(toMaster);
     String masterDigest = toMaster.call("DEBUG", "DIGEST");
     String replicaDigest = toReplica.call("DEBUG", "DIGEST");
-    return new Outcome(
-        disconnectOffset, timing, before, after, baseline, busy, masterDigest, replicaDigest);
+    return new Outcome(outage, timing, before, after, baseline, busy, masterDigest, replicaDigest);
   }
 
   private static long awaitLink(RespConnection toMaster) throws IOException, InterruptedException {
@@ -390,7 +391,8 @@ final class Demo {
       if (System.nanoTime() > deadline) {
         throw new IOException("the replica did not reconnect");
       }
-      TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+      // Noticing the link late would overstate the replica's rate.
+      TimeUnit.MILLISECONDS.sleep(1);
     }
     return System.nanoTime();
   }
@@ -415,7 +417,8 @@ final class Demo {
               (at - disconnectOffset) / MEGABYTE,
               (end - disconnectOffset) / MEGABYTE,
               rate(at - disconnectOffset, began),
-              age(master, replica));
+              // A stock replica acknowledges once per second, so its lag outlasts the catch-up.
+              at >= end ? "" : age(master, replica));
       screen.progress(at - disconnectOffset, end - disconnectOffset, text);
       if (at >= end && replica.text("master_link_status").equals("up")) {
         screen.progressDone();

@@ -71,13 +71,16 @@ public final class DemoCommand implements Callable<Integer> {
       description =
           "repl-transfer-max-rate of the master, in 2^20 bytes per second; 0 means unlimited"
               + " (default: ${DEFAULT-VALUE}).")
-  private int transferMegabytes = 32;
+  private int transferMegabytes;
 
   @Option(
       names = "--compress",
       description =
           "Compress the link with zstd. The replica is then a Millrace, and the values are JSON.")
   private boolean compress;
+
+  @Option(names = "--millrace-replica", description = "Run a second Millrace as the replica.")
+  private boolean millraceReplica;
 
   @Mixin private DemoDirectoryOptions place = new DemoDirectoryOptions();
 
@@ -110,9 +113,11 @@ public final class DemoCommand implements Callable<Integer> {
     if (transferMegabytes < 0 && spec != null) {
       throw new ParameterException(spec.commandLine(), "--transfer-rate-mb must be at least 0");
     }
-    if (compress && redisServer != null && spec != null) {
+    boolean needsMillrace = compress || millraceReplica;
+    if (needsMillrace && redisServer != null && spec != null) {
+      String option = compress ? "--compress" : "--millrace-replica";
       throw new ParameterException(
-          spec.commandLine(), "--compress and --redis-server exclude each other");
+          spec.commandLine(), option + " and --redis-server exclude each other");
     }
     Path stock = redisServer != null ? redisServer : StockRedis.find(searchPath).orElse(null);
     Demo.Sizes sizes =
@@ -124,7 +129,10 @@ public final class DemoCommand implements Callable<Integer> {
             baselineSeconds,
             transferMegabytes * (1L << 20));
     ReplicaProgram program =
-        new ReplicaProgram(stock == null || compress ? null : StockRedis.at(stock), compress);
+        new ReplicaProgram(
+            stock == null || needsMillrace ? null : StockRedis.at(stock),
+            compress,
+            millraceReplica);
     try (DemoDirectory directory = place.open(sizes.diskBytes())) {
       Screen screen = new Screen(out, terminal);
       boolean passed =

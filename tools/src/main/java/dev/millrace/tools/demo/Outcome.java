@@ -9,14 +9,13 @@ import org.HdrHistogram.Histogram;
 /**
  * The demo's measurements and verdict.
  *
- * @param disconnectOffset the offset at which the replica disconnected
- * @param before the master's counters at that time
+ * @param before the master's counters when the replica disconnected
  * @param after the counters after the replica caught up and writes stopped
  * @param baseline the baseline write latencies, in nanoseconds
  * @param busy the write latencies during the catch-up
  */
 record Outcome(
-    long disconnectOffset,
+    Outage outage,
     Timing timing,
     Counters before,
     Counters after,
@@ -49,10 +48,20 @@ record Outcome(
     screen.println(
         format(
             ROOT,
-            "   time to catch up        %13.2f s   after %.2f s to reconnect; %.0f MB/s",
+            "   time to catch up        %13.2f s   after %.2f s to reconnect",
             timing.secondsToCatchUp(),
-            timing.secondsToLink(),
-            timing.megabytesPerSecond()));
+            timing.secondsToLink()));
+    screen.println(
+        format(
+            ROOT,
+            "   master wrote at         %,10.1f MB/s   from one client, during the outage",
+            outage.megabytesPerSecond()));
+    screen.println(
+        format(
+            ROOT,
+            "   replica caught up at    %,10.1f MB/s   %.1f times the master's rate",
+            timing.megabytesPerSecond(),
+            timing.megabytesPerSecond() / outage.megabytesPerSecond()));
     screen.println(
         format(
             ROOT,

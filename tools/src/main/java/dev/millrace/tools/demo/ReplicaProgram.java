@@ -9,12 +9,16 @@ import org.jspecify.annotations.Nullable;
  *
  * @param redis the stock server; null for Millrace
  * @param compresses whether the link uses zstd, which needs Millrace
+ * @param wantsMillrace whether the user has asked for Millrace
  */
-record ReplicaProgram(@Nullable StockRedis redis, boolean compresses) {
+record ReplicaProgram(@Nullable StockRedis redis, boolean compresses, boolean wantsMillrace) {
   /** A description for the demo's output. */
   String title() {
     if (compresses) {
       return "Millrace, with repl-compression zstd and JSON values";
+    }
+    if (wantsMillrace) {
+      return "Millrace";
     }
     return redis == null
         ? "Millrace, because redis-server was not found on this machine"

@@ -50,16 +50,17 @@ class DemoCommandTest {
     assertThat(number(run, "partial resyncs")).isEqualTo(1);
     assertThat(run.out())
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")
+        .contains("repl-transfer-max-rate 0 (none)")
         .contains("partial resync from the AOF")
         .contains("PASSED:")
         .doesNotContain("\r");
     assertThat(parent).isEmptyDirectory();
   }
 
-  private static long number(CommandLineRun run, String figure) {
-    Matcher line = Pattern.compile(" " + figure + " +([0-9,]+) ").matcher(run.out());
+  private static double number(CommandLineRun run, String figure) {
+    Matcher line = Pattern.compile(" " + figure + " +([0-9,.]+) ").matcher(run.out());
     assertThat(line.find()).as("%s in: %s", figure, run.out()).isTrue();
-    return Long.parseLong(line.group(1).replace(",", ""));
+    return Double.parseDouble(line.group(1).replace(",", ""));
   }
 
   @Test
@@ -85,6 +86,20 @@ class DemoCommandTest {
   }
 
   @Test
+  void theReportedRatesShouldFollowTheTransferLimit(@TempDir Path parent) {
+    String limited =
+        "demo --millrace-replica --transfer-rate-mb 4 --write-rate 100 --dataset-mb 1 --missed-mb 6"
+            + " --calm-seconds 1 --dir ";
+    CommandLineRun run = CommandLineRun.of((Object[]) (limited + parent).split(" ", -1));
+
+    assertThat(run.status()).as(run.out()).isZero();
+    assertThat(run.out()).contains("replica  Millrace\n");
+    // The demo writes at half the limit, and the backlog's last megabyte is sent without a limit.
+    assertThat(number(run, "master wrote at")).isBetween(0.5, 2.2);
+    assertThat(number(run, "replica caught up at")).isBetween(1.0, 8.0);
+  }
+
+  @Test
   void shouldReportTheBytesSentOverACompressedLink(@TempDir Path parent) {
     String small =
         "demo --compress --dataset-mb 3 --missed-mb 6 --segment-mb 1 --calm-seconds 1 --dir ";
@@ -92,7 +107,7 @@ class DemoCommandTest {
 
     assertThat(run.status()).as(run.out()).isZero();
     assertThat(number(run, "bytes after compression"))
-        .isBetween(1L, number(run, "bytes from the AOF") / 2);
+        .isBetween(1.0, number(run, "bytes from the AOF") / 2);
   }
 
   @Test
