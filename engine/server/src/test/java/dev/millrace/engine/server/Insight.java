@@ -1,5 +1,8 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
@@ -9,6 +12,7 @@ import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Executor;
 import dev.millrace.engine.recovery.PastDataset;
 import java.lang.reflect.Field;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a simulation observe a server's executor. Register the listeners before the server starts.
@@ -75,6 +79,27 @@ public final class Insight {
           wakeLoops.run();
         };
     set(executor, "network", both);
+  }
+
+  /** Registers a listener that runs just before the executor takes a round's replies. */
+  public void beforeReplies(Runnable listener) {
+    Executor executor = get(server, "executor", Executor.class);
+    Runnable roundEnd = get(executor, "roundEnd", Runnable.class);
+    Runnable both =
+        () -> {
+          roundEnd.run();
+          listener.run();
+        };
+    set(executor, "roundEnd", both);
+  }
+
+  public Clients clients() {
+    return get(get(server, "executor", Executor.class), "clients", Clients.class);
+  }
+
+  /** The client whose command is running, or null during the server's own work. */
+  public @Nullable Client currentClient() {
+    return get(core().dataset().dispatching.serving(), "call", Call.class).current();
   }
 
   private static <T> T get(Object owner, String name, Class<T> type) {

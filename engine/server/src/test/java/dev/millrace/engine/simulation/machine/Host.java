@@ -9,6 +9,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine with an IP address and its own clocks. It runs one server at a time. */
@@ -29,6 +30,7 @@ public final class Host {
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
   private Consumer<Server> beforeStart = _ -> {};
+  private Function<SimulatedSocket, Tap> taps = _ -> Tap.NONE;
 
   Host(World world, String name, String address, long uptimeNanos) {
     this.world = world;
@@ -63,9 +65,18 @@ public final class Host {
     bounds = next;
   }
 
-  /** Sets a listener that is called with each new server before any of its threads runs. */
+  /** Adds a listener that is called with each new server before any of its threads runs. */
   public void beforeStart(Consumer<Server> listener) {
-    beforeStart = listener;
+    beforeStart = beforeStart.andThen(listener);
+  }
+
+  /** Sets the source of a {@link Tap} for each connection to this host's server. */
+  public void tapAccepted(Function<SimulatedSocket, Tap> source) {
+    taps = source;
+  }
+
+  Tap tapFor(SimulatedSocket accepted) {
+    return taps.apply(accepted);
   }
 
   void starting(Server server) {

@@ -84,6 +84,7 @@ final class SimulatedNetwork implements Network {
     SimulatedSocket near = new SimulatedSocket(world.scheduler, route, host.ephemeralPort());
     SimulatedSocket far = new SimulatedSocket(world.scheduler, route, address);
     near.join(far);
+    far.tap(to.tapFor(far));
     sockets.add(near);
     port.pending.add(new AcceptedSocket.Native(other.sockets.size(), near.local(), address));
     other.sockets.add(far);

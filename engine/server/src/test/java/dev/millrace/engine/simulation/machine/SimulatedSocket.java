@@ -32,6 +32,7 @@ public final class SimulatedSocket {
   private final ArrayDeque<ByteBuffer> arrived = new ArrayDeque<>();
   private @Nullable SimulatedSocket peer;
   private Signal signal;
+  private Tap tap = Tap.NONE;
   private State state = State.OPEN;
   private long sendingUntilNanos;
 
@@ -49,6 +50,19 @@ public final class SimulatedSocket {
   void join(SimulatedSocket other) {
     peer = other;
     other.peer = this;
+  }
+
+  void tap(Tap observer) {
+    tap = observer;
+  }
+
+  /** Keeps a tap's failure from the server, which might catch it. */
+  private void observe(Runnable call) {
+    try {
+      call.run();
+    } catch (AssertionError | RuntimeException e) {
+      scheduler.fail(e);
+    }
   }
 
   public InetSocketAddress local() {
@@ -108,6 +122,7 @@ public final class SimulatedSocket {
     if (wasFull) {
       peer().changed();
     }
+    observe(() -> tap.read(into.slice(start, into.position() - start)));
     return into.position() - start;
   }
 
@@ -122,6 +137,7 @@ public final class SimulatedSocket {
     }
     int taken = Math.clamp(route.bufferBytes() - unreadBytes, 0, from.remaining());
     unreadBytes += taken;
+    observe(() -> tap.wrote(from.slice(from.position(), taken)));
     int delivered = route.deliveredBytes(this, from.slice(from.position(), taken));
     for (int left = delivered; left > 0; left -= PACKET_BYTES_MAX) {
       ByteBuffer bytes = ByteBuffer.allocate(Math.min(left, PACKET_BYTES_MAX));
@@ -142,6 +158,7 @@ public final class SimulatedSocket {
   /** Closes the socket. The peer still receives the data already written, followed by EOF. */
   public void close() {
     if (state != State.CLOSED) {
+      observe(tap::closing);
       state = State.CLOSED;
       arrived.clear();
       send(null);

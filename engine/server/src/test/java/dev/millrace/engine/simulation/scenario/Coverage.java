@@ -17,6 +17,9 @@ final class Coverage {
     DEFRAGMENTATION("active_defrag_hits"),
     WRITE_STALL("write_stalls"),
     OUTPUT_LIMIT("overcoming of output buffer limits"),
+    // ReplyOrder records these two directly.
+    REPLY_DESPITE_HUNG_DISK("no trace"),
+    REPLY_DESPITE_FULL_LINK("no trace"),
 
     AOF_REWRITE("writing a new AOF base"),
     FULL_DISK("AOF journal: DISK_FULL"),

@@ -1,8 +1,11 @@
 package dev.millrace.engine.simulation.scenario;
 
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -77,6 +80,17 @@ final class History {
     effects.add(
         new Effect(
             end, database, bytes, name.equals("MULTI") || (wasOpen && !name.equals("EXEC"))));
+  }
+
+  /** Returns the offset after each command whose last argument ends with the value. */
+  LongStream offsetsAfter(String value) {
+    byte[] tail = (value + "\r\n").getBytes(StandardCharsets.ISO_8859_1);
+    return effects.stream().filter(effect -> endsWith(effect.bytes, tail)).mapToLong(Effect::end);
+  }
+
+  private static boolean endsWith(byte[] bytes, byte[] tail) {
+    int from = Math.max(0, bytes.length - tail.length);
+    return Arrays.equals(bytes, from, bytes.length, tail, 0, tail.length);
   }
 
   /** Returns whether the offset lies between two commands and outside any transaction. */

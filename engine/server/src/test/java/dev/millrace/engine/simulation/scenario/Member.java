@@ -154,7 +154,7 @@ final class Member {
     endListeners.add(listener);
   }
 
-  /** Sets a listener that is called each time the server starts, before any server thread runs. */
+  /** Adds a listener that is called each time the server starts, before any server thread runs. */
   void onServer(Consumer<Insight> listener) {
     host.beforeStart(server -> listener.accept(new Insight(server)));
   }

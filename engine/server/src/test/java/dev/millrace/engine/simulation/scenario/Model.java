@@ -81,6 +81,14 @@ final class Model {
         ids.id().hex(), _ -> new History(parentOf(ids, offset), offset));
   }
 
+  /** Returns the offset after the command whose last argument is this unique value. */
+  long offsetAfter(String value) {
+    return histories.values().stream()
+        .flatMapToLong(history -> history.offsetsAfter(value))
+        .findAny()
+        .orElseThrow();
+  }
+
   private @Nullable History parentOf(ReplicationHistory ids, long offset) {
     for (ReplicationHistory.Earlier earlier : ids.earlier()) {
       History known = histories.get(earlier.id().hex());

@@ -53,7 +53,7 @@ final class Operator {
         List.of(this::reconfigure, this::switchAof),
         List.of(this::pause),
         List.of(() -> writeLocally(anyMember())),
-        List.of(this::failOver, this::promote, this::promoteWritable),
+        List.of(this::failOver, this::promote, this::promoteWritable, this::demoteBriefly),
         List.of(this::shutDown));
   }
 
@@ -154,6 +154,32 @@ final class Operator {
     }
     deployment.setMaster(replica);
     changeRoles(FORCED_PROMOTION);
+  }
+
+  /** Makes the master a replica of no server right after a write, and then promotes it again. */
+  private void demoteBriefly() {
+    Member master = deployment.master();
+    if (deployment.replicas().isEmpty() || master.settings.isDelayed()) {
+      return;
+    }
+    String demotion = "REPLICAOF " + master.address() + " 1";
+    // As in Redis, a write inside that transaction would not be replicated.
+    String pipeline = "INCR demotions;" + draw.of(demotion, "MULTI;" + demotion + ";EXEC");
+    List<String> commands = List.of(pipeline.split(";", -1));
+    master.trace(pipeline);
+    deployment.members().forEach(member -> member.events.begin(ROLE_CHANGE));
+    try (RespClient client = master.connect()) {
+      for (String command : commands) {
+        client.send(command.split(" ", -1));
+      }
+      for (String _ : commands) {
+        client.read();
+      }
+    } catch (IOException e) {
+      master.trace("has not confirmed its demotion");
+    }
+    world.sleep(POLL);
+    changeRoles(ROLE_CHANGE);
   }
 
   private void failOver() {

@@ -58,6 +58,7 @@ final class ServerScenario {
       member.onLogLine(checks.coverage()::record);
       DiskAges ages = new DiskAges(world, member, checks.tally());
       Watcher _ = new Watcher(world, deployment, checks, member, ages);
+      member.onServer(server -> new Wiretap(world, deployment, checks, member, server).attach());
       Reads reads = new Reads(checks, member, draw.split());
       var _ = world.spawn("supervisor of " + member, member::supervise);
       var _ =
@@ -80,6 +81,8 @@ final class ServerScenario {
       }
     }
     new Workload(world, deployment, draw.split(), duration, plugins).start(pacer::isActive);
+    DirtyReads dirtyReads = new DirtyReads(world, deployment, checks, draw.split());
+    var _ = world.spawn("dirty reads", () -> dirtyReads.run(pacer));
     Future<?> writing = world.spawn("witness", witness::run);
     world.sleep(duration);
 

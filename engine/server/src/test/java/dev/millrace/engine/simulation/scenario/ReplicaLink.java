@@ -1,0 +1,146 @@
+package dev.millrace.engine.simulation.scenario;
+
+import com.github.luben.zstd.Zstd;
+import com.github.luben.zstd.ZstdException;
+import dev.millrace.aof.zstd.Envelope;
+import dev.millrace.engine.simulation.machine.SimulatedSocket;
+import dev.millrace.engine.simulation.machine.Tap;
+import dev.millrace.engine.simulation.machine.World;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.function.Consumer;
+import java.util.function.LongSupplier;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A master's socket to a replica. From the bytes on it, this class knows whether the replica keeps
+ * up, and how much of the replication stream the master has handed over.
+ *
+ * <p>A replica that acknowledges the end of the stream has been sent exactly that much. Counting
+ * starts there, so the handshake and the full sync need no parsing.
+ */
+final class ReplicaLink implements Tap {
+  private static final Pattern ACK = Pattern.compile("\nACK\r\n\\$\\d+\r\n(\\d+)\r\n");
+  private static final long NEVER = Long.MAX_VALUE;
+
+  private enum Format {
+    UNKNOWN,
+    PLAIN,
+    ZSTD
+  }
+
+  final Member replica;
+
+  private final World world;
+  private final SimulatedSocket socket;
+  private final LongSupplier streamEnd;
+  private final Consumer<ReplicaLink> onClose;
+  private long caughtUpNanos = NEVER;
+  private long sentOffset;
+  private Format format = Format.UNKNOWN;
+  private byte[] partialFrame = {};
+
+  /** Calls {@code onClose} just before the master closes the socket. */
+  ReplicaLink(
+      World world,
+      Member replica,
+      SimulatedSocket socket,
+      LongSupplier streamEnd,
+      Consumer<ReplicaLink> onClose) {
+    this.world = world;
+    this.replica = replica;
+    this.socket = socket;
+    this.streamEnd = streamEnd;
+    this.onClose = onClose;
+  }
+
+  /** Whether the replica had caught up at that time, and its socket has been usable ever since. */
+  boolean keepsUpSince(long nanos) {
+    return caughtUpNanos <= nanos && !socket.isHungUp();
+  }
+
+  /** Valid only while the replica keeps up. */
+  long sentOffset() {
+    return sentOffset;
+  }
+
+  boolean mayBeCompressed() {
+    return format != Format.PLAIN;
+  }
+
+  boolean isFull() {
+    return !socket.isWritable();
+  }
+
+  /**
+   * Notes a line of the master's server log, because the socket does not show the bytes' source.
+   */
+  void logged(String line) {
+    if (line.contains("fell behind the backlog") && line.contains(replica.address())) {
+      caughtUpNanos = NEVER;
+    }
+  }
+
+  @Override
+  public void read(ByteBuffer bytes) {
+    Matcher ack = ACK.matcher(StandardCharsets.ISO_8859_1.decode(bytes));
+    while (ack.find()) {
+      long offset = Long.parseLong(ack.group(1));
+      if (caughtUpNanos != NEVER) {
+        replica.require(offset <= sentOffset, "acknowledges more than its socket has carried");
+      } else if (offset > 0 && offset == streamEnd.getAsLong() && !replica.settings.isDelayed()) {
+        caughtUpNanos = world.nanos();
+        sentOffset = offset;
+        partialFrame = new byte[0];
+      }
+    }
+  }
+
+  @Override
+  public void wrote(ByteBuffer bytes) {
+    if (isFull()) {
+      caughtUpNanos = NEVER;
+    }
+    if (caughtUpNanos == NEVER || !bytes.hasRemaining()) {
+      return;
+    }
+    if (format == Format.UNKNOWN) {
+      format = bytes.get(0) == '*' ? Format.PLAIN : Format.ZSTD;
+      bytes.position(bytes.get(0) == Envelope.MAGIC.charAt(0) ? Envelope.STREAM.bytes().length : 0);
+    }
+    if (format == Format.PLAIN) {
+      sentOffset += bytes.remaining();
+    } else {
+      countFrames(bytes);
+    }
+  }
+
+  private void countFrames(ByteBuffer bytes) {
+    byte[] rest =
+        ByteBuffer.allocate(partialFrame.length + bytes.remaining())
+            .put(partialFrame)
+            .put(bytes)
+            .array();
+    for (int length = frameBytes(rest); length > 0; length = frameBytes(rest)) {
+      sentOffset += Zstd.getFrameContentSize(rest);
+      rest = Arrays.copyOfRange(rest, length, rest.length);
+    }
+    partialFrame = rest;
+  }
+
+  /** The length of the first frame, or 0 if it is incomplete. */
+  private static int frameBytes(byte[] bytes) {
+    try {
+      return bytes.length == 0 ? 0 : (int) Zstd.findFrameCompressedSize(bytes);
+    } catch (ZstdException incomplete) {
+      return 0;
+    }
+  }
+
+  @Override
+  public void closing() {
+    onClose.accept(this);
+  }
+}

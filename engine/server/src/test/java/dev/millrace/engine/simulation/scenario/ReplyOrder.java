@@ -1,0 +1,163 @@
+package dev.millrace.engine.simulation.scenario;
+
+import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.BROKEN_LINK;
+import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
+import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
+import static dev.millrace.engine.simulation.scenario.Event.SLOW_DISK;
+import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
+
+import dev.millrace.engine.simulation.machine.World;
+import dev.millrace.engine.simulation.scenario.ClientLink.Write;
+import dev.millrace.engine.simulation.scenario.Coverage.Mechanism;
+import dev.millrace.engine.simulation.scenario.Tally.Check;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Checks what {@code aof-write-before-reply} promises for one server process: the AOF, then the
+ * replicas that keep up, then the reply. {@link Wiretap} reports the events.
+ */
+final class ReplyOrder {
+  private static final String SETTING = "aof-write-before-reply";
+
+  /** How long the master may take to notice that a replica keeps up, or that a fault has ended. */
+  private static final long NOTICE_NANOS = Duration.ofMillis(250).toNanos();
+
+  /** The 8 ms that a reply may wait, and time for threads that the scheduler holds back. */
+  private static final long HELD_NANOS_MAX = Duration.ofMillis(50).toNanos();
+
+  private final World world;
+  private final Member member;
+  private final Checks checks;
+  private final List<ReplicaLink> links = new ArrayList<>();
+
+  /** The links that kept up until this server closed them to become a replica. */
+  private final List<ReplicaLink> dismissed = new ArrayList<>();
+
+  private long dismissedNanos = -1;
+  private long acknowledgedOffset;
+
+  ReplyOrder(World world, Member member, Checks checks) {
+    this.world = world;
+    this.member = member;
+    this.checks = checks;
+  }
+
+  void opened(ReplicaLink link) {
+    links.add(link);
+  }
+
+  void logged(String line) {
+    links.forEach(link -> link.logged(line));
+  }
+
+  void replied(Write write) {
+    acknowledgedOffset = Math.max(acknowledgedOffset, write.offset());
+    if (write.executedNanos() <= dismissedNanos) {
+      dismissed.forEach(this::checkDemotion);
+    }
+    long sinceNanos = write.executedNanos() - NOTICE_NANOS;
+    if (member.settings.is(SETTING, "no") || member.events.since(sinceNanos, RECONFIGURATION)) {
+      return;
+    }
+    List<ReplicaLink> current =
+        links.stream().filter(link -> link.keepsUpSince(sinceNanos)).toList();
+    boolean isAuto = member.settings.is(SETTING, "auto");
+    String excuse = isAuto ? diskExcuse(sinceNanos) : "";
+    if (!isAuto || !current.isEmpty()) {
+      checkAof(isAuto ? Check.AOF_BEFORE_AUTO_REPLY : Check.AOF_BEFORE_REPLY, write, excuse);
+    }
+    for (ReplicaLink link : current) {
+      if (checks.tally().shouldRun(Check.REPLICA_BEFORE_REPLY, excuse)) {
+        requireSent(link, write.offset(), "replies before the replica's socket has the write");
+      }
+    }
+    if (mayNotWait(write)) {
+      countPromptReply();
+    }
+  }
+
+  private void checkAof(Check check, Write write, String excuse) {
+    boolean hasAof = !member.events.since(write.executedNanos(), NO_AOF, FILE_REMOVED);
+    if (member.settings.is("appendonly", "yes")
+        && checks.tally().shouldRun(check, hasAof ? excuse : "a new AOF, or a removed file")) {
+      long written = AofFiles.of(member).writtenOffset();
+      member.require(
+          written >= write.offset(),
+          "replies under %s before the AOF has the write: %d < %d"
+              .formatted(member.settings.get(SETTING), written, write.offset()));
+    }
+  }
+
+  private String diskExcuse(long sinceNanos) {
+    return member.settings.is("appendonly", "yes")
+            && member.events.since(
+                sinceNanos, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, TIGHT_DISK, FAILING_DISK)
+        ? "a disk fault"
+        : "";
+  }
+
+  private void requireSent(ReplicaLink link, long offset, String failure) {
+    member.require(
+        link.sentOffset() >= offset,
+        failure + ": " + link.replica + " was sent " + link.sentOffset() + " of " + offset);
+  }
+
+  /** Checks a write whose reply the server has not sent yet. */
+  void holds(Write write) {
+    member.require(
+        world.nanos() - write.executedNanos() < HELD_NANOS_MAX || !mayNotWait(write),
+        "holds a reply under auto");
+  }
+
+  private boolean mayNotWait(Write write) {
+    return member.settings.is(SETTING, "auto")
+        && !write.isFlushAll() // It waits for its RDB file.
+        && !(member.settings.is("appendfsync", "always") && member.settings.is("appendonly", "yes"))
+        && !member.events.since(write.executedNanos(), RECONFIGURATION);
+  }
+
+  private void countPromptReply() {
+    checks.tally().countRun(Check.REPLY_LIVENESS);
+    if (member.disk.device().isHung()
+        && links.stream().anyMatch(link -> link.keepsUpSince(world.nanos()))) {
+      checks.coverage().reached().add(Mechanism.REPLY_DESPITE_HUNG_DISK);
+    }
+    if (links.stream().anyMatch(ReplicaLink::isFull)) {
+      checks.coverage().reached().add(Mechanism.REPLY_DESPITE_FULL_LINK);
+    }
+  }
+
+  /** Starts over, because the offsets of an earlier term as master may have been rolled back. */
+  void promoted() {
+    dismissed.clear();
+    acknowledgedOffset = 0;
+  }
+
+  /**
+   * Forgets a link.
+   *
+   * @param isDemotion whether this server has just become a replica
+   */
+  void closing(ReplicaLink link, boolean isDemotion) {
+    links.remove(link);
+    long sinceNanos = world.nanos() - NOTICE_NANOS;
+    if (isDemotion
+        && link.keepsUpSince(sinceNanos)
+        && !member.events.since(sinceNanos, BROKEN_LINK)
+        && checks.tally().shouldRun(Check.REPLICA_BEFORE_DEMOTION, diskExcuse(sinceNanos))) {
+      dismissed.add(link);
+      dismissedNanos = world.nanos();
+      checkDemotion(link);
+    }
+  }
+
+  private void checkDemotion(ReplicaLink link) {
+    requireSent(link, acknowledgedOffset, "becomes a replica and withholds an acknowledged write");
+  }
+}
