@@ -26,7 +26,7 @@ final class Settings {
   static {
     GENERATORS.put("appendonly", draw -> draw.oneIn(5) ? "no" : "yes");
     GENERATORS.put("appendfsync", draw -> draw.of("always", "everysec", "everysec", "no"));
-    GENERATORS.put("aof-write-before-reply", draw -> draw.of("no", "no", "yes"));
+    GENERATORS.put("aof-write-before-reply", draw -> draw.of("auto", "auto", "yes", "no"));
     GENERATORS.put("aof-segment-size", draw -> draw.logUniform(4 * KB, 64 * KB));
     GENERATORS.put(
         "aof-retention-size", draw -> draw.oneIn(4) ? "auto" : draw.logUniform(4 * KB, 256 * KB));
