@@ -78,7 +78,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private final AtomicInteger pumpRequests = new AtomicInteger();
 
   private volatile boolean fromMemory;
-  // True if the last send pass reached the end of the stream, instead of a full connection.
+  // True from a send pass that reaches the end of the stream, until the socket is full.
   private volatile boolean keepsUp;
   private volatile boolean precedesReplies;
   private volatile long handedOffset;
@@ -369,11 +369,13 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     }
     long sent = from.offset();
     sentOffset = sent;
-    keepsUp = reachedEnd;
+    if (reachedEnd) {
+      keepsUp = true;
+    }
     if (sent > start) {
       connection.flush(() -> handed(sent));
     }
-    if (sent >= finalOffset || (!reachedEnd && finalOffset != Long.MAX_VALUE)) {
+    if (sent >= finalOffset || ((!keepsUp || from.fellBehind()) && finalOffset != Long.MAX_VALUE)) {
       connection.flush(() -> {
         closed = true;
         connection.close();
@@ -390,7 +392,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
       // Wait only if the connection is open. A closed connection calls back at once, which would
       // loop forever.
       waitsForSocket = true;
-      connection.whenBelow(feeds.windowBytes() / 2, this::onWritable);
+      connection.flush(this::windowOffered);
     }
   }
 
@@ -425,6 +427,16 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private void handed(long offset) {
     handedOffset = offset;
     feeds.feeder().handed();
+  }
+
+  /** A burst can fill the window too, so only what the socket leaves shows a slow replica. */
+  private void windowOffered() {
+    if (!connection.isBelow(feeds.windowBytes() / 2)) {
+      keepsUp = false;
+      feeds.feeder().handed();
+      pump();
+    }
+    connection.whenBelow(feeds.windowBytes() / 2, this::onWritable);
   }
 
   private void onWritable() {
