@@ -103,7 +103,7 @@ public final class ReplyOrder {
     if (!hasRecipients || recipients.handedOffset() >= watchedOffset) {
       watchedOffset = NOT_WATCHING;
     }
-    boolean sockets = hasRecipients && isPrompt(nanoClock.getAsLong());
+    boolean sockets = hasRecipients && (isPrompt(nanoClock.getAsLong()) || aof);
     if (aof != awaitsAof || sockets != awaitsRecipients) {
       awaitsAof = aof;
       awaitsRecipients = sockets;
