@@ -191,7 +191,7 @@ public final class LogKeeper implements KeptLog {
    * offset. Returns {@link Long#MAX_VALUE} if the AOF only serves replicas.
    */
   long acknowledgeableOffset() {
-    return purpose == Purpose.REPLICAS
+    return purpose == Purpose.REPLICAS || !isAppendonlyOn()
         ? Long.MAX_VALUE
         : Math.min(disk.durableOffset(), switchedAt);
   }
@@ -218,7 +218,9 @@ public final class LogKeeper implements KeptLog {
    */
   public long sendableOffset() {
     SegmentedLog log = disk.log();
-    return isForRestart() && log != null && disk.isWriting() ? log.writtenOffset() : Long.MAX_VALUE;
+    return isNeededByClients() && log != null && disk.isWriting()
+        ? log.writtenOffset()
+        : Long.MAX_VALUE;
   }
 
   /**
