@@ -17,7 +17,7 @@ final class Coverage {
     DEFRAGMENTATION("active_defrag_hits"),
     WRITE_STALL("write_stalls"),
     OUTPUT_LIMIT("overcoming of output buffer limits"),
-    // ReplyOrder records these two directly.
+    // ReplyRules records these two directly.
     REPLY_DESPITE_HUNG_DISK("no trace"),
     REPLY_DESPITE_FULL_LINK("no trace"),
 

@@ -70,6 +70,7 @@ final class Faults {
         List.of(
             this::slowDisk,
             this::hangDisk,
+            this::hangMasterAtWrite,
             this::failDisk,
             this::exhaustDescriptors,
             this::crashAtDiskOperation),
@@ -108,6 +109,15 @@ final class Faults {
     member.disk.device().hangAfter(draw.between(0, 10));
     sustain(member, HUNG_DISK, "", draw.millis(200, 8000));
     member.disk.device().repair();
+  }
+
+  /** Writers soon wait for a hung disk, so few other writes run while it hangs. */
+  private void hangMasterAtWrite() {
+    Member master = deployment.master();
+    master.disk.device().hangAfter(0);
+    var _ = world.spawn("write", () -> master.call("INCR", "hangs"));
+    sustain(master, HUNG_DISK, "at a write", draw.millis(20, 400));
+    master.disk.device().repair();
   }
 
   private void failDisk() {

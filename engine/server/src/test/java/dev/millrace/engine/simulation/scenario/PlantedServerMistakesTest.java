@@ -29,6 +29,23 @@ class PlantedServerMistakesTest {
 
   private static final Consumer<CodeBuilder> TRUE = code -> code.iconst_1().ireturn();
 
+  private static final Consumer<CodeBuilder> NO_LIMIT =
+      code -> code.loadConstant(Long.MAX_VALUE).lreturn();
+
+  private static final Consumer<CodeBuilder> CLIENT_NEVER_WROTE =
+      code -> {
+        ClassDesc client = ClassDesc.of("dev.millrace.engine.command.Client");
+        code.aload(1).invokevirtual(client, "writtenOffset", MethodTypeDesc.ofDescriptor("()J"));
+        code.lconst_0().lcmp().iconst_1().ixor().ireturn();
+      };
+
+  private static final Consumer<CodeBuilder> CLOSE_REPLICAS =
+      code -> {
+        ClassDesc owner = ClassDesc.of("dev.millrace.engine.replication.Replication");
+        code.aload(0).invokevirtual(owner, "closeReplicas", MethodTypeDesc.ofDescriptor("()V"));
+        code.return_();
+      };
+
   private static final Consumer<CodeBuilder> NO_CHECKSUM =
       code -> {
         ClassDesc optional = ClassDesc.of(OptionalInt.class.getName());
@@ -47,6 +64,28 @@ class PlantedServerMistakesTest {
         "older than 10 ms",
         DEFAULT_SEEDS,
         new Mutation("engine.persistence.DiskPressure", "isJournalLate", FALSE)),
+    ONLY_WRITERS_WAIT_FOR_THE_FSYNC(
+        "shows a value that is not fsynced",
+        DEFAULT_SEEDS,
+        new Mutation("engine.pipeline.ReplyGate", "maySend", CLIENT_NEVER_WROTE)),
+    REPLIES_DO_NOT_WAIT_FOR_THE_AOF(
+        "under yes before the AOF",
+        DEFAULT_SEEDS,
+        new Mutation("engine.persistence.LogKeeper", "writtenOffset", NO_LIMIT)),
+    AUTO_WAITS_ONLY_FOR_REPLICAS(
+        "under auto before the AOF",
+        DEFAULT_SEEDS,
+        new Mutation("engine.persistence.LogKeeper", "sendableOffset", NO_LIMIT)),
+    REPLIES_DO_NOT_WAIT_FOR_REPLICAS(
+        "before the replica's socket",
+        DEFAULT_SEEDS,
+        new Mutation("engine.replication.ReplicaSender", "precedeReplies", CodeBuilder::return_)),
+    AUTO_WAITS_FOR_A_HUNG_DISK(
+        "holds a reply", SEEDS_MAX, new Mutation("engine.pipeline.ReplyOrder", "isPrompt", TRUE)),
+    A_DEMOTION_DROPS_THE_END_OF_THE_STREAM(
+        "withholds an acknowledged write",
+        DEFAULT_SEEDS,
+        new Mutation("engine.replication.Replication", "finishReplicas", CLOSE_REPLICAS)),
     RECOVERY_IGNORES_TRANSACTIONS(
         "a part of a command or of a transaction",
         DEFAULT_SEEDS,
@@ -69,12 +108,7 @@ class PlantedServerMistakesTest {
         new Mutation("aof.files.FileErrors", "isLackOfDescriptors", FALSE),
         new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
-        "without a cause",
-        SEEDS_MAX,
-        new Mutation(
-            "engine.replication.Feeder",
-            "limit",
-            code -> code.loadConstant(Long.MAX_VALUE).lreturn())),
+        "without a cause", SEEDS_MAX, new Mutation("engine.replication.Feeder", "limit", NO_LIMIT)),
     A_MISSING_SEGMENT_IS_OFFERED_AGAIN_AND_AGAIN(
         "has caught up|its link",
         SEEDS_MAX,

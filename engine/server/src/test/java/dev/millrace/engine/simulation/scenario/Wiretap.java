@@ -16,7 +16,7 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the sockets and the executor of one server process to its {@link ReplyOrder}. The
+ * Connects the sockets and the executor of one server process to its {@link ReplyRules}. The
  * executor shows only which reply belongs to which write; all else comes from sockets and the disk.
  */
 final class Wiretap {
@@ -28,7 +28,7 @@ final class Wiretap {
   private final Member member;
   private final Insight server;
   private final ReplicationStream stream;
-  private final ReplyOrder order;
+  private final ReplyRules rules;
   private final Map<String, ClientLink> clients = new HashMap<>();
   private boolean isMaster;
   private long demotedNanos = -DEMOTION_NANOS;
@@ -39,12 +39,12 @@ final class Wiretap {
     this.member = member;
     this.server = server;
     stream = server.storage().store().stream();
-    order = new ReplyOrder(world, member, checks);
+    rules = new ReplyRules(world, member, checks);
   }
 
   void attach() {
     member.host.tapAccepted(this::accepted);
-    member.onLogLine(order::logged);
+    member.onLogLine(rules::logged);
     server.afterEffect((_, address, length) -> executed(address, length));
     server.beforeReplies(this::roundEnded);
   }
@@ -52,13 +52,13 @@ final class Wiretap {
   private Tap accepted(SimulatedSocket socket) {
     String address = socket.remote().getAddress().getHostAddress();
     if (address.equals(world.clients().address())) {
-      ClientLink link = new ClientLink(socket, order::replied);
+      ClientLink link = new ClientLink(socket, rules::replied);
       clients.put(address + ":" + socket.remote().getPort(), link);
       return link;
     }
     ReplicaLink link =
         new ReplicaLink(world, deployment.at(address), socket, stream::offset, this::closing);
-    order.opened(link);
+    rules.opened(link);
     return link;
   }
 
@@ -79,6 +79,7 @@ final class Wiretap {
     String name = new String(head, StandardCharsets.ISO_8859_1);
     ClientLink.Write write =
         new ClientLink.Write(stream.offset(), world.nanos(), name.contains("FLUSHALL"));
+    rules.executed(write);
     // A message is replicated, but it is not a write.
     if (!name.contains("PUBLISH")) {
       linkOf(client).ifPresent(link -> link.executed(write, client.reply().bytesPending()));
@@ -91,7 +92,7 @@ final class Wiretap {
       linkOf(client).ifPresent(link -> link.roundEnded(client.reply().bytesPending()));
     }
     for (Client client : server.clients().all()) {
-      linkOf(client).flatMap(ClientLink::oldestHeld).ifPresent(order::holds);
+      linkOf(client).flatMap(ClientLink::oldestHeld).ifPresent(rules::holds);
     }
   }
 
@@ -99,13 +100,13 @@ final class Wiretap {
     if (isMaster && stream.isFollowing()) {
       demotedNanos = world.nanos();
     } else if (!isMaster && !stream.isFollowing()) {
-      order.promoted();
+      rules.promoted();
     }
     isMaster = !stream.isFollowing();
   }
 
   private void closing(ReplicaLink link) {
     noteRole();
-    order.closing(link, member.isRunning() && world.nanos() - demotedNanos < DEMOTION_NANOS);
+    rules.closing(link, member.isRunning() && world.nanos() - demotedNanos < DEMOTION_NANOS);
   }
 }

@@ -22,7 +22,7 @@ import java.util.List;
  * Checks what {@code aof-write-before-reply} promises for one server process: the AOF, then the
  * replicas that keep up, then the reply. {@link Wiretap} reports the events.
  */
-final class ReplyOrder {
+final class ReplyRules {
   private static final String SETTING = "aof-write-before-reply";
 
   /** How long the master may take to notice that a replica keeps up, or that a fault has ended. */
@@ -42,7 +42,7 @@ final class ReplyOrder {
   private long dismissedNanos = -1;
   private long acknowledgedOffset;
 
-  ReplyOrder(World world, Member member, Checks checks) {
+  ReplyRules(World world, Member member, Checks checks) {
     this.world = world;
     this.member = member;
     this.checks = checks;
@@ -54,6 +54,10 @@ final class ReplyOrder {
 
   void logged(String line) {
     links.forEach(link -> link.logged(line));
+  }
+
+  void executed(Write write) {
+    links.forEach(link -> link.executed(write));
   }
 
   void replied(Write write) {
@@ -68,7 +72,7 @@ final class ReplyOrder {
     List<ReplicaLink> current =
         links.stream().filter(link -> link.keepsUpSince(sinceNanos)).toList();
     boolean isAuto = member.settings.is(SETTING, "auto");
-    String excuse = isAuto ? diskExcuse(sinceNanos) : "";
+    String excuse = isAuto ? autoExcuse(sinceNanos) : "";
     if (!isAuto || !current.isEmpty()) {
       checkAof(isAuto ? Check.AOF_BEFORE_AUTO_REPLY : Check.AOF_BEFORE_REPLY, write, excuse);
     }
@@ -94,12 +98,18 @@ final class ReplyOrder {
     }
   }
 
-  private String diskExcuse(long sinceNanos) {
-    return member.settings.is("appendonly", "yes")
-            && member.events.since(
-                sinceNanos, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK, TIGHT_DISK, FAILING_DISK)
-        ? "a disk fault"
-        : "";
+  private String autoExcuse(long sinceNanos) {
+    boolean hasAof = member.settings.is("appendonly", "yes");
+    if (hasAof && member.events.since(sinceNanos, TIGHT_DISK, FAILING_DISK)) {
+      return "a full or failing disk";
+    }
+    if (links.stream()
+        .noneMatch(link -> (hasAof || link.mayBeCompressed()) && link.wasLateSince(sinceNanos))) {
+      return "";
+    }
+    return member.events.since(sinceNanos, SLOW_DISK, HUNG_DISK, BRIEFLY_HUNG_DISK)
+        ? "8 ms on a slow disk"
+        : "8 ms on a healthy disk";
   }
 
   private void requireSent(ReplicaLink link, long offset, String failure) {
@@ -112,7 +122,7 @@ final class ReplyOrder {
   void holds(Write write) {
     member.require(
         world.nanos() - write.executedNanos() < HELD_NANOS_MAX || !mayNotWait(write),
-        "holds a reply under auto");
+        "holds a reply under auto: " + write);
   }
 
   private boolean mayNotWait(Write write) {
@@ -149,8 +159,8 @@ final class ReplyOrder {
     long sinceNanos = world.nanos() - NOTICE_NANOS;
     if (isDemotion
         && link.keepsUpSince(sinceNanos)
-        && !member.events.since(sinceNanos, BROKEN_LINK)
-        && checks.tally().shouldRun(Check.REPLICA_BEFORE_DEMOTION, diskExcuse(sinceNanos))) {
+        && !member.events.since(sinceNanos, BROKEN_LINK)) {
+      checks.tally().countRun(Check.REPLICA_BEFORE_DEMOTION);
       dismissed.add(link);
       dismissedNanos = world.nanos();
       checkDemotion(link);
