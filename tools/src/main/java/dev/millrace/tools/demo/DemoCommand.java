@@ -4,7 +4,6 @@ import dev.millrace.tools.terminal.Screen;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -22,7 +21,7 @@ import picocli.CommandLine.ParameterException;
     name = "demo",
     description = {
       "Show a replica catching up from the AOF on disk.",
-      "The replica, a stock redis-server, is disconnected while far more is written than the"
+      "The replica is disconnected while far more is written than the"
           + " in-memory backlog holds. It reconnects and needs no full sync. Everything runs in a"
           + " temporary directory."
     },
@@ -31,7 +30,6 @@ public final class DemoCommand implements Callable<Integer> {
   private static final int FAILED = 1;
   private final PrintWriter out;
   private final boolean terminal;
-  private final List<Path> searchPath;
 
   @Option(
       names = "--dataset-mb",
@@ -79,26 +77,19 @@ public final class DemoCommand implements Callable<Integer> {
           "Compress the link with zstd. The replica is then a Millrace, and the values are JSON.")
   private boolean compress;
 
-  @Option(names = "--millrace-replica", description = "Run a second Millrace as the replica.")
-  private boolean millraceReplica;
-
   @Mixin private DemoDirectoryOptions place = new DemoDirectoryOptions();
 
   @Option(
       names = "--redis-server",
       paramLabel = "PATH",
-      description = "Executable to run as the replica (default: redis-server on the PATH).")
+      description = "A stock redis-server to run as the replica, instead of a second Millrace.")
   private @Nullable Path redisServer;
 
   @CommandLine.Spec private CommandLine.Model.@Nullable CommandSpec spec;
 
   /** Creates a demo that prints to {@code out}, redrawing progress bars in place on a terminal. */
   public DemoCommand(PrintWriter out, boolean terminal) {
-    this(out, terminal, StockRedis.searchPath());
-  }
 
-  DemoCommand(PrintWriter out, boolean terminal, List<Path> searchPath) {
-    this.searchPath = searchPath;
     this.out = out;
     this.terminal = terminal;
   }
@@ -113,13 +104,11 @@ public final class DemoCommand implements Callable<Integer> {
     if (transferMegabytes < 0 && spec != null) {
       throw new ParameterException(spec.commandLine(), "--transfer-rate-mb must be at least 0");
     }
-    boolean needsMillrace = compress || millraceReplica;
-    if (needsMillrace && redisServer != null && spec != null) {
-      String option = compress ? "--compress" : "--millrace-replica";
+    if (compress && redisServer != null && spec != null) {
       throw new ParameterException(
-          spec.commandLine(), option + " and --redis-server exclude each other");
+          spec.commandLine(), "--compress and --redis-server exclude each other");
     }
-    Path stock = redisServer != null ? redisServer : StockRedis.find(searchPath).orElse(null);
+
     Demo.Sizes sizes =
         new Demo.Sizes(
             datasetMegabytes * 1_000_000L,
@@ -129,10 +118,7 @@ public final class DemoCommand implements Callable<Integer> {
             baselineSeconds,
             transferMegabytes * (1L << 20));
     ReplicaProgram program =
-        new ReplicaProgram(
-            stock == null || needsMillrace ? null : StockRedis.at(stock),
-            compress,
-            millraceReplica);
+        new ReplicaProgram(redisServer == null ? null : StockRedis.at(redisServer), compress);
     try (DemoDirectory directory = place.open(sizes.diskBytes())) {
       Screen screen = new Screen(out, terminal);
       boolean passed =

@@ -5,23 +5,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The replica's executable: a stock redis-server if available, otherwise Millrace.
+ * The replica's executable: Millrace or a stock redis-server.
  *
  * @param redis the stock server; null for Millrace
  * @param compresses whether the link uses zstd, which needs Millrace
- * @param wantsMillrace whether the user has asked for Millrace
  */
-record ReplicaProgram(@Nullable StockRedis redis, boolean compresses, boolean wantsMillrace) {
+record ReplicaProgram(@Nullable StockRedis redis, boolean compresses) {
   /** A description for the demo's output. */
   String title() {
     if (compresses) {
       return "Millrace, with repl-compression zstd and JSON values";
     }
-    if (wantsMillrace) {
-      return "Millrace";
-    }
+
     return redis == null
-        ? "Millrace, because redis-server was not found on this machine"
+        ? "Millrace"
         : "redis-server " + redis.version() + ", " + redis.path() + ", unpatched";
   }
 

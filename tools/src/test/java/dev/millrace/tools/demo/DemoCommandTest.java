@@ -8,7 +8,6 @@ import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.BeforeAll;
@@ -18,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** Runs the demo with a small dataset and the locally installed redis-server. */
+/** Runs the demo with a small dataset. */
 @Timeout(150)
 @Tag("server")
 @Tag("long")
@@ -33,6 +32,8 @@ class DemoCommandTest {
     CommandLineRun run =
         CommandLineRun.of(
             "demo",
+            "--redis-server",
+            "redis-server",
             "--dataset-mb",
             3,
             "--missed-mb",
@@ -51,6 +52,7 @@ class DemoCommandTest {
     assertThat(run.out())
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")
         .contains("repl-transfer-max-rate 0 (none)")
+        .contains(", unpatched")
         .contains("partial resync from the AOF")
         .contains("PASSED:")
         .doesNotContain("\r");
@@ -64,9 +66,9 @@ class DemoCommandTest {
   }
 
   @Test
-  void shouldUseAMillraceReplicaWhenRedisIsNotInstalled(@TempDir Path parent, @TempDir Path empty) {
+  void shouldUseAMillraceReplicaByDefault(@TempDir Path parent) {
     StringWriter output = new StringWriter();
-    DemoCommand demo = new DemoCommand(new PrintWriter(output, true), false, List.of(empty));
+    DemoCommand demo = new DemoCommand(new PrintWriter(output, true), false);
     int status =
         new CommandLine(demo)
             .execute(
@@ -78,7 +80,7 @@ class DemoCommandTest {
                 "--dir", parent.toString());
     assertThat(status).as(output.toString()).isZero();
     assertThat(output.toString())
-        .contains("replica  Millrace, because redis-server was not found")
+        .contains("replica  Millrace\n")
         .contains("repl-transfer-max-rate 0 (none)")
         .containsPattern("DEBUG DIGEST, master    ([0-9a-f]{40})\n.*replica   \\1   equal")
         .contains("PASSED:");
@@ -88,7 +90,7 @@ class DemoCommandTest {
   @Test
   void theReportedRatesShouldFollowTheTransferLimit(@TempDir Path parent) {
     String limited =
-        "demo --millrace-replica --transfer-rate-mb 4 --write-rate 100 --dataset-mb 1 --missed-mb 6"
+        "demo --transfer-rate-mb 4 --write-rate 100 --dataset-mb 1 --missed-mb 6"
             + " --calm-seconds 1 --dir ";
     CommandLineRun run = CommandLineRun.of((Object[]) (limited + parent).split(" ", -1));
 
