@@ -66,6 +66,8 @@ final class Rounds implements AutoCloseable {
       Sample sample = measure(entrant, nanos, options.requestsMax(workload));
       idleRuns = sample.isCompiling() && System.nanoTime() < deadline ? 0 : idleRuns + 1;
       nanos = sample.hasCompiler() ? Math.max(nanos, WARMUP_RUN_NANOS) : nanos;
+      // As in a measured round, so that the JIT compiler has seen these commands too.
+      server.awaitReplicas();
     }
     server.awaitReplicas();
   }
