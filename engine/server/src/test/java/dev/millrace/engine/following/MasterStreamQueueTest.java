@@ -3,8 +3,12 @@ package dev.millrace.engine.following;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.backlog.StreamEvent;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.following.link.MasterLink;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -65,6 +69,48 @@ class MasterStreamQueueTest {
     assertThat(parts.stream.offset() + queue.waitingBytes()).isEqualTo(waiting);
     assertThat(run()).isFalse();
     assertThat(parts.applied).isEqualTo(words);
+  }
+
+  @Test
+  void l6_shouldInterruptASlowBatchButNotATransaction() {
+    parts.commands.add(
+        Command.named("slow")
+            .arity(1)
+            .handledBy(_ -> {
+              long end = System.nanoTime() + 2 * MasterStream.TURN_NANOS;
+              while (System.nanoTime() < end) {
+                Thread.onSpinWait();
+              }
+            }));
+    receive("MULTI", "SLOW", "NOTE inside", "EXEC", "NOTE after");
+    assertThat(run()).isTrue();
+    assertThat(parts.applied).containsExactly("inside");
+    assertThat(queue.waitingBytes()).isEqualTo(FollowerParts.bytes("NOTE after").length);
+    assertThat(run()).isFalse();
+    assertThat(parts.applied).containsExactly("inside", "after");
+  }
+
+  @Test
+  void theOffsetShouldCoverEveryWriteBeforeAKeylessOrUnsupportedCommand() {
+    List<Long> offsets = new ArrayList<>();
+    parts.commands.add(
+        Command.named("offset").arity(1).handledBy(_ -> offsets.add(parts.stream.offset())));
+    parts.commands.add(
+        Command.named("put")
+            .arity(-2)
+            .flags(CommandFlag.WRITE)
+            .keys(1, 1, 1)
+            .handledBy(call -> {
+              if (call.argc() > 2) {
+                throw CommandError.SYNTAX;
+              }
+            }));
+    receive("PUT a", "PUT b", "OFFSET", "PUT c", "PUT d FUTURE", "PUT e");
+    queue.applyAll();
+    assertThat(offsets).containsExactly((long) FollowerParts.bytes("PUT a", "PUT b").length);
+    assertThat(parts.stream.offset())
+        .isEqualTo(FollowerParts.bytes("PUT a", "PUT b", "OFFSET", "PUT c").length);
+    assertThat(parts.condition.isStuck()).isTrue();
   }
 
   @Test
