@@ -1,13 +1,21 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileStamp;
+import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.resync.BaseIdentity;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /** A base snapshot (RDB file) of an open AOF, with the file's checksum. Thread-safe. */
 final class Base extends CheckedFile {
   private final BaseInfo info;
   private volatile Content content;
+  private volatile @Nullable Integer headCrc32c;
 
   /**
    * Describes an existing base file.
@@ -34,6 +42,34 @@ final class Base extends CheckedFile {
 
   BaseInfo info() {
     return info;
+  }
+
+  /**
+   * The checksum of a provisional {@link BaseIdentity}; null unless {@link #readHead} has
+   * succeeded.
+   */
+  @Nullable Integer headCrc32c() {
+    return headCrc32c;
+  }
+
+  /** Reads the head of the file once, so that the executor can recognize the base without I/O. */
+  void readHead(SegmentStore store) {
+    if (headCrc32c != null || info.bytes() < BaseIdentity.HEAD_BYTES) {
+      return;
+    }
+    ByteBuffer head = ByteBuffer.allocate(BaseIdentity.HEAD_BYTES);
+    try (SegmentFile file = open(store)) {
+      if (file.readFully(head, 0)) {
+        CRC32C crc = new CRC32C();
+        crc.update(head.flip());
+        headCrc32c = (int) crc.getValue();
+      }
+    } catch (IOException e) {
+      SegmentedLog.LOGGER.warn(
+          "Cannot read {}, so a replica that has a part of it may need a new full sync: {}",
+          fileName(),
+          FileErrors.of(e));
+    }
   }
 
   @Override

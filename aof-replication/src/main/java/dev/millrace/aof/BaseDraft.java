@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>While the draft is open, the segments after the snapshot's offset are not deleted (law L4).
  *
- * <p>Owned by: the snapshot thread.
+ * <p>Owned by: the snapshot thread. Other threads may read the file up to {@link #bytesWritten}.
  */
 public final class BaseDraft implements WritableByteChannel {
   /**
@@ -40,6 +40,7 @@ public final class BaseDraft implements WritableByteChannel {
   private final long expectedBytes;
   private final String temporaryName;
   private final CRC32C crc = new CRC32C();
+  private final CRC32C headCrc = new CRC32C();
   private final @Nullable BaseIdentity received;
   // Written only by the snapshot thread; the journal reads the progress.
   private volatile @Nullable SegmentFile file;
@@ -135,7 +136,21 @@ public final class BaseDraft implements WritableByteChannel {
     return temporaryName;
   }
 
-  int crc32c() {
+  /** Opens the temporary file, which is gone once the draft is installed or closed. Any thread. */
+  public SegmentFile openToRead() throws IOException {
+    return log.store().openToRead(temporaryName);
+  }
+
+  /**
+   * The checksum for a provisional {@link BaseIdentity}; null until the head is written. Any
+   * thread.
+   */
+  public @Nullable Integer headCrc32c() {
+    return position < BaseIdentity.HEAD_BYTES ? null : (int) headCrc.getValue();
+  }
+
+  /** The checksum of the bytes written so far. */
+  public int crc32c() {
     return received != null ? received.crc32c() : (int) crc.getValue();
   }
 
@@ -151,6 +166,9 @@ public final class BaseDraft implements WritableByteChannel {
     long at = position;
     requireSpace(log.store(), temporaryName, at, n);
     openFile().write(bytes, at);
+    if (at < BaseIdentity.HEAD_BYTES) {
+      headCrc.update(duplicate.slice().limit((int) Math.min(n, BaseIdentity.HEAD_BYTES - at)));
+    }
     crc.update(duplicate);
     position = at + n;
     return n;

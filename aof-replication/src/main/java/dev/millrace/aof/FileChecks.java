@@ -101,9 +101,20 @@ public final class FileChecks {
 
   /** The CRC-32C of a base; null if unknown, or if the base is deleted or corrupt. Never blocks. */
   public @Nullable Integer checksumOf(BaseInfo base) {
+    Base file = intact(base);
+    return file == null ? null : file.content().crc32c();
+  }
+
+  /** As {@link #checksumOf}, but of the head by which a provisional identity names the base. */
+  public @Nullable Integer headChecksumOf(BaseInfo base) {
+    Base file = intact(base);
+    return file == null ? null : file.headCrc32c();
+  }
+
+  private @Nullable Base intact(BaseInfo base) {
     for (Base file : bases.files()) {
       if (file.info().equals(base) && !file.isBad()) {
-        return file.content().crc32c();
+        return file;
       }
     }
     return null;

@@ -58,6 +58,7 @@ final class HeldBases {
 
   /** Replaces the list of bases, for example after the AOF was replaced on disk. */
   void replace(List<Base> found) {
+    found.forEach(base -> base.readHead(store));
     files = List.copyOf(found);
     bases = found.stream().map(Base::info).toList();
   }

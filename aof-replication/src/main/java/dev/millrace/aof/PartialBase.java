@@ -62,11 +62,14 @@ public final class PartialBase implements WritableByteChannel {
   // Null once the file is closed, deleted or handed over to a BaseDraft.
   private @Nullable SegmentFile file;
   private long position;
+  // Differs from the identity in the name once a provisional one has been completed.
+  private BaseIdentity whole;
   private @Nullable IOException writeFailure;
 
   private PartialBase(SegmentStore store, BaseIdentity base, Lifetime lifetime, SegmentFile file) {
     this.store = store;
     this.base = base;
+    this.whole = base;
     this.lifetime = lifetime;
     this.file = file;
   }
@@ -125,7 +128,7 @@ public final class PartialBase implements WritableByteChannel {
   }
 
   private void truncateToLastFsync() throws IOException {
-    long bytes = Math.min(openFile().size(), base.bytes());
+    long bytes = Math.min(openFile().size(), base.isProvisional() ? Long.MAX_VALUE : base.bytes());
     // The file was fsynced at every multiple of fsyncBytes(), so round the length down to such a
     // multiple. If the length is an exact multiple, its fsync may not have finished, so go back to
     // the previous multiple.
@@ -202,6 +205,11 @@ public final class PartialBase implements WritableByteChannel {
     }
   }
 
+  /** Sets the length and checksum that the file must have, which a provisional identity lacks. */
+  public void expect(BaseIdentity complete) {
+    whole = complete;
+  }
+
   /** Throws if another program has deleted the file or changed its length. */
   public void requireInPlace() throws IOException {
     orDiscard(() -> {
@@ -226,7 +234,7 @@ public final class PartialBase implements WritableByteChannel {
       crc.update(buffer.flip());
       proceed.run();
     }
-    orDiscard(() -> base.require(reader.at, crc));
+    orDiscard(() -> whole.require(reader.at, crc));
   }
 
   /**
@@ -239,7 +247,7 @@ public final class PartialBase implements WritableByteChannel {
   /** Turns the verified file into a {@link BaseDraft}. The file must be in this AOF's directory. */
   public BaseDraft toRestartBase(SegmentedLog log) throws IOException {
     requireComplete();
-    BaseDraft draft = new BaseDraft(log, base, openFile());
+    BaseDraft draft = new BaseDraft(log, whole, openFile());
     file = null;
     return draft;
   }
@@ -256,7 +264,10 @@ public final class PartialBase implements WritableByteChannel {
 
   private void requireComplete() throws IOException {
     Check.that(
-        position == base.bytes(), "a partial base: found %d, expected %d", position, base.bytes());
+        !whole.isProvisional() && position == whole.bytes(),
+        "a partial base: found %d, expected %d",
+        position,
+        whole.bytes());
     requireInPlace();
   }
 

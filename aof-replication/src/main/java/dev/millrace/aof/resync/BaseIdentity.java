@@ -12,14 +12,38 @@ import org.jspecify.annotations.Nullable;
  * because two snapshots of the same data can differ in their bytes. For example, an AOF rewrite may
  * have replaced the file, or another server may have written the keys in a different order.
  *
+ * <p>A base that is announced while it is being written has no length or checksum yet. Its identity
+ * is <em>provisional</em>: the checksum covers only the head of the file, which holds a random
+ * number. The receiver learns the rest from a {@link BaseTrailer}.
+ *
  * @param id the master's replication ID when this snapshot was first announced to the replica
  * @param offset the replication offset of the snapshot
- * @param bytes the length of the file
- * @param crc32c the checksum of the whole file
+ * @param bytes the length of the file; if provisional, the memory that the dataset takes, which is
+ *     usually more
+ * @param crc32c the checksum of the part of the file that {@code scope} names
  */
-public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c) {
+public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c, Scope scope) {
+  /** The number of bytes that the checksum of a provisional identity covers. */
+  public static final int HEAD_BYTES = 512;
+
+  private static final String HEAD_SUFFIX = "-head";
   private static final Pattern TEXT =
-      Pattern.compile("([0-9a-f]{40})-(\\d{1,18})-(\\d{1,18})-([0-9a-f]{8})");
+      Pattern.compile("([0-9a-f]{40})-(\\d{1,18})-(\\d{1,18})-([0-9a-f]{8})(" + HEAD_SUFFIX + ")?");
+
+  /** What the checksum covers. */
+  public enum Scope {
+    WHOLE,
+    HEAD
+  }
+
+  /** Identifies a complete base. */
+  public BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c) {
+    this(id, offset, bytes, crc32c, Scope.WHOLE);
+  }
+
+  public boolean isProvisional() {
+    return scope == Scope.HEAD;
+  }
 
   /** Parses the output of {@link #toString}. Returns null for any other text. */
   public static @Nullable BaseIdentity tryParse(String text) {
@@ -29,7 +53,8 @@ public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c
             ReplicationId.parse(fields.group(1)),
             Long.parseLong(fields.group(2)),
             Long.parseLong(fields.group(3)),
-            HexFormat.fromHexDigits(fields.group(4)))
+            HexFormat.fromHexDigits(fields.group(4)),
+            fields.group(5) == null ? Scope.WHOLE : Scope.HEAD)
         : null;
   }
 
@@ -45,6 +70,7 @@ public record BaseIdentity(ReplicationId id, long offset, long bytes, int crc32c
   /** Returns the text form used in the replication protocol and in file names. */
   @Override
   public String toString() {
-    return id + "-" + offset + "-" + bytes + "-" + HexFormat.of().toHexDigits(crc32c);
+    String text = id + "-" + offset + "-" + bytes + "-" + HexFormat.of().toHexDigits(crc32c);
+    return isProvisional() ? text + HEAD_SUFFIX : text;
   }
 }

@@ -8,15 +8,16 @@ import java.util.zip.CRC32C;
 
 /**
  * Reads a base snapshot from the master and checks it against the master's {@code +BASE}
- * announcement. Reading throws unless exactly the announced number of bytes arrives. A transfer
- * from byte 0 must also match the announced checksum. For a resumed transfer, the caller verifies
- * the checksum.
+ * announcement, or its {@link BaseTrailer}. Reading throws unless exactly the announced number of
+ * bytes arrives. A transfer from byte 0 must also match the announced checksum. For a resumed
+ * transfer, the caller verifies the checksum.
  *
  * <p>Owned by: one thread at a time.
  */
 public final class BaseInput implements ReadableByteChannel {
   private final ReadableByteChannel source;
   private final BasePart start;
+  private final BaseTrailer trailer;
   private final LongConsumer progress;
   private final CRC32C crc = new CRC32C();
   private long position;
@@ -28,6 +29,13 @@ public final class BaseInput implements ReadableByteChannel {
    * @param progress called with the position in the base after each read
    */
   public BaseInput(ReadableByteChannel source, BasePart start, LongConsumer progress) {
+    this(source, start, new BaseTrailer(start.base()), progress);
+  }
+
+  /** Wraps a source that fills in {@code trailer} before it reports its end. */
+  public BaseInput(
+      ReadableByteChannel source, BasePart start, BaseTrailer trailer, LongConsumer progress) {
+    this.trailer = trailer;
     this.source = source;
     this.start = start;
     this.progress = progress;
@@ -39,7 +47,8 @@ public final class BaseInput implements ReadableByteChannel {
     int first = into.position();
     int count = source.read(into);
     position += Math.max(0, count);
-    long bytes = start.base().bytes();
+    BaseIdentity base = count < 0 ? trailer.whole() : start.base();
+    long bytes = base.isProvisional() ? Long.MAX_VALUE : base.bytes();
     if (position > bytes || (count < 0 && position < bytes)) {
       throw new BaseMismatchException(
           "the master sent %d bytes of a base that it announced with %d"
@@ -48,7 +57,7 @@ public final class BaseInput implements ReadableByteChannel {
     if (!start.isResumed()) {
       crc.update(into.slice(first, into.position() - first));
       if (count < 0) {
-        start.base().require(position, crc);
+        base.require(position, crc);
       }
     }
     progress.accept(position);

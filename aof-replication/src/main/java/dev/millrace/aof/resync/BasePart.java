@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>A master sends {@code +BASE} only if it can send the same snapshot again later. Without that
- * line, the transfer cannot be resumed.
+ * line, the transfer cannot be resumed. {@link BaseTrailer} has the format for a base that is still
+ * being written.
  *
  * @param position how many bytes of the uncompressed file the receiver has
  */
@@ -38,7 +39,7 @@ public record BasePart(BaseIdentity base, long position) {
       return null;
     }
     long position = Long.parseLong(fields.group(2));
-    return position <= base.bytes() ? new BasePart(base, position) : null;
+    return base.isProvisional() || position <= base.bytes() ? new BasePart(base, position) : null;
   }
 
   /**
@@ -78,9 +79,9 @@ public record BasePart(BaseIdentity base, long position) {
     return position > 0;
   }
 
-  /** How much is still to be sent. */
+  /** How much is still to be sent; an estimate if the identity is provisional. */
   public long missingBytes() {
-    return base.bytes() - position;
+    return Math.max(0, base.bytes() - position);
   }
 
   @Override

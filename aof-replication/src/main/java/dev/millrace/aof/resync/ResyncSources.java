@@ -24,4 +24,8 @@ public record ResyncSources(
     @Nullable OffsetRange log,
     RetentionLimit logLimit,
     long snapshotBytes,
-    int maxGapPercent) {}
+    int maxGapPercent) {
+  public ResyncSources withSnapshotBytes(long bytes) {
+    return new ResyncSources(history, end, backlog, log, logLimit, bytes, maxGapPercent);
+  }
+}

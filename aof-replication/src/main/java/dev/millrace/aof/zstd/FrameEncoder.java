@@ -49,10 +49,19 @@ public final class FrameEncoder implements AutoCloseable {
     Check.that(!plain.hasRemaining(), "no room for a zstd block");
   }
 
+  /** Writes the output that {@link #append} has buffered, and leaves the frame open. */
+  public void flush(ByteBuffer into) {
+    drain(into, EndDirective.FLUSH);
+  }
+
   /** Ends the open frame. */
   public void finish(ByteBuffer into) {
+    drain(into, EndDirective.END);
+  }
+
+  private void drain(ByteBuffer into, EndDirective directive) {
     boolean isFlushed =
-        compressor.compressDirectByteBufferStream(into, into.slice(0, 0), EndDirective.END);
+        compressor.compressDirectByteBufferStream(into, into.slice(0, 0), directive);
     Check.that(isFlushed, "no room for the end of a zstd frame");
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.engine.snapshot;
 
+import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -29,6 +30,15 @@ public record RdbHeader(
       @Nullable ReplicationPoint replication,
       boolean aofBase) {
     this(redisVersion, createdSeconds, usedMemoryBytes, replication, aofBase, Map.of());
+  }
+
+  /** Returns a copy with one more field, which is written before the other extra fields. */
+  public RdbHeader withFirstField(String name, String value) {
+    Map<String, String> fields = new LinkedHashMap<>();
+    fields.put(name, value);
+    fields.putAll(extraFields);
+    return new RdbHeader(
+        redisVersion, createdSeconds, usedMemoryBytes, replication, aofBase, fields);
   }
 
   /**

@@ -107,15 +107,13 @@ final class FullSync implements MasterLink.Copy {
             ? sent
             : new RdbWithAux(sent, JsonDialect.AUX, offer.dialect().configName());
     try {
-      boolean isSmall = offer.bytes() >= 0 && !Loading.isVisibleToClients(config, offer.bytes());
-      if (!isSmall && !log.isResumed() && terms.loadsAlongside(offer.bytes(), room)) {
+      boolean isSmall =
+          offer.expectedBytes() >= 0 && !Loading.isVisibleToClients(config, offer.expectedBytes());
+      if (!isSmall && !log.isResumed() && loadsAlongside(offer.bytes())) {
         beginLoadingAlongside();
-        load(new TeeChannel(rdb, log.draft()), offer.bytes());
+        load(new TeeChannel(rdb, log.draft()), offer.expectedBytes());
       } else {
-        if (!isSmall
-            && log.isResumed()
-            && !hasDataset()
-            && terms.loadsAlongside(offer.bytes(), room)) {
+        if (!isSmall && log.isResumed() && !hasDataset() && loadsAlongside(offer.bytes())) {
           // We are resuming an interrupted full sync, and have no old dataset to serve. Reply with
           // -LOADING while the rest of the RDB arrives, as we did before the interruption.
           beginLoadingAlongside();
@@ -131,12 +129,16 @@ final class FullSync implements MasterLink.Copy {
     }
   }
 
+  private boolean loadsAlongside(long rdbBytes) {
+    return terms.loadsAlongside(rdbBytes, offer.datasetBytes(), room);
+  }
+
   private void loadStored(long bytes) throws IOException, InterruptedException {
     if (Loading.isVisibleToClients(config, bytes)) {
-      if (log.isResumed() && terms.loadsAlongside(bytes, room)) {
+      if (log.isResumed() && loadsAlongside(bytes)) {
         beginLoadingAlongside();
       } else {
-        flushOldDataset();
+        flushOldDataset(bytes);
       }
     }
     try (ReadableByteChannel stored = log.stored()) {
@@ -152,8 +154,7 @@ final class FullSync implements MasterLink.Copy {
     if (log.canBeResumed()) {
       LOG.warn(
           "the full sync was interrupted after {} of {} bytes, and may be resumed there: {}. {}",
-          link.rdbBytesRead(),
-          offer.bytes(),
+          link.rdbBytesRead(), offer.bytes() < 0 ? "about " + offer.expectedBytes() : offer.bytes(),
           failure.getMessage(),
           dataset);
     } else {
@@ -179,7 +180,8 @@ final class FullSync implements MasterLink.Copy {
     LOG.info(
         "MASTER <-> REPLICA sync: Loading DB in memory{}",
         kind == Loading.Kind.ASYNC ? ", serving the old dataset in the meantime" : "");
-    requireCurrentLink(executor.call(() -> takeover.beginLoading(link, kind, offer.bytes())));
+    requireCurrentLink(
+        executor.call(() -> takeover.beginLoading(link, kind, offer.expectedBytes())));
   }
 
   static void requireCurrentLink(boolean isCurrent) throws IOException {
@@ -189,11 +191,11 @@ final class FullSync implements MasterLink.Copy {
   }
 
   /** Flushes the old dataset to free memory for the new one. */
-  private void flushOldDataset() throws IOException, InterruptedException {
+  private void flushOldDataset(long rdbBytes) throws IOException, InterruptedException {
     LOG.info("MASTER <-> REPLICA sync: Flushing old data");
     try (IncomingDataset emptyDataset = new IncomingDataset(environment, config, terms.policy())) {
       emptyDataset.handOver();
-      requireCurrentLink(executor.call(() -> takeover.empty(link, emptyDataset, offer.bytes())));
+      requireCurrentLink(executor.call(() -> takeover.empty(link, emptyDataset, rdbBytes)));
     }
     flushed = true;
     LOG.info("MASTER <-> REPLICA sync: Loading DB in memory");
@@ -202,7 +204,7 @@ final class FullSync implements MasterLink.Copy {
   /**
    * Loads an RDB that extends to the end of the channel.
    *
-   * @param bytes the RDB size, or -1 if unknown
+   * @param bytes the RDB size or an estimate of it, or -1 if unknown
    */
   private void load(ReadableByteChannel from, long bytes) throws IOException {
     long started = environment.nanoTime();

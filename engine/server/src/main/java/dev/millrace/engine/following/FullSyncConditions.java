@@ -33,11 +33,13 @@ record FullSyncConditions(
    * Whether to load the new dataset alongside the current one.
    *
    * @param rdbBytes the RDB size, or -1 if unknown
+   * @param datasetBytes the memory that the new dataset takes on the master, or -1 if unknown
    */
-  boolean loadsAlongside(long rdbBytes, SecondDatasetRoom room) {
+  boolean loadsAlongside(long rdbBytes, long datasetBytes, SecondDatasetRoom room) {
     if (mode == DisklessLoad.DISABLED || (mode == DisklessLoad.ON_EMPTY_DB && keys > 0)) {
       return false;
     }
-    return keys == 0 || room.hasRoomFor(rdbBytes < 0 ? usedBytes : rdbBytes * MEMORY_PER_RDB_BYTE);
+    long estimate = rdbBytes < 0 ? usedBytes : rdbBytes * MEMORY_PER_RDB_BYTE;
+    return keys == 0 || room.hasRoomFor(datasetBytes < 0 ? estimate : datasetBytes);
   }
 }

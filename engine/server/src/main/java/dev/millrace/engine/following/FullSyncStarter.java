@@ -1,11 +1,11 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.pipeline.ExecutorCalls;
@@ -67,13 +67,11 @@ final class FullSyncStarter {
    *
    * @param start says which base snapshot the master is sending, and from which byte
    */
-  MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start)
+  MasterLink.Copy begin(MasterLink link, ReplicationId id, BasePart start, BaseTrailer trailer)
       throws IOException, InterruptedException {
-    FullSyncOffer offer =
-        new FullSyncOffer(
-            link, id, start.base().offset(), start.base().bytes(), JsonDialect.MILLRACE);
+    FullSyncOffer offer = FullSyncOffer.of(link, id, start.base());
     FullSyncConditions terms = executor.call(() -> terms(offer));
-    return begin(offer, terms, partialBase.acquire(link, start, terms.log()));
+    return begin(offer, terms, partialBase.acquire(link, start, trailer, terms.log()));
   }
 
   private MasterLink.Copy begin(

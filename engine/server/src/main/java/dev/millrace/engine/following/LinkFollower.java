@@ -1,6 +1,7 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.following.link.BaseResumer;
@@ -132,10 +133,11 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
-  public MasterLink.Copy beginFullSync(MasterLink from, ReplicationId id, BasePart start)
+  public MasterLink.Copy beginFullSync(
+      MasterLink from, ReplicationId id, BasePart start, BaseTrailer trailer)
       throws IOException, InterruptedException {
     vetting.beforeFullSync(from, id);
-    return fullSyncs.begin(from, id, start);
+    return fullSyncs.begin(from, id, start, trailer);
   }
 
   @Override

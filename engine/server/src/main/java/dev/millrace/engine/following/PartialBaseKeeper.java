@@ -6,6 +6,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.persistence.DiskLog;
@@ -98,14 +99,18 @@ final class PartialBaseKeeper implements AutoCloseable {
    *
    * @return null if no file can be created; the transfer is then not resumable
    */
-  @Nullable FullSyncStore acquire(MasterLink link, BasePart start, @Nullable SegmentedLog log)
+  @Nullable FullSyncStore acquire(
+      MasterLink link, BasePart start, BaseTrailer trailer, @Nullable SegmentedLog log)
       throws IOException, InterruptedException {
     fileLock.acquire();
     FullSyncStore store = null;
     try {
       FullSync.requireCurrentLink(!link.isClosed());
       PartialBase partial = start.isResumed() ? resume(start, log) : create(start.base(), log);
-      store = partial == null ? null : new ResumableFullSyncLog(log, partial, link, this::release);
+      store =
+          partial == null
+              ? null
+              : new ResumableFullSyncLog(log, partial, trailer, link, this::release);
       return store;
     } finally {
       if (store == null) {

@@ -4,6 +4,7 @@ import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.PartialBase;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.persistence.ChannelCopy;
@@ -23,6 +24,7 @@ final class ResumableFullSyncLog implements FullSyncStore {
   private final @Nullable SegmentedLog log;
   private final PartialBase partial;
   private final BasePart start;
+  private final BaseTrailer trailer;
   private final MasterLink link;
   private final Runnable onClose;
   private @Nullable BaseDraft draft;
@@ -34,10 +36,15 @@ final class ResumableFullSyncLog implements FullSyncStore {
    * @param onClose called once, when this store is closed
    */
   ResumableFullSyncLog(
-      @Nullable SegmentedLog log, PartialBase partial, MasterLink link, Runnable onClose) {
+      @Nullable SegmentedLog log,
+      PartialBase partial,
+      BaseTrailer trailer,
+      MasterLink link,
+      Runnable onClose) {
     this.log = log;
     this.partial = partial;
     this.start = partial.part();
+    this.trailer = trailer;
     this.link = link;
     this.onClose = onClose;
   }
@@ -68,9 +75,10 @@ final class ResumableFullSyncLog implements FullSyncStore {
     if (isResumed()) {
       // The file was received in several parts, so read it back to verify its length and checksum.
       // An uninterrupted transfer is verified as it arrives.
+      partial.expect(trailer.whole());
       partial.verify(() -> FullSync.requireCurrentLink(!link.isClosed()));
     }
-    return start.base().bytes();
+    return trailer.whole().bytes();
   }
 
   @Override
@@ -89,6 +97,7 @@ final class ResumableFullSyncLog implements FullSyncStore {
       partial.discard();
       return;
     }
+    partial.expect(trailer.whole());
     draft = partial.toRestartBase(log);
     draft.fsync();
   }

@@ -16,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.nio.channels.Channels;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.BooleanSupplier;
@@ -47,6 +48,9 @@ public final class Bases {
   /** Returned by {@link #databaseAt} if the selected database is not known. */
   public static final int UNKNOWN_DATABASE = -1;
 
+  /** An aux field with a random value, so that the head of a base tells it from all other bases. */
+  private static final String NONCE_AUX = "millrace-nonce";
+
   /** Notified of a base snapshot's progress, on the executor thread. */
   public interface Listener {
     /** Reports the snapshot's replication offset. Called as soon as the listener is registered. */
@@ -73,6 +77,7 @@ public final class Bases {
   private final LongFunction<RdbHeader> header;
   private final List<Listener> listeners = new ArrayList<>();
   private long cutOffset;
+  private @Nullable GrowingBase growing;
   private @Nullable BaseInfo lastAdopted;
   private long bytesDuringLast;
   private boolean taking;
@@ -166,6 +171,13 @@ public final class Bases {
     return point != null && point.offset() == offset ? point.selectedDatabase() : UNKNOWN_DATABASE;
   }
 
+  /**
+   * The base that listeners may {@link #join}; null if there is none, or if the AOF is in memory.
+   */
+  public @Nullable GrowingBase growing() {
+    return isJoinable() ? growing : null;
+  }
+
   /** Adds a listener to the running base snapshot. */
   public void join(Listener listener) {
     assert isJoinable();
@@ -178,10 +190,14 @@ public final class Bases {
     long offset = begin(nowMillis, false);
     Pin pin = log.pin(offset);
     Check.that(pin != null, "cannot pin the AOF at its end, offset %d", offset);
-    RdbHeader rdbHeader = header.apply(offset);
+    String nonce = HexFormat.of().toHexDigits(log.environment().newRandom().nextLong());
+    RdbHeader rdbHeader = header.apply(offset).withFirstField(NONCE_AUX, nonce);
     lastPoint = rdbHeader.replication();
     long expectedBytes = expectedBytes(log, offset);
-    DraftStore store = new DraftStore(() -> log.drafts().newBase(offset, expectedBytes));
+    GrowingBase base =
+        new GrowingBase(log, offset, snapshots.datasetBytes(), snapshots.hasExpiringFields());
+    growing = log.isInMemory() ? null : base;
+    DraftStore store = new DraftStore(() -> base.create(expectedBytes));
     snapshots.start(
         store,
         fileAt(offset),
@@ -273,6 +289,10 @@ public final class Bases {
     listeners.clear();
     boolean done = outcome.result() == SnapshotOutcome.Result.DONE;
     BaseInfo base = done ? find(log, cutOffset) : null;
+    if (growing != null) {
+      growing.end(base);
+      growing = null;
+    }
     if (base == null) {
       toNotify.forEach(listener -> listener.failed(reason(outcome)));
     } else {

@@ -19,6 +19,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -80,6 +81,11 @@ public final class Snapshots implements Slice {
   /** The dataset's memory usage, which is usually an upper bound on its RDB size. */
   long datasetBytes() {
     return keyspace.usedBytes();
+  }
+
+  boolean hasExpiringFields() {
+    return IntStream.range(0, keyspace.databases())
+        .anyMatch(i -> keyspace.database(i).withExpiringFields() > 0);
   }
 
   /** The source code of all function libraries. */

@@ -10,6 +10,7 @@ import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.replication.transfer.BaseFile;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.Objects;
@@ -33,16 +34,19 @@ final class BaseResumptions {
   record Result(ResyncDecision decision, @Nullable BaseFile rest) {}
 
   private final DiskLog log;
+  private final Supplier<@Nullable GrowingBase> growing;
   private final Supplier<ReplicationHistory> history;
   private final UnloadedBases unloaded;
   private final ReplicationCounters counters;
 
   BaseResumptions(
       DiskLog log,
+      Supplier<@Nullable GrowingBase> growing,
       Supplier<ReplicationHistory> history,
       UnloadedBases unloaded,
       ReplicationCounters counters) {
     this.log = log;
+    this.growing = growing;
     this.history = history;
     this.unloaded = unloaded;
     this.counters = counters;
@@ -57,10 +61,11 @@ final class BaseResumptions {
     if (part == null || !replica.resumesBases() || !replica.wantsWholeDataset()) {
       return new Result(full, null);
     }
-    BaseFile held = pinned(part.base().offset());
+    BaseFile held = pinned(part);
     ResyncDecision decision =
-        ResumePolicy.decide(
-            full, part, held == null ? null : held.identityUnder(part.base().id()), sources);
+        held == null
+            ? ResumePolicy.decide(full, part, null, sources)
+            : decide(full, part, held, sources);
     if (held != null && decision.rule() == ResyncDecision.Rule.BASE_RESUMED) {
       counters.resumedBase();
       return new Result(decision, held.after(part));
@@ -71,11 +76,34 @@ final class BaseResumptions {
     return new Result(decision, null);
   }
 
-  private @Nullable BaseFile pinned(long offset) {
+  private static ResyncDecision decide(
+      ResyncDecision full, BasePart part, BaseFile held, ResyncSources sources) {
+    BaseIdentity identity = held.identityUnder(part.base().id());
+    GrowingBase base = held.growing();
+    if (base != null) {
+      // A new base would be as large as this one, whatever the size of the last complete one.
+      return ResumePolicy.decide(
+          full, part, identity, sources.withSnapshotBytes(base.datasetBytes()));
+    }
+    BasePart exact =
+        identity != null && held.completes(part) ? new BasePart(identity, part.position()) : part;
+    return ResumePolicy.decide(full, exact, identity, sources);
+  }
+
+  /** The growing base if the part is from that, or else the complete base at the part's offset. */
+  private @Nullable BaseFile pinned(BasePart part) {
     if (!log.isRunning()) {
       return null;
     }
     SegmentedLog open = log.require();
+    long offset = part.base().offset();
+    GrowingBase next = growing.get();
+    if (next != null
+        && part.base().equals(next.identityUnder(part.base().id()))
+        && part.position() <= next.bytes()) {
+      Pin pin = open.pinForReader(offset);
+      return pin == null ? null : BaseFile.of(next, pin);
+    }
     for (BaseInfo base : open.bases()) {
       if (base.offset() == offset) {
         Pin pin = open.pinForReader(offset);

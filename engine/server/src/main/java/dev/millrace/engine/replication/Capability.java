@@ -20,7 +20,9 @@ enum Capability {
    * Can resume an interrupted RDB transfer. Understands the {@code +BASE} line, which identifies
    * the snapshot being sent.
    */
-  RESUME_BASE;
+  RESUME_BASE,
+  /** Accepts a provisional identity in the {@code +BASE} line, and the checksum after the base. */
+  BASE_TRAILER;
 
   /** Returns null for an unknown capability. */
   static @Nullable Capability named(String word) {

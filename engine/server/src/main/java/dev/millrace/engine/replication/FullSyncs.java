@@ -2,26 +2,35 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.replication.transfer.BaseFile;
+import dev.millrace.engine.replication.transfer.TransferThreads;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Chooses a base snapshot for each replica that needs a full sync. The newest snapshot is reused if
  * there were no writes since it was taken. A snapshot in progress is shared if there were only a
  * few writes since it began. Otherwise a new snapshot is taken. The replica gets the later writes
  * from the replication stream.
+ *
+ * <p>A large base is sent while it is being written, to each replica that accepts an unknown
+ * length.
  *
  * <p>Full syncs must work even when the disk is full, because an operator needs them to move the
  * data to another server. If a new snapshot does not fit on disk, it is written to memory. If that
@@ -30,6 +39,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class FullSyncs implements Slice {
+  private static final Logger LOG = LoggerFactory.getLogger(FullSyncs.class);
+
   /** Callbacks for a replica that is waiting for the base snapshot of its full sync. */
   interface Waiter {
     /**
@@ -57,7 +68,13 @@ public final class FullSyncs implements Slice {
      */
     void ready(BaseFile base);
 
-    /** Called when no snapshot could be produced. */
+    /** Whether {@link #ready} may be called while this base is still being written. */
+    boolean accepts(GrowingBase base);
+
+    /** Called when a base that was growing at {@link #ready} is complete. */
+    void completed(long bytesToSend);
+
+    /** Called when no snapshot could be produced, even after {@link #ready} with a growing base. */
     void failed(String reason);
   }
 
@@ -86,7 +103,14 @@ public final class FullSyncs implements Slice {
   private final LogKeeper keeper;
   private final BaseRequests requests;
   private final BooleanSupplier mayTakeBase;
+  private final TransferThreads threads;
+  private final LongPredicate isLarge;
   private final List<Pending> queue = new ArrayList<>();
+
+  /** The replicas that have joined the running snapshot, and are not being sent it yet. */
+  private final List<BaseListener> unsent = new ArrayList<>();
+
+  private int growingReaders;
 
   /**
    * Where to get the next snapshot. After a failure, this advances to the next {@link Source}.
@@ -98,6 +122,7 @@ public final class FullSyncs implements Slice {
    * Serves full syncs from the base snapshots of {@code log}.
    *
    * @param mayTakeBase whether the dataset may be snapshotted now
+   * @param isLarge whether a base of so many bytes is worth sending before it is complete
    */
   FullSyncs(
       Bases bases,
@@ -107,7 +132,9 @@ public final class FullSyncs implements Slice {
       ReplicationStream stream,
       LogKeeper keeper,
       BaseRequests requests,
-      BooleanSupplier mayTakeBase) {
+      BooleanSupplier mayTakeBase,
+      TransferThreads threads,
+      LongPredicate isLarge) {
     this.bases = bases;
     this.inMemory = inMemory;
     this.snapshots = snapshots;
@@ -116,6 +143,8 @@ public final class FullSyncs implements Slice {
     this.keeper = keeper;
     this.requests = requests;
     this.mayTakeBase = mayTakeBase;
+    this.threads = threads;
+    this.isLarge = isLarge;
   }
 
   /**
@@ -124,6 +153,10 @@ public final class FullSyncs implements Slice {
    */
   public long datasetBytes() {
     return log.baseBytes();
+  }
+
+  @Nullable GrowingBase growingBase() {
+    return bases.growing();
   }
 
   private List<BaseInfo> bases() {
@@ -166,6 +199,9 @@ public final class FullSyncs implements Slice {
   void request(Waiter waiter, @Nullable BaseFile rest) {
     if (rest == null) {
       queue.add(new Pending(waiter, stream.changesEnd()));
+    } else if (rest.growing() != null) {
+      bases.join(new BaseListener(waiter, rest.start()));
+      rest.close();
     } else {
       waiter.snapshotAt(rest.offset(), bases.databaseAt(rest.offset()));
       waiter.ready(rest);
@@ -174,6 +210,9 @@ public final class FullSyncs implements Slice {
 
   @Override
   public boolean run(long nowMillis) {
+    if (!unsent.isEmpty()) {
+      sendGrowingBase();
+    }
     if (queue.isEmpty() || (snapshots.isRunning() && !bases.isJoinable())) {
       return false;
     }
@@ -189,6 +228,19 @@ public final class FullSyncs implements Slice {
       serveAnother(log.require(), nowMillis);
     }
     return false;
+  }
+
+  private void sendGrowingBase() {
+    GrowingBase base = bases.growing();
+    if (base == null || !isLarge.test(base.bytes())) {
+      return;
+    }
+    for (int i = unsent.size() - 1; i >= 0 && threads.hasRoomForGrowingBase(growingReaders); i--) {
+      if (unsent.get(i).offer(base)) {
+        unsent.remove(i);
+        growingReaders++;
+      }
+    }
   }
 
   private void serveAnother(SegmentedLog open, long nowMillis) {
@@ -208,7 +260,7 @@ public final class FullSyncs implements Slice {
     }
     if (next == Source.NEW_BASE) {
       if (requests.startForFullSync(nowMillis)) {
-        bases.join(new BaseListener(queue.removeFirst().waiter));
+        bases.join(new BaseListener(queue.removeFirst().waiter, null));
       }
     } else if (!inMemory.isBusy()) {
       List<Waiter> all = queue.stream().map(Pending::waiter).toList();
@@ -227,7 +279,7 @@ public final class FullSyncs implements Slice {
       long missing = pending.offset - snapshotOffset;
       if (missing <= (pending.waiter.isRdbOnly() ? 0 : SHARE_GAP_BYTES_MAX)) {
         queue.remove(pending);
-        bases.join(new BaseListener(pending.waiter));
+        bases.join(new BaseListener(pending.waiter, null));
       }
     }
   }
@@ -261,10 +313,33 @@ public final class FullSyncs implements Slice {
 
   private final class BaseListener implements Bases.Listener {
     private final Waiter waiter;
+    private final @Nullable BasePart resumed;
     private @Nullable Pin pin;
 
-    BaseListener(Waiter waiter) {
+    BaseListener(Waiter waiter, @Nullable BasePart resumed) {
       this.waiter = waiter;
+      this.resumed = resumed;
+    }
+
+    /** Begins to send the base, if the replica accepts it unfinished. */
+    boolean offer(GrowingBase base) {
+      Pin kept = pin;
+      if (kept == null || !waiter.accepts(base)) {
+        return false;
+      }
+      LOG.info("sending the base at offset {} while it is being written", base.offset());
+      send(BaseFile.of(base, kept));
+      return true;
+    }
+
+    private void send(BaseFile base) {
+      waiter.ready(resumed == null ? base : base.after(resumed));
+    }
+
+    /** Leaves the snapshot that has ended. Returns whether a transfer has the base and the pin. */
+    private boolean leave() {
+      growingReaders = 0;
+      return !unsent.remove(this);
     }
 
     @Override
@@ -272,6 +347,7 @@ public final class FullSyncs implements Slice {
       // The replica will need all writes after the snapshot, so protect them from deletion now (law
       // L4). The pin is later passed to the transfer that sends the snapshot.
       pin = log.require().pinForReader(offset);
+      unsent.add(this);
       waiter.snapshotAt(offset, bases.databaseAt(offset));
     }
 
@@ -282,18 +358,24 @@ public final class FullSyncs implements Slice {
 
     @Override
     public void adopted(BaseInfo base) {
+      boolean isBeingSent = leave();
       Pin kept = pin;
       if (kept == null) {
         waiter.failed("the AOF no longer reaches back to the base at offset " + base.offset());
         return;
       }
       source = Source.NEW_BASE;
-      waiter.ready(BaseFile.of(log.require(), base, kept));
+      if (isBeingSent) {
+        waiter.completed(base.bytes() - (resumed == null ? 0 : resumed.position()));
+      } else {
+        send(BaseFile.of(log.require(), base, kept));
+      }
     }
 
     @Override
     public void failed(String reason) {
-      if (pin != null) {
+      boolean isBeingSent = leave();
+      if (!isBeingSent && pin != null) {
         pin.close();
       }
       if (bases.lastFailed()) {

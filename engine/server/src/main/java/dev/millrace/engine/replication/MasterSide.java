@@ -10,6 +10,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
+import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
@@ -72,7 +73,10 @@ public final class MasterSide implements AutoCloseable {
             store.stream(),
             storage.keeper(),
             storage.baseRequests(),
-            store.position()::mayTakeBase);
+            store.position()::mayTakeBase,
+            transfers,
+            // A replica loads a smaller RDB in another way, for which it needs the length.
+            bytes -> Loading.isVisibleToClients(config, bytes));
     replication =
         new Replication(
             store.stream(),

@@ -4,9 +4,11 @@ import dev.millrace.backlog.Backlog;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -221,14 +223,37 @@ final class RdbChannels {
         base.close();
         return;
       }
-      channel.state(Replica.State.SEND_BASE);
+      channel.state(Replica.State.sending(base));
       Replica main = channel.main();
-      ResyncAudit.Entry resync = main == null ? channel.resync() : main.resync();
+      ResyncAudit.Entry resync = replica().resync();
       if (resync != null) {
         resync.recordBase(base);
       }
-      BaseFile announced = resumptions.announce(main == null ? channel : main, sender, base);
+      BaseFile announced = resumptions.announce(replica(), sender, base);
       sender.sendBaseOnly(announced, main != null && main.readsValkeyFormat() ? main : channel);
+    }
+
+    @Override
+    public boolean accepts(GrowingBase base) {
+      // Each connection has its own handshake. The main one says what kind of server the replica
+      // is.
+      return !sender.isClosed()
+          && channel.has(Capability.EOF)
+          && replica().accepts(base)
+          && (!channel.readsValkeyFormat() || channel.accepts(base));
+    }
+
+    @Override
+    public void completed(long bytesToSend) {
+      channel.state(Replica.State.SEND_BASE);
+      ResyncAudit.Entry resync = replica().resync();
+      if (resync != null) {
+        resync.recordBaseBytes(bytesToSend);
+      }
+    }
+
+    private Replica replica() {
+      return Objects.requireNonNullElse(channel.main(), channel);
     }
 
     @Override
@@ -295,15 +320,14 @@ final class RdbChannels {
   }
 
   /**
-   * Handles a closed RDB connection. If the RDB transfer had not begun, closes the replica's main
+   * Handles a closed RDB connection. If the base was not complete yet, closes the replica's main
    * connection too. Otherwise leaves it open, because only the replica knows whether it received
    * the whole RDB.
    */
   void disconnected(Replica channel) {
     Replica main = channel.main();
     if (main != null
-        && (channel.state() == Replica.State.HANDSHAKE
-            || channel.state() == Replica.State.WAIT_BASE)) {
+        && (channel.state() == Replica.State.HANDSHAKE || channel.state().awaitsBase())) {
       Replication.close(main);
     }
   }

@@ -5,6 +5,8 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.persistence.GrowingBase;
+import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -27,6 +29,8 @@ public final class Replica {
     WAIT_CHANNEL("wait_bgsave"),
     /** Waiting for a base to be written. */
     WAIT_BASE("wait_bgsave"),
+    /** The base is being written and sent. The label is that of a diskless sync in Redis. */
+    SEND_GROWING_BASE("wait_bgsave"),
     /** The base is being sent. */
     SEND_BASE("send_bulk"),
     /**
@@ -40,6 +44,15 @@ public final class Replica {
 
     State(String label) {
       this.label = label;
+    }
+
+    static State sending(BaseFile base) {
+      return base.growing() == null ? SEND_BASE : SEND_GROWING_BASE;
+    }
+
+    /** Whether the replica depends on a snapshot that has not ended. */
+    boolean awaitsBase() {
+      return this == WAIT_BASE || this == SEND_GROWING_BASE;
     }
 
     /** The name shown in INFO and ROLE. */
@@ -243,6 +256,19 @@ public final class Replica {
    */
   boolean resumesBases() {
     return has(Capability.RESUME_BASE) && !readsValkeyFormat();
+  }
+
+  /** Whether this base may be sent before its length is known. */
+  boolean accepts(GrowingBase base) {
+    // The stream follows an EOF marker only after an ACK.
+    if (!has(Capability.EOF) || !acknowledges) {
+      return false;
+    }
+    if (readsValkeyFormat()) {
+      return !base.hasExpiringFields();
+    }
+    // Without a trailer, a Millrace peer needs the length to resume and to plan its load.
+    return resumesBases() ? has(Capability.BASE_TRAILER) : !has(Capability.MILLRACE);
   }
 
   /**

@@ -197,7 +197,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   void startFromBase(BaseFile base, Replica to) {
     valkeyFormat = to.readsValkeyFormat();
     sentOffset = base.offset();
-    if (!valkeyFormat && !compressesBase()) {
+    if (!valkeyFormat && !marksEndOf(base)) {
       // Send the RDB length now. For Valkey, the transfer sends it later, after converting the RDB.
       sendLine("$" + base.bytesToSend() + "\r\n");
     }

@@ -152,7 +152,7 @@ public final class Replicas {
   }
 
   private static boolean anyAwaitsBase(List<Replica> replicas) {
-    return replicas.stream().anyMatch(replica -> replica.state() == Replica.State.WAIT_BASE);
+    return replicas.stream().anyMatch(replica -> replica.state().awaitsBase());
   }
 
   public boolean isEmpty() {

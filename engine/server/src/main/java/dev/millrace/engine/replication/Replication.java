@@ -79,7 +79,12 @@ public final class Replication implements Periodic {
     this.unloadedBases = new UnloadedBases(replicas, stream::offset);
     this.claims = new ReplicaClaims(replicas, feeds.log(), settings::graceMillis, unloadedBases);
     BaseResumptions resumptions =
-        new BaseResumptions(feeds.log(), position::history, unloadedBases, feeds.counters());
+        new BaseResumptions(
+            feeds.log(),
+            fullSyncs::growingBase,
+            position::history,
+            unloadedBases,
+            feeds.counters());
     this.waits = new WriteWaits(replicas, keptLog, clients);
     this.audit = new ResyncAudit(environment::nanoTime, this::recordInLedger);
     this.rdbChannels =

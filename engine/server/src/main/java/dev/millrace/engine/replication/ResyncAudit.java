@@ -66,6 +66,11 @@ public final class ResyncAudit {
       baseBytes = base.bytesToSend();
       start = base.offset();
     }
+
+    /** Corrects the size of a base that was still growing in {@link #recordBase}. */
+    void recordBaseBytes(long bytes) {
+      baseBytes = bytes;
+    }
   }
 
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();

@@ -11,6 +11,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.replication.transfer.BaseFile;
@@ -343,13 +344,27 @@ final class Resyncs {
               base.close();
               return;
             }
-            replica.state(Replica.State.SEND_BASE);
+            replica.state(Replica.State.sending(base));
             ResyncAudit.Entry resync = replica.resync();
             if (resync != null) {
               resync.recordBase(base);
             }
             feeds.feeder().add(sender);
             sender.startFromBase(resumptions.announce(replica, sender, base), replica);
+          }
+
+          @Override
+          public boolean accepts(GrowingBase base) {
+            return !sender.isClosed() && replica.accepts(base);
+          }
+
+          @Override
+          public void completed(long bytesToSend) {
+            replica.state(Replica.State.SEND_BASE);
+            ResyncAudit.Entry resync = replica.resync();
+            if (resync != null) {
+              resync.recordBaseBytes(bytesToSend);
+            }
           }
 
           @Override

@@ -19,7 +19,7 @@ class FullSyncConditionsTest {
 
   private boolean keepsOldDataset(DisklessLoad mode, long keys, long rdbBytes) {
     return new FullSyncConditions(mode, keys, USED, EvictionPolicy.NOEVICTION, true, null)
-        .loadsAlongside(rdbBytes, room);
+        .loadsAlongside(rdbBytes, -1, room);
   }
 
   @Test

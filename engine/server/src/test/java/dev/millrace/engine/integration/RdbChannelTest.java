@@ -198,7 +198,7 @@ class RdbChannelTest {
       assertThat(directory.toFile().list()).noneMatch(name -> name.startsWith("temp-"));
       assertThat(master.received())
           .contains(
-              "REPLCONF capa eof capa psync2 capa rdb-channel-repl capa dual-channel capa resume-base")
+              "REPLCONF capa eof capa psync2 capa rdb-channel-repl capa dual-channel capa resume-base capa base-trailer")
           .contains("REPLCONF capa eof", "REPLCONF rdb-channel 1 main-ch-client-id 77");
       assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
     }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -19,7 +20,9 @@ public interface BaseResumer {
    *
    * @param id the master's current replication ID, which we use after the sync. It may differ from
    *     the ID of the earlier transfer
+   * @param trailer knows the length and checksum of the base once all of it has been read
    */
-  MasterLink.Copy beginFullSync(MasterLink link, ReplicationId id, BasePart start)
+  MasterLink.Copy beginFullSync(
+      MasterLink link, ReplicationId id, BasePart start, BaseTrailer trailer)
       throws IOException, InterruptedException;
 }

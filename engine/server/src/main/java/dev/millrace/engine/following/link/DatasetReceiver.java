@@ -3,6 +3,7 @@ package dev.millrace.engine.following.link;
 import dev.millrace.aof.resync.BaseInput;
 import dev.millrace.aof.resync.BaseMismatchException;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.aof.zstd.UndecodableException;
@@ -43,9 +44,9 @@ final class DatasetReceiver {
     this.onRead = onRead;
   }
 
-  /** The size of the RDB being received, or -1 if unknown. */
+  /** The size of the RDB being received; an estimate while it grows, or -1 if unknown. */
   long bytes() {
-    return bytes;
+    return bytes < 0 ? bytes : Math.max(bytes, bytesRead);
   }
 
   /** Bytes of the RDB received so far. */
@@ -104,22 +105,32 @@ final class DatasetReceiver {
     if (start.isResumed()) {
       LOG.info("MASTER <-> REPLICA sync: Resuming at byte {} of {}", bytesRead, bytes);
     }
-    try (MasterLink.Copy copy = resumer.beginFullSync(link, point.id(), start)) {
-      RdbPayload payload = RdbPayload.fromHeader(from.line(), from, _ -> onRead.run());
+    BaseTrailer trailer = new BaseTrailer(start.base());
+    try (MasterLink.Copy copy = resumer.beginFullSync(link, point.id(), start, trailer)) {
+      boolean isDeclaredPlain = start.base().isProvisional() && declaresPlain(from.line());
+      RdbPayload payload = RdbPayload.fromHeader(from.line(), from, trailer, _ -> onRead.run());
       try (EnvelopeReader decoded = new EnvelopeReader(payload, Envelope.RDB)) {
-        // A payload without a length is compressed, because the master always sends the length of
-        // an uncompressed one. We cannot detect compression by zstd's magic bytes: a resumed
-        // transfer starts in the middle of the RDB, where any bytes can occur.
-        ReadableByteChannel plain = payload.bytes() < 0 ? decoded : payload;
-        copy.receive(new BaseInput(plain, start, this::progressed));
+        // A payload without a length is compressed, unless the master says otherwise. We cannot
+        // detect compression by zstd's magic bytes: a resumed transfer starts in the middle of the
+        // RDB, where any bytes can occur.
+        ReadableByteChannel plain = isDeclaredPlain || payload.bytes() >= 0 ? payload : decoded;
+        copy.receive(new BaseInput(plain, start, trailer, this::progressed));
         copy.install();
       }
     }
   }
 
+  private static boolean declaresPlain(String line) throws IOException {
+    return switch (line) {
+      case BaseTrailer.PLAIN -> true;
+      case BaseTrailer.COMPRESSED -> false;
+      default -> throw new IOException("the master sent an invalid encoding for its base: " + line);
+    };
+  }
+
   private void receiveNonResumable(MasterConnection from, DatasetPoint point, String header)
       throws IOException, InterruptedException {
-    RdbPayload payload = RdbPayload.fromHeader(header, from, this::progressed);
+    RdbPayload payload = RdbPayload.fromHeader(header, from, null, this::progressed);
     try (EnvelopeReader rdb = new EnvelopeReader(payload, Envelope.RDB)) {
       // Report the size of a compressed RDB as unknown, because its length says little about the
       // size of the dataset.

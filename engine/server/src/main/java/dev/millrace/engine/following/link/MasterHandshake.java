@@ -1,6 +1,7 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.core.DataAge;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -59,7 +60,7 @@ final class MasterHandshake {
       args.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
     }
     if (resumesBases) {
-      args.addAll(List.of("capa", BasePart.OPTION));
+      args.addAll(List.of("capa", BasePart.OPTION, "capa", BaseTrailer.CAPABILITY));
     }
     sendOptional(connection, args.toArray(String[]::new));
     return withoutDataset;

@@ -1,16 +1,19 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.resync.BaseTrailer;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The RDB payload of a full sync. It is either {@code $<bytes>} followed by that many bytes, or,
  * for a diskless sync of unknown length, {@code $EOF:<mark>}, the data, and the 40-byte mark again.
- * The channel reports EOF at the end of the RDB and never reads past it.
+ * A {@link BaseTrailer} may precede that mark. The channel reports EOF at the end of the RDB and
+ * never reads past it.
  *
  * <p>Owned by: the reading thread; {@link #isOpen} any thread.
  */
@@ -23,17 +26,27 @@ final class RdbPayload implements ReadableByteChannel {
   private final LongConsumer received;
   private final long bytes;
   private final byte[] mark;
-  private final byte[] buffer = new byte[BUFFER_BYTES + MARK_BYTES];
+  private final @Nullable BaseTrailer trailer;
+  private final int tailBytes;
+  private final byte[] buffer;
   private int start;
   private int filled;
   private long bytesReceived;
   private boolean markSeen;
 
-  private RdbPayload(MasterConnection from, LongConsumer received, long bytes, byte[] mark) {
+  private RdbPayload(
+      MasterConnection from,
+      LongConsumer received,
+      long bytes,
+      byte[] mark,
+      @Nullable BaseTrailer trailer) {
     this.from = from;
     this.received = received;
     this.bytes = bytes;
     this.mark = mark;
+    this.trailer = trailer;
+    this.tailBytes = MARK_BYTES + (trailer == null ? 0 : trailer.bytes());
+    this.buffer = new byte[BUFFER_BYTES + tailBytes];
   }
 
   /**
@@ -41,17 +54,18 @@ final class RdbPayload implements ReadableByteChannel {
    *
    * @param received called after each read with the total number of bytes received
    */
-  static RdbPayload fromHeader(String line, MasterConnection from, LongConsumer received)
+  static RdbPayload fromHeader(
+      String line, MasterConnection from, @Nullable BaseTrailer trailer, LongConsumer received)
       throws IOException {
     if (line.startsWith(MARK_PREFIX) && line.length() == MARK_PREFIX.length() + MARK_BYTES) {
       byte[] mark = line.substring(MARK_PREFIX.length()).getBytes(StandardCharsets.ISO_8859_1);
-      return new RdbPayload(from, received, -1, mark);
+      return new RdbPayload(from, received, -1, mark, trailer);
     }
     try {
       if (line.startsWith("$")) {
         long bytes = Long.parseLong(line.substring(1));
         if (bytes >= 0) {
-          return new RdbPayload(from, received, bytes, new byte[0]);
+          return new RdbPayload(from, received, bytes, new byte[0], null);
         }
       }
     } catch (NumberFormatException e) {
@@ -78,10 +92,10 @@ final class RdbPayload implements ReadableByteChannel {
 
   /**
    * Returns the buffer index up to which the bytes are certainly RDB data. Later bytes may be part
-   * of the EOF mark.
+   * of the trailer or the EOF mark.
    */
   private int deliverableEnd() {
-    return bytes >= 0 || markSeen ? filled : Math.max(start, filled - MARK_BYTES);
+    return bytes >= 0 || markSeen ? filled : Math.max(start, filled - tailBytes);
   }
 
   /** Reads until RDB data is available; returns false at the end of the RDB. */
@@ -105,10 +119,13 @@ final class RdbPayload implements ReadableByteChannel {
       take(BUFFER_BYTES);
       // It is enough to look for the EOF mark at the end of the received bytes. The master sends
       // nothing after the mark until it gets our first ACK.
-      int end = filled - MARK_BYTES;
-      if (end >= 0 && Arrays.equals(buffer, end, filled, mark, 0, MARK_BYTES)) {
+      if (filled >= tailBytes
+          && Arrays.equals(buffer, filled - MARK_BYTES, filled, mark, 0, MARK_BYTES)) {
         markSeen = true;
-        filled = end;
+        filled -= tailBytes;
+        if (trailer != null) {
+          trailer.accept(ByteBuffer.wrap(buffer, filled, trailer.bytes()));
+        }
       }
     }
     return true;

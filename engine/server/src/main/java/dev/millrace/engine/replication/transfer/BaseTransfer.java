@@ -1,10 +1,12 @@
 package dev.millrace.engine.replication.transfer;
 
 import dev.millrace.aof.files.SegmentFile;
+import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.snapshot.ValkeyRdb;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the RDB of a full sync, or the remainder of an interrupted RDB. Converts the RDB for Valkey
@@ -15,8 +17,7 @@ import java.io.IOException;
 final class BaseTransfer {
   private final Environment environment;
   private final SegmentFile file;
-  private final long firstByte;
-  private final long fileBytes;
+  private final BaseFile base;
   private final TransferSocket socket;
   private final ReplicationCounters counters;
   private final ValkeyBase forValkey;
@@ -29,8 +30,7 @@ final class BaseTransfer {
       ReplicationCounters counters) {
     this.environment = environment;
     this.file = file;
-    this.firstByte = base.position();
-    this.fileBytes = base.bytes();
+    this.base = base;
     this.socket = socket;
     this.counters = counters;
     this.forValkey = new ValkeyBase(environment, file, socket);
@@ -43,39 +43,72 @@ final class BaseTransfer {
   void sendPlain(boolean toValkey) throws IOException {
     if (toValkey) {
       long converted = forValkey.convertedBytes();
-      socket.send("$" + (converted == ValkeyRdb.UNCHANGED ? fileBytes : converted) + "\r\n");
+      socket.send("$" + (converted == ValkeyRdb.UNCHANGED ? base.bytes() : converted) + "\r\n");
       if (converted != ValkeyRdb.UNCHANGED) {
         convertInto(socket);
         return;
       }
     }
-    for (long sent = firstByte; sent < fileBytes; ) {
-      long count = socket.sendSome(file, sent, fileBytes - sent);
-      counters.sentFromBase(count);
-      sent += count;
-    }
+    sendRange(base.position(), base.bytes(), null);
   }
 
   /**
-   * Sends the RDB compressed. Uses EOF markers, because the compressed length is not known in
-   * advance.
+   * Sends the RDB between EOF markers, for a length that is not announced in advance.
+   *
+   * @param encoder null to send the RDB uncompressed
+   * @param growing null for a complete base. Valkey gets a growing one only if it needs no
+   *     conversion
    */
-  void sendCompressed(boolean toValkey, TransferEncoder encoder) throws IOException {
-    boolean converts = toValkey && forValkey.convertedBytes() != ValkeyRdb.UNCHANGED;
+  void sendMarked(
+      boolean toValkey, @Nullable TransferEncoder encoder, @Nullable GrowingBaseReader growing)
+      throws IOException {
+    boolean converts =
+        toValkey && growing == null && forValkey.convertedBytes() != ValkeyRdb.UNCHANGED;
     String mark = ReplicationId.random(environment.newRandom()).hex();
+    if (base.hasTrailer()) {
+      socket.send((encoder == null ? BaseTrailer.PLAIN : BaseTrailer.COMPRESSED) + "\r\n");
+    }
     socket.send("$EOF:" + mark + "\r\n");
-    encoder.beginBase();
+    if (encoder != null) {
+      encoder.beginBase();
+    }
     if (converts) {
-      convertInto(encoder::append);
+      convertInto(encoder == null ? socket : encoder::append);
+    } else if (growing == null) {
+      sendRange(base.position(), base.bytes(), encoder);
     } else {
-      for (long sent = firstByte; sent < fileBytes; ) {
-        int count = encoder.append(file, sent, fileBytes - sent);
-        counters.sentFromBase(count);
-        sent += count;
+      sendGrowing(growing, encoder);
+    }
+    if (encoder != null) {
+      encoder.endBase();
+    }
+    if (base.hasTrailer()) {
+      socket.send(base.trailer());
+    }
+    socket.send(mark);
+  }
+
+  private void sendGrowing(GrowingBaseReader growing, @Nullable TransferEncoder encoder)
+      throws IOException {
+    long sent = base.position();
+    for (long end = growing.awaitMore(sent); end > sent; end = growing.awaitMore(sent)) {
+      sendRange(sent, end, encoder);
+      sent = end;
+      if (encoder != null) {
+        encoder.flushBase();
       }
     }
-    encoder.endBase();
-    socket.send(mark);
+  }
+
+  private void sendRange(long from, long to, @Nullable TransferEncoder encoder) throws IOException {
+    for (long sent = from; sent < to; ) {
+      long count =
+          encoder == null
+              ? socket.sendSome(file, sent, to - sent)
+              : encoder.append(file, sent, to - sent);
+      counters.sentFromBase(count);
+      sent += count;
+    }
   }
 
   private void convertInto(Wire wire) throws IOException {

@@ -12,6 +12,7 @@ import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.net.TakenSocket;
+import dev.millrace.engine.persistence.GrowingBase;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -115,7 +116,7 @@ public final class Transfer implements Runnable {
           if (sender.endsWithBase()) {
             return null;
           }
-          beginStream(out);
+          beginStream(base, out);
         }
         return sendLog(opened, out, encoder);
       }
@@ -125,11 +126,17 @@ public final class Transfer implements Runnable {
   private void sendBase(BaseFile from, TransferSocket out, @Nullable TransferEncoder encoder)
       throws IOException {
     boolean complete = false;
-    try (SegmentFile file = from.open()) {
-      awaitCommit(from.offset(), out);
+    GrowingBase growing = from.growing();
+    GrowingBaseReader reader =
+        growing == null ? null : new GrowingBaseReader(environment, growing, out, sender);
+    try (SegmentFile file = open(from, reader)) {
+      if (reader == null) {
+        awaitCommit(from.offset(), out);
+      }
       BaseTransfer rdb = new BaseTransfer(environment, file, from, out, counters);
-      if (encoder != null && sender.compressesBase()) {
-        rdb.sendCompressed(sender.readsValkeyFormat(), encoder);
+      if (sender.marksEndOf(from)) {
+        rdb.sendMarked(
+            sender.readsValkeyFormat(), sender.compressesBase() ? encoder : null, reader);
       } else {
         rdb.sendPlain(sender.readsValkeyFormat());
       }
@@ -140,10 +147,16 @@ public final class Transfer implements Runnable {
     }
   }
 
-  private void beginStream(TransferSocket out) throws IOException {
-    // After a compressed RDB, send nothing until the replica's first ACK. The replica expects the
-    // RDB's EOF marker at the very end of a read, and would miss the marker if more data followed.
-    while (sender.compressesBase() && !sender.hasAcknowledged()) {
+  private static SegmentFile open(BaseFile from, @Nullable GrowingBaseReader reader)
+      throws IOException {
+    SegmentFile draft = reader == null ? null : reader.open();
+    return draft == null ? from.open() : draft;
+  }
+
+  private void beginStream(BaseFile sent, TransferSocket out) throws IOException {
+    // After an EOF marker, send nothing until the replica's first ACK. The replica expects the
+    // marker at the very end of a read, and would miss it if more data followed.
+    while (sender.marksEndOf(sent) && !sender.hasAcknowledged()) {
       out.requireOpen();
       environment.parkNanos(ACK_WAIT_NANOS);
     }

@@ -89,6 +89,17 @@ final class TransferEncoder implements AutoCloseable {
     send(count);
   }
 
+  /**
+   * Sends all that was appended, so that the replica hears from the master while the snapshot
+   * stalls.
+   */
+  void flushBase() throws IOException {
+    if (link.baseFormat() == LinkCompression.BaseFormat.ONE_FRAME) {
+      encoder.flush(encoded.clear());
+      send(0);
+    }
+  }
+
   void endBase() throws IOException {
     if (link.baseFormat() == LinkCompression.BaseFormat.ONE_FRAME) {
       encoder.finish(encoded.clear());

@@ -85,6 +85,13 @@ final class TransferSocket implements Wire {
     return count;
   }
 
+  /** Opens the descriptor for sendfile now, because that needs the file's present name. */
+  void prepare(SegmentFile file) throws IOException {
+    if (socket.hasDescriptor()) {
+      int _ = file.descriptor();
+    }
+  }
+
   /** Sends at least one byte of a file. Returns the number of bytes sent. */
   long sendSome(SegmentFile file, long position, long bytes) throws IOException {
     long count =

@@ -10,6 +10,11 @@ public interface TransferTarget {
 
   boolean compressesBase();
 
+  /** Whether this base is sent between EOF markers instead of after its length. */
+  default boolean marksEndOf(BaseFile base) {
+    return compressesBase() || base.isOpenEnded();
+  }
+
   boolean readsValkeyFormat();
 
   boolean endsWithBase();

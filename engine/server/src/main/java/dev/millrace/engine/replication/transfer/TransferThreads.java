@@ -25,6 +25,7 @@ public final class TransferThreads implements AutoCloseable {
 
   private final Environment environment;
   private final AtomicInteger number = new AtomicInteger();
+  private final AtomicInteger unfinished = new AtomicInteger();
   private final ExecutorService threads;
   private final ExecutorService lookups;
   private final ExecutorService compressors;
@@ -74,7 +75,26 @@ public final class TransferThreads implements AutoCloseable {
 
   /** Runs a transfer when a thread is free. Any thread; a replica has one transfer at a time. */
   public void start(Runnable transfer) {
-    threads.execute(transfer);
+    unfinished.incrementAndGet();
+    threads.execute(() -> {
+      try {
+        transfer.run();
+      } finally {
+        unfinished.decrementAndGet();
+      }
+    });
+  }
+
+  /**
+   * Whether one more transfer may begin with a growing base. It holds its thread for as long as the
+   * snapshot takes, and a transfer that waits for a thread sends no keepalives. So half of the
+   * threads are left to other transfers.
+   *
+   * @param readers how many transfers of that base were begun; they may not have reached {@link
+   *     #start} yet
+   */
+  public boolean hasRoomForGrowingBase(int readers) {
+    return Math.max(readers, unfinished.get()) < TRANSFERS_MAX / 2;
   }
 
   /**
