@@ -110,12 +110,18 @@ public final class BaseBreak {
           }
           yield true;
         }
-        case LENGTH -> next != '\n' || beginBase(recent.toString().strip());
+        case LENGTH -> next != '\n' || endLine(recent.toString().strip());
         case BASE -> mark == null || !endsWith(mark);
       };
     }
 
-    /**
+    /** Skips keepalives, and the line that names the encoding of a base with a trailer. */
+private boolean endLine(String line) {
+recent.setLength(0);
+return !line.startsWith("$") || beginBase(line);
+}
+
+/**
      * Called just before the master sends the first byte of the RDB. Computes how many more bytes
      * to deliver before breaking the connection. Returns false if the connection must break right
      * now.
@@ -126,8 +132,8 @@ public final class BaseBreak {
       enter(Stage.BASE);
       if (header.startsWith(MARKED)) {
         mark = header.substring(MARKED.length(), MARKED.length() + CHECKSUM_BYTES);
-        // The master sends "$EOF:" instead of a length when it compresses the RDB. Estimate the
-        // compressed length as half of the original, which is typical for the test data.
+        // The master sends "$EOF:" instead of a length when it compresses the RDB, or has only an
+// estimate. Assume half of the announced length, which is typical for the test data.
         left = place == Place.BODY ? (long) (fraction * missingBytes / 2) : Long.MAX_VALUE;
       } else {
         long span = place == Place.BODY ? missingBytes : Math.min(missingBytes, CHECKSUM_BYTES);

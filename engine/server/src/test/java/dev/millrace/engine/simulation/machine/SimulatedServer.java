@@ -109,7 +109,11 @@ public final class SimulatedServer implements Peer {
     return client;
   }
 
-  public RespClient connect() {
+  public Route routeTo(SimulatedServer other) {
+return world.route(host, other.host);
+}
+
+public RespClient connect() {
     try {
       return RespClient.over(world.socketTo(host));
     } catch (IOException e) {

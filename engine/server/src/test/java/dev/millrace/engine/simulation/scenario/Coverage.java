@@ -37,7 +37,12 @@ final class Coverage {
     BREAK_IN_BASE("in a base's BODY"),
     BREAK_IN_LAST_CHECKSUM("in a base's LAST_CHECKSUM"),
     RESUMED_BASE("Resuming at byte"),
-    REFUSED_RESUMPTION("it cannot resume the base"),
+    /** {@link ResumptionRules} records these four cases of a base that is both written and sent. */
+BREAK_IN_GROWING_BASE("no trace"),
+FAILURE_OF_GROWING_BASE("no trace"),
+RESUMED_GROWING_BASE("no trace"),
+RESUMED_BASE_THAT_HAS_GROWN("no trace"),
+REFUSED_RESUMPTION("it cannot resume the base"),
     FULL_SYNC_AFTER_RETENTION("(BEFORE_LOG)"),
     FULL_SYNC_FROM_MEMORY("snapshot for a full sync to memory"),
     FREE_SPACE_LIMIT("loses its position at offset"),

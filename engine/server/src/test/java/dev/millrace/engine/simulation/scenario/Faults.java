@@ -8,6 +8,7 @@ import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.GROWING_BASE;
 import static dev.millrace.engine.simulation.scenario.Event.HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.IO_ERRORS;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
@@ -39,6 +40,7 @@ final class Faults {
   private static final int MB = 1 << 20;
   private static final int BURST_BYTES = MB / 4;
   private static final int BURST_WRITES = 16;
+private static final String SNAPSHOT_RATE = "snapshot-max-rate";
 
   private final World world;
   private final Deployment deployment;
@@ -72,6 +74,7 @@ final class Faults {
             this::hangDisk,
             this::failDisk,
             this::exhaustDescriptors,
+
             this::crashAtDiskOperation),
         List.of(this::fillDisk),
         List.of(this::removeFile, this::corruptFile),
@@ -79,6 +82,7 @@ final class Faults {
         List.of(this::breakLink),
         List.of(this::outrunReplica),
         List.of(this::breakFullSync),
+List.of(this::disturbGrowingBase),
         List.of(this::kill, this::cutPower, this::crashDuringWrites, this::replaceVolume),
         List.of(this::jumpClock));
   }
@@ -111,7 +115,10 @@ final class Faults {
   }
 
   private void failDisk() {
-    Member member = victim();
+failDisk(victim());
+}
+
+private void failDisk(Member member) {
     List<Operation> operations =
         draw.someOf(
             List.of(
@@ -277,12 +284,14 @@ final class Faults {
   }
 
   private void breakLink() {
-    onLink((replica, route) -> {
-      replica.trace("loses its link");
-      replica.events.mark(BROKEN_LINK);
-      route.reset();
-    });
-  }
+onLink(Faults::breakLink);
+}
+
+private static void breakLink(Member replica, Route route) {
+replica.trace("loses its link");
+replica.events.mark(BROKEN_LINK);
+route.reset();
+}
 
   /**
    * Makes a replica lag so far that its offset is no longer in the master's backlog. Stalls the
@@ -348,7 +357,34 @@ final class Faults {
     });
   }
 
-  private void onLink(BiConsumer<Member, Route> fault) {
+  /**
+ * Forces a full sync from a slow snapshot. While the base is both written and sent, breaks the link,
+ * the snapshot or one of the servers.
+ */
+private void disturbGrowingBase() {
+onLink((replica, route) -> {
+Member master = deployment.at(Objects.requireNonNull(replica.masterAddress()));
+replica.wipe();
+master.trace("writes its snapshots slowly");
+var _ = master.call("CONFIG", "SET", SNAPSHOT_RATE, Integer.toString(draw.logUniform(2000, 20_000)));
+Pacer wait = pacer.atMost(Duration.ofSeconds(3));
+while (!master.events.isOngoing(GROWING_BASE) && wait.isActive()) {
+wait.sleep(Duration.ofMillis(20));
+}
+pacer.sleep(draw.millis(50, 500));
+if (master.events.isOngoing(GROWING_BASE)) {
+switch (draw.between(0, 4)) {
+case 0, 1 -> failDisk(master);
+case 2 -> crash(draw.oneIn(2) ? replica : master);
+default -> breakLink(replica, route);
+}
+pacer.sleep(draw.millis(700, 2000));
+}
+master.callWithRetry("CONFIG", "SET", SNAPSHOT_RATE, master.settings.get(SNAPSHOT_RATE));
+});
+}
+
+private void onLink(BiConsumer<Member, Route> fault) {
     if (!deployment.replicas().isEmpty()) {
       Member replica = draw.of(deployment.replicas());
       fault.accept(
