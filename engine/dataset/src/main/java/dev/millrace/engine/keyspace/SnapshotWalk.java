@@ -1,5 +1,7 @@
 package dev.millrace.engine.keyspace;
 
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.Walk;
 import java.util.ArrayList;
 import java.util.List;
@@ -18,6 +20,7 @@ import java.util.List;
  */
 public final class SnapshotWalk {
   private static final int BUCKETS_PER_STEP = 16;
+  private static final int CACHE_LINE_BYTES = 64;
 
   private final Keyspace keyspace;
   private final EntryWriter out;
@@ -34,10 +37,22 @@ public final class SnapshotWalk {
   /** Adds a database to the snapshot. All databases must be added before any other operation. */
   void add(int database, EntryTables tables) {
     walks.add(
-        tables.startWalk(entry -> {
-          emitted++;
-          out.write(database, entry);
-        }));
+        tables.startWalk(
+            new EntryVisitor() {
+              @Override
+              public void visit(long entry) {
+                emitted++;
+                out.write(database, entry);
+              }
+
+              @Override
+              public int touch(long entry) {
+                // The CPU's own prefetcher follows the copy of a longer entry.
+                long last = Entry.bytes(entry) - 1;
+                return Memory.getByte(entry + Math.min(last, CACHE_LINE_BYTES))
+                    ^ Memory.getByte(entry + Math.min(last, 2 * CACHE_LINE_BYTES));
+              }
+            }));
   }
 
   /**

@@ -36,7 +36,7 @@ public final class RdbWriter implements AutoCloseable {
    */
   public RdbWriter(WritableByteChannel channel, boolean compress, boolean checksum) {
     this.out = new RdbOutput(channel, BUFFER_BYTES, checksum);
-    this.strings = new StringEncoder(out, compress);
+    this.strings = new StringEncoder(out, compress, new LzfAttempts());
     this.checksum = checksum;
   }
 

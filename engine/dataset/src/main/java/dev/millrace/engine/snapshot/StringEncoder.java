@@ -2,6 +2,7 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Memory;
 import java.io.IOException;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A streaming encoder for RDB strings. The canonical decimal form of a 32-bit integer (at most 11
@@ -33,6 +34,7 @@ final class StringEncoder implements AutoCloseable {
 
   private final RdbOutput out;
   private boolean compress;
+  private final @Nullable LzfAttempts attempts;
   private final LzfBlocks lzf = new LzfBlocks();
   private final byte[] block = new byte[LzfBlocks.BLOCK_BYTES];
   private final GrowingBuffer packed = new GrowingBuffer(64 << 10);
@@ -43,7 +45,16 @@ final class StringEncoder implements AutoCloseable {
   private long taken;
   private int blockFill;
 
+  /**
+   * Creates an encoder that tries to compress every string, so that equal values give equal
+   * payloads.
+   */
   StringEncoder(RdbOutput out, boolean compress) {
+    this(out, compress, null);
+  }
+
+  StringEncoder(RdbOutput out, boolean compress, @Nullable LzfAttempts attempts) {
+    this.attempts = attempts;
     this.out = out;
     this.compress = compress;
   }
@@ -97,7 +108,10 @@ final class StringEncoder implements AutoCloseable {
     blockFill = 0;
     if (bytes <= NUMBER_MAX_BYTES) {
       mode = Mode.SHORT;
-    } else if (compress && bytes >= COMPRESSED_MIN_BYTES && bytes <= COMPRESSED_MAX_BYTES) {
+    } else if (compress
+        && bytes >= COMPRESSED_MIN_BYTES
+        && bytes <= COMPRESSED_MAX_BYTES
+        && (attempts == null || attempts.shouldTry(bytes))) {
       mode = Mode.BLOCKS;
     } else {
       mode = Mode.PLAIN;
@@ -167,6 +181,9 @@ final class StringEncoder implements AutoCloseable {
   }
 
   private void compressed(long bytes) throws IOException {
+    if (attempts != null) {
+      attempts.succeeded(total);
+    }
     out.putByte(RdbFormat.ENCODED_LZF);
     out.putLength(bytes);
     out.putLength(total);

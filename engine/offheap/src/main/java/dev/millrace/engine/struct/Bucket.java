@@ -135,6 +135,22 @@ final class Bucket {
     return sink;
   }
 
+  /**
+   * Appends the entries of one bucket, without those of its children, and returns the new count.
+   * The array needs room for {@link #SLOTS} more. Avoids branches, because the CPU cannot predict
+   * which slots are empty.
+   */
+  static int collect(long bucket, long[] into, int count) {
+    int end = count;
+    for (int i = 1; i <= SLOTS; i++) {
+      long entry = slot(bucket, i) & ADDRESS_MASK;
+      into[end] = entry;
+      end += (int) (-entry >>> 63);
+    }
+    // The last slot of a chained bucket holds no entry.
+    return end - Memory.getInt(bucket + CHAINED);
+  }
+
   static int count(long head) {
     int count = 0;
     long bucket = head;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.struct;
 
+import dev.millrace.engine.memory.Memory;
 import java.util.function.Consumer;
 
 /**
@@ -18,16 +19,19 @@ import java.util.function.Consumer;
  */
 final class DictWalk implements Walk {
   private static final long NOTHING = Long.MAX_VALUE;
+  private static final int PREFETCHED_BUCKETS = 16;
 
   private DictSource source;
   private final int version;
   private final EntryVisitor emit;
   private final Consumer<DictWalk> whenEnded;
+  // Room for the entries of each prefetched bucket and of its first child.
+  private final long[] ahead = new long[2 * PREFETCHED_BUCKETS * Bucket.SLOTS];
   private long indexOfCurrent;
   private long indexOfNext;
   private boolean ended;
 
-  /** Keeps the loads of {@link Bucket#touchEntries} from being optimized away. */
+  /** Keeps the loads of {@link #prefetch} from being optimized away. */
   private long touched;
 
   DictWalk(DictSource source, int version, EntryVisitor emit, Consumer<DictWalk> whenEnded) {
@@ -101,12 +105,36 @@ final class DictWalk implements Walk {
   }
 
   private void emit(DictTable table, long index) {
-    long head = table.bucketAt(index);
-    if (index < table.mask) {
-      // Prefetch the next bucket's entries while this bucket is being emitted.
-      touched = Bucket.touchEntries(head + Bucket.BYTES);
+    if (index % PREFETCHED_BUCKETS == 0) {
+      prefetch(table, index);
     }
-    before(head);
+    before(table.bucketAt(index));
+  }
+
+  /**
+   * Reads the entries of the next buckets into the cache. They are scattered over the whole
+   * dataset, and only in loops as short as these does the CPU overlap many cache misses.
+   */
+  private void prefetch(DictTable table, long index) {
+    int count = 0;
+    int buckets = (int) Math.min(PREFETCHED_BUCKETS, table.mask + 1 - index);
+    for (int i = 0; i < buckets; i++) {
+      long head = table.bucketAt(index + i);
+      if (Bucket.version(head) != version) {
+        count = Bucket.collect(head, ahead, count);
+        if (Bucket.isChained(head)) {
+          count = Bucket.collect(Bucket.child(head), ahead, count);
+        }
+      }
+    }
+    int sink = 0;
+    for (int i = 0; i < count; i++) {
+      sink ^= Memory.getByte(ahead[i]);
+    }
+    for (int i = 0; i < count; i++) {
+      sink ^= emit.touch(ahead[i]);
+    }
+    touched = sink;
   }
 
   @Override
