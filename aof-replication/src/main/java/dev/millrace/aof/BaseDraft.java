@@ -171,6 +171,7 @@ public final class BaseDraft implements WritableByteChannel {
     }
     crc.update(duplicate);
     position = at + n;
+    openFile().writeBehind(at, at + n);
     return n;
   }
 

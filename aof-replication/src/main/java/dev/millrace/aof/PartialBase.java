@@ -197,7 +197,11 @@ public final class PartialBase implements WritableByteChannel {
     openFile().write(bytes.slice(bytes.position(), count), position);
     bytes.position(bytes.position() + count);
     position += count;
-    if (lifetime == Lifetime.UNTIL_DELETED && position % fsyncBytes() == 0) {
+    if (lifetime == Lifetime.UNTIL_CLOSED) {
+      return;
+    }
+    openFile().writeBehind(position - count, position);
+    if (position % fsyncBytes() == 0) {
       openFile().sync();
       if (position == fsyncBytes()) {
         store.syncDirectory();

@@ -14,6 +14,7 @@ final class Descriptors {
   private static final int O_CLOEXEC = 0x80000;
   private static final int F_DUPFD_CLOEXEC = 1030;
   private static final int MFD_CLOEXEC = 1;
+  private static final int SYNC_FILE_RANGE_WRITE = 2;
 
   private static final SystemCall OPEN = SystemCall.returningInt("open");
   private static final SystemCall FCNTL = SystemCall.returningInt("fcntl");
@@ -77,6 +78,16 @@ final class Descriptors {
     if (result < 0 && !SystemCall.isUnsupported(result)) {
       throw new IOException("cannot fsync " + path + ": " + SystemCall.describe(result));
     }
+  }
+
+  /** Starts writing a range's dirty pages to disk. The next fsync reports any error. */
+  static void startWriteback(int descriptor, long position, long bytes) {
+    long _ = Writeback.START.call(descriptor, position, bytes, SYNC_FILE_RANGE_WRITE, 0, 0);
+  }
+
+  /** Holder that binds sync_file_range lazily, because a start does not need it. */
+  private static final class Writeback {
+    static final SystemCall START = SystemCall.returningInt("sync_file_range");
   }
 
   /** Closes a descriptor. Never retries, because Linux frees the number even on error. */

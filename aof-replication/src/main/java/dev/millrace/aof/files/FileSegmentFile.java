@@ -9,6 +9,7 @@ import java.nio.channels.ClosedByInterruptException;
 import java.nio.channels.ClosedChannelException;
 import java.nio.channels.FileChannel;
 import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystems;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.OpenOption;
@@ -26,6 +27,7 @@ import java.util.Locale;
  */
 public final class FileSegmentFile implements SegmentFile {
   private static final long COPIED_BYTES = 1 << 20;
+  private static final long WRITEBACK_BYTES = 1 << 20;
 
   private final String name;
   private final Path path;
@@ -106,6 +108,19 @@ public final class FileSegmentFile implements SegmentFile {
     } finally {
       if (interrupted) {
         Thread.currentThread().interrupt();
+      }
+    }
+  }
+
+  @Override
+  public void writeBehind(long from, long to) {
+    long start = from - from % WRITEBACK_BYTES;
+    long end = to - to % WRITEBACK_BYTES;
+    if (start < end && path.getFileSystem().equals(FileSystems.getDefault())) {
+      try {
+        Descriptors.startWriteback(descriptor(), start, end - start);
+      } catch (IOException e) {
+        // Without a descriptor, the fsync writes these bytes too.
       }
     }
   }

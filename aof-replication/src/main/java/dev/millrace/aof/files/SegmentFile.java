@@ -39,6 +39,12 @@ public interface SegmentFile extends Closeable {
    */
   void sync() throws IOException;
 
+  /**
+   * Hints that a range was appended and will be fsynced. The disk can then write while the caller
+   * goes on, and the fsync finds little left to wait for.
+   */
+  default void writeBehind(long from, long to) {}
+
   /** Truncates the file to {@code size} bytes. */
   void truncate(long size) throws IOException;
 

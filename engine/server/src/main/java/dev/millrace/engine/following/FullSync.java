@@ -70,6 +70,8 @@ final class FullSync implements MasterLink.Copy {
   private @Nullable IncomingDataset incoming;
   private Map<String, String> auxFields = Map.of();
   private boolean flushed;
+  // The access time of the keys being loaded. It is read once per chunk, not once per key.
+  private long chunkMillis;
 
   /**
    * Prepares to receive the dataset, without changing server state yet.
@@ -154,7 +156,8 @@ final class FullSync implements MasterLink.Copy {
     if (log.canBeResumed()) {
       LOG.warn(
           "the full sync was interrupted after {} of {} bytes, and may be resumed there: {}. {}",
-          link.rdbBytesRead(), offer.bytes() < 0 ? "about " + offer.expectedBytes() : offer.bytes(),
+          link.rdbBytesRead(),
+          offer.bytes() < 0 ? "about " + offer.expectedBytes() : offer.bytes(),
           failure.getMessage(),
           dataset);
     } else {
@@ -208,7 +211,9 @@ final class FullSync implements MasterLink.Copy {
    */
   private void load(ReadableByteChannel from, long bytes) throws IOException {
     long started = environment.nanoTime();
-    IncomingDataset into = new IncomingDataset(environment, config, terms.policy());
+    chunkMillis = environment.currentTimeMillis();
+    IncomingDataset into =
+        new IncomingDataset(environment, config, terms.policy(), () -> chunkMillis);
     incoming = into;
     KeyspaceLoader loader =
         new KeyspaceLoader(into.keyspace, KeyspaceLoader.KEEP_EXPIRED)
@@ -312,6 +317,7 @@ final class FullSync implements MasterLink.Copy {
         // data that is still buffered.
         throw new SocketException("Socket closed");
       }
+      chunkMillis = environment.currentTimeMillis();
       takeover.progressed(bytes, into.memory.usedBytes());
       if (bytes >= nextCheck && !flushed) {
         nextCheck = bytes + SecondDatasetRoom.CHECK_INTERVAL_BYTES;

@@ -9,6 +9,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.KeyspaceClock;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ValueTypes;
+import java.util.function.LongSupplier;
 
 /**
  * A second dataset with its own allocator, loaded off the executor thread. It is either swapped in
@@ -28,13 +29,16 @@ final class IncomingDataset implements AutoCloseable {
    * @param policy the live dataset's eviction policy, which determines how key accesses are tracked
    */
   IncomingDataset(Environment environment, Config config, EvictionPolicy policy) {
+    this(environment, config, policy, environment::currentTimeMillis);
+  }
+
+  /** Creates an empty dataset whose keys get their access time from {@code clockMillis}. */
+  IncomingDataset(
+      Environment environment, Config config, EvictionPolicy policy, LongSupplier clockMillis) {
     memory = new SlabAllocator(environment);
     keyspace =
         Dataset.newKeyspace(
-            environment,
-            config,
-            memory,
-            KeyspaceClock.of(environment::currentTimeMillis, environment::nanoTime));
+            environment, config, memory, KeyspaceClock.of(clockMillis, environment::nanoTime));
     types = new ValueTypes(memory, config.encodings, keyspace);
     keyspace.evictionPolicy(policy);
     // Keys expire only when the master sends a DEL.

@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
 final class RdbPayload implements ReadableByteChannel {
   private static final String MARK_PREFIX = "$EOF:";
   private static final int MARK_BYTES = 40;
-  private static final int BUFFER_BYTES = 64 << 10;
+  // The most that the JDK reads from a socket at once. Each read is one handoff to the loader.
+  private static final int BUFFER_BYTES = 128 << 10;
 
   private final MasterConnection from;
   private final LongConsumer received;
