@@ -9,22 +9,27 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the check of a base whose length and checksum arrive after it. */
 class BaseTrailerTest {
   private static final byte[] BASE = "123456789".getBytes(StandardCharsets.US_ASCII);
   private static final int CRC32C = 0xe3069283;
-  private static final BaseIdentity PROVISIONAL = new BaseIdentity(ReplicationId.parse("a".repeat(40)), 7, 4, 1, BaseIdentity.Scope.HEAD);
+  private static final BaseIdentity PROVISIONAL =
+      new BaseIdentity(ReplicationId.parse("a".repeat(40)), 7, 4, 1, BaseIdentity.Scope.HEAD);
 
   private final BaseTrailer trailer = new BaseTrailer(PROVISIONAL);
 
   private byte[] read() throws IOException {
-    return Channels.newInputStream(new BaseInput(Channels.newChannel(new ByteArrayInputStream(BASE)), new BasePart(PROVISIONAL, 0), trailer, _ -> {})).readAllBytes();
+    return Channels.newInputStream(
+            new BaseInput(
+                Channels.newChannel(new ByteArrayInputStream(BASE)),
+                new BasePart(PROVISIONAL, 0),
+                trailer,
+                _ -> {}))
+        .readAllBytes();
   }
 
   @Test
@@ -38,7 +43,9 @@ class BaseTrailerTest {
   @ParameterizedTest
   @CsvSource({"-1,0", "1,0", "0,1"})
   void l5_aBaseThatDiffersFromItsTrailerIsRefused(int lengthError, int checksumError) {
-    trailer.accept(ByteBuffer.wrap(BaseTrailer.encode((long) BASE.length + lengthError, CRC32C + checksumError)));
+    trailer.accept(
+        ByteBuffer.wrap(
+            BaseTrailer.encode((long) BASE.length + lengthError, CRC32C + checksumError)));
     assertThatThrownBy(this::read).isInstanceOf(BaseMismatchException.class);
   }
 

@@ -31,14 +31,15 @@ class FullSyncConditionsTest {
   }
 
   @Test
-void theMemoryThatTheMasterAnnouncesShouldDecideIfTwoDatasetsFit() {
-FullSyncConditions terms = new FullSyncConditions(DisklessLoad.SWAPDB, 1, USED, EvictionPolicy.NOEVICTION, true, null);
-available = 1000 + SecondDatasetRoom.RESERVE_BYTES;
-assertThat(terms.loadsAlongside(UNKNOWN, 1000, room)).isTrue();
-assertThat(terms.loadsAlongside(UNKNOWN, 1001, room)).isFalse();
-}
+  void theMemoryThatTheMasterAnnouncesShouldDecideIfTwoDatasetsFit() {
+    FullSyncConditions terms =
+        new FullSyncConditions(DisklessLoad.SWAPDB, 1, USED, EvictionPolicy.NOEVICTION, true, null);
+    available = 1000 + SecondDatasetRoom.RESERVE_BYTES;
+    assertThat(terms.loadsAlongside(UNKNOWN, 1000, room)).isTrue();
+    assertThat(terms.loadsAlongside(UNKNOWN, 1001, room)).isFalse();
+  }
 
-@Test
+  @Test
   void shouldLoadInPlaceWhenTwoDatasetsDoNotFitInMemory() {
     long rdbBytes = 100L << 20;
     available = 3 * rdbBytes + SecondDatasetRoom.RESERVE_BYTES;

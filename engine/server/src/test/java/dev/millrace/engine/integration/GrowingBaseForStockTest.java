@@ -32,16 +32,31 @@ class GrowingBaseForStockTest {
   @TempDir Path directory;
 
   private static InProcessServer filled() {
-    InProcessServer master = InProcessServer.start("--snapshot-max-rate", "1mb", "--repl-ping-replica-period", "1", "--repl-compression", "zstd", "--loading-process-events-interval-bytes", "100000");
+    InProcessServer master =
+        InProcessServer.start(
+            "--snapshot-max-rate",
+            "1mb",
+            "--repl-ping-replica-period",
+            "1",
+            "--repl-compression",
+            "zstd",
+            "--loading-process-events-interval-bytes",
+            "100000");
     Traffic.set(master.port(), "key", Integer.MAX_VALUE, 1000, BASE_BYTES);
     return master;
   }
 
-  /** Waits until a part of the base is sent, lets the snapshot crawl for a while, and then finish. */
+  /**
+   * Waits until a part of the base is sent, lets the snapshot crawl for a while, and then finish.
+   */
   private static void pauseInMidSync(Peer master, Duration pause) {
-    await().atMost(Followers.TIMEOUT).until(() -> master.infoNumber("replication", "repl_bytes_from_base") > 0);
+    await()
+        .atMost(Followers.TIMEOUT)
+        .until(() -> master.infoNumber("replication", "repl_bytes_from_base") > 0);
     master.client().text("CONFIG", "SET", "snapshot-max-rate", "1");
-    await().during(pause).until(() -> master.infoNumber("persistence", "rdb_bgsave_in_progress") == 1);
+    await()
+        .during(pause)
+        .until(() -> master.infoNumber("persistence", "rdb_bgsave_in_progress") == 1);
     master.client().text("CONFIG", "SET", "snapshot-max-rate", "0");
   }
 
@@ -58,7 +73,8 @@ class GrowingBaseForStockTest {
   @ParameterizedTest
   @ValueSource(strings = {"disabled", "swapdb"})
   void redis7LoadsAGrowingBase(String load) {
-    try (RealRedis replica = RealRedis.start("--enable-debug-command", "yes", "--repl-diskless-load", load)) {
+    try (RealRedis replica =
+        RealRedis.start("--enable-debug-command", "yes", "--repl-diskless-load", load)) {
       sync(replica, Duration.ZERO);
     }
   }
@@ -73,7 +89,16 @@ class GrowingBaseForStockTest {
     "VALKEY_9,--dual-channel-replication-enabled,no,disabled"
   })
   void laterPeersOutlastASlowSnapshot(LaterPeers peer, String channel, String isOn, String load) {
-    try (RealRedis replica = peer.start("--enable-debug-command", "yes", "--repl-timeout", "3", channel, isOn, "--repl-diskless-load", load)) {
+    try (RealRedis replica =
+        peer.start(
+            "--enable-debug-command",
+            "yes",
+            "--repl-timeout",
+            "3",
+            channel,
+            isOn,
+            "--repl-diskless-load",
+            load)) {
       sync(replica, Duration.ofSeconds(6));
     }
   }
@@ -82,17 +107,29 @@ class GrowingBaseForStockTest {
   void redisCliFetchesAGrowingBase() throws Exception {
     Path fetched = directory.resolve("dump.rdb");
     try (InProcessServer master = filled()) {
-      Process cli = new ProcessBuilder("redis-cli", "-h", "127.0.0.1", "-p", Integer.toString(master.port()), "--rdb", fetched.toString()).start();
+      Process cli =
+          new ProcessBuilder(
+                  "redis-cli",
+                  "-h",
+                  "127.0.0.1",
+                  "-p",
+                  Integer.toString(master.port()),
+                  "--rdb",
+                  fetched.toString())
+              .start();
       pauseInMidSync(master, Duration.ZERO);
       assertThat(cli.waitFor()).isZero();
-      assertThat(fetched).hasSameBinaryContentAs(Collections.max(BrokenSync.files(master.logDirectory(), "base-")));
+      assertThat(fetched)
+          .hasSameBinaryContentAs(
+              Collections.max(BrokenSync.files(master.logDirectory(), "base-")));
     }
   }
 
   @Tag("long")
   @Test
   void theOneZstdFrameForValkeyKeepsArrivingWhileTheSnapshotCrawls() throws IOException {
-    try (InProcessServer master = filled(); RespClient peer = RespClient.connect(master.port())) {
+    try (InProcessServer master = filled();
+        RespClient peer = RespClient.connect(master.port())) {
       peer.call("REPLCONF", "version", "9.2.0", "capa", "eof", "capa", "zstd");
       peer.send("PSYNC", "?", "-1");
       assertThat(peer.nextLine()).startsWith("+FULLRESYNC");
@@ -110,7 +147,8 @@ class GrowingBaseForStockTest {
         received.append((char) (peer.readBytes(1)[0] & 0xff));
       }
       byte[] frame = received.substring(0, received.length() - mark.length()).getBytes(ISO_8859_1);
-      assertThat(Collections.max(BrokenSync.files(master.logDirectory(), "base-"))).hasBinaryContent(Zstd.unwrap(directory, Envelope.RDB, frame));
+      assertThat(Collections.max(BrokenSync.files(master.logDirectory(), "base-")))
+          .hasBinaryContent(Zstd.unwrap(directory, Envelope.RDB, frame));
     }
   }
 }

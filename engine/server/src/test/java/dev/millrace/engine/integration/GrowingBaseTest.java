@@ -10,7 +10,6 @@ import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
-import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
@@ -18,7 +17,6 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -62,9 +60,10 @@ class GrowingBaseTest {
   }
 
   private static SimulatedServer filled(String directive) {
-    SimulatedServer master = SimulatedServer.start(directive, "snapshot-max-rate 512kb", "repl-ping-replica-period 1");
+    SimulatedServer master =
+        SimulatedServer.start(directive, "snapshot-max-rate 512kb", "repl-ping-replica-period 1");
     SplittableRandom random = new SplittableRandom(1);
-byte[] value = new byte[VALUE_BYTES];
+    byte[] value = new byte[VALUE_BYTES];
     for (int key = 0; key < BASE_BYTES / VALUE_BYTES; key++) {
       random.nextBytes(value);
       master.client().call("SET", "key:" + key, value);
@@ -90,7 +89,13 @@ byte[] value = new byte[VALUE_BYTES];
 
   @Simulated
   @ParameterizedTest
-  @ValueSource(strings = {"appendonly yes", "appendonly no", "repl-compression zstd", "repl-diskless-load disabled"})
+  @ValueSource(
+      strings = {
+        "appendonly yes",
+        "appendonly no",
+        "repl-compression zstd",
+        "repl-diskless-load disabled"
+      })
   void aBrokenLinkResumesWhileTheBaseIsStillBeingWritten(String directive) {
     Pair pair = Pair.inMidSync(directive);
     pair.route().reset();
@@ -121,7 +126,8 @@ byte[] value = new byte[VALUE_BYTES];
     pair.master.restart();
     pair.replica.restart(pair.master.replicaOf());
     pair.assertSyncs(0, 1);
-    assertThat(pair.master.infoNumber("replication", "repl_bytes_from_base")).isLessThan(BASE_BYTES * 3 / 4);
+    assertThat(pair.master.infoNumber("replication", "repl_bytes_from_base"))
+        .isLessThan(BASE_BYTES * 3 / 4);
   }
 
   @Simulated
@@ -145,7 +151,8 @@ byte[] value = new byte[VALUE_BYTES];
     for (int i = 0; i < 3; i++) {
       master.client().text("BGREWRITEAOF");
       sleepMillis(200);
-      byte[] base = master.disk.read("/data/appendonlydir", new BaseName(master.offset()).fileName());
+      byte[] base =
+          master.disk.read("/data/appendonlydir", new BaseName(master.offset()).fileName());
       heads.add(ByteBuffer.wrap(Arrays.copyOf(base, BaseIdentity.HEAD_BYTES)));
     }
     assertThat(heads).hasSize(3);
@@ -161,7 +168,8 @@ byte[] value = new byte[VALUE_BYTES];
     "capa eof version 9.0.0,,true",
     "capa eof version 9.0.0,HSETEX hash EX 1000 FIELDS 1 field value,false"
   })
-  void onlyAPeerThatNeedsNoLengthGetsAGrowingBase(String options, @Nullable String write, boolean isGrowing) {
+  void onlyAPeerThatNeedsNoLengthGetsAGrowingBase(
+      String options, @Nullable String write, boolean isGrowing) {
     SimulatedServer master = filled("appendonly yes");
     if (write != null) {
       master.client().call((Object[]) write.split(" ", -1));
@@ -184,6 +192,7 @@ byte[] value = new byte[VALUE_BYTES];
       peer.send("PSYNC", "?", "-1");
     }
     eventually(() -> master.log().contains("wrote an AOF base"));
-    assertThat(master.log().lines().filter(line -> line.contains("while it is being written"))).hasSize(8);
+    assertThat(master.log().lines().filter(line -> line.contains("while it is being written")))
+        .hasSize(8);
   }
 }

@@ -116,12 +116,12 @@ public final class BaseBreak {
     }
 
     /** Skips keepalives, and the line that names the encoding of a base with a trailer. */
-private boolean endLine(String line) {
-recent.setLength(0);
-return !line.startsWith("$") || beginBase(line);
-}
+    private boolean endLine(String line) {
+      recent.setLength(0);
+      return !line.startsWith("$") || beginBase(line);
+    }
 
-/**
+    /**
      * Called just before the master sends the first byte of the RDB. Computes how many more bytes
      * to deliver before breaking the connection. Returns false if the connection must break right
      * now.
@@ -133,7 +133,7 @@ return !line.startsWith("$") || beginBase(line);
       if (header.startsWith(MARKED)) {
         mark = header.substring(MARKED.length(), MARKED.length() + CHECKSUM_BYTES);
         // The master sends "$EOF:" instead of a length when it compresses the RDB, or has only an
-// estimate. Assume half of the announced length, which is typical for the test data.
+        // estimate. Assume half of the announced length, which is typical for the test data.
         left = place == Place.BODY ? (long) (fraction * missingBytes / 2) : Long.MAX_VALUE;
       } else {
         long span = place == Place.BODY ? missingBytes : Math.min(missingBytes, CHECKSUM_BYTES);

@@ -110,10 +110,10 @@ public final class SimulatedServer implements Peer {
   }
 
   public Route routeTo(SimulatedServer other) {
-return world.route(host, other.host);
-}
+    return world.route(host, other.host);
+  }
 
-public RespClient connect() {
+  public RespClient connect() {
     try {
       return RespClient.over(world.socketTo(host));
     } catch (IOException e) {

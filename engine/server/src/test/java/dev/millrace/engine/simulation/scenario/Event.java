@@ -52,8 +52,8 @@ enum Event {
   /** The server reports that it cannot write its AOF. */
   AOF_ERROR,
   FULL_SYNC,
-/** The server is sending a base that it is still writing. */
-GROWING_BASE,
+  /** The server is sending a base that it is still writing. */
+  GROWING_BASE,
 
   SHUTDOWN,
   /** SHUTDOWN FORCE or SHUTDOWN NOSAVE. */

@@ -40,7 +40,7 @@ final class Faults {
   private static final int MB = 1 << 20;
   private static final int BURST_BYTES = MB / 4;
   private static final int BURST_WRITES = 16;
-private static final String SNAPSHOT_RATE = "snapshot-max-rate";
+  private static final String SNAPSHOT_RATE = "snapshot-max-rate";
 
   private final World world;
   private final Deployment deployment;
@@ -74,7 +74,6 @@ private static final String SNAPSHOT_RATE = "snapshot-max-rate";
             this::hangDisk,
             this::failDisk,
             this::exhaustDescriptors,
-
             this::crashAtDiskOperation),
         List.of(this::fillDisk),
         List.of(this::removeFile, this::corruptFile),
@@ -82,7 +81,7 @@ private static final String SNAPSHOT_RATE = "snapshot-max-rate";
         List.of(this::breakLink),
         List.of(this::outrunReplica),
         List.of(this::breakFullSync),
-List.of(this::disturbGrowingBase),
+        List.of(this::disturbGrowingBase),
         List.of(this::kill, this::cutPower, this::crashDuringWrites, this::replaceVolume),
         List.of(this::jumpClock));
   }
@@ -115,10 +114,10 @@ List.of(this::disturbGrowingBase),
   }
 
   private void failDisk() {
-failDisk(victim());
-}
+    failDisk(victim());
+  }
 
-private void failDisk(Member member) {
+  private void failDisk(Member member) {
     List<Operation> operations =
         draw.someOf(
             List.of(
@@ -284,14 +283,14 @@ private void failDisk(Member member) {
   }
 
   private void breakLink() {
-onLink(Faults::breakLink);
-}
+    onLink(Faults::breakLink);
+  }
 
-private static void breakLink(Member replica, Route route) {
-replica.trace("loses its link");
-replica.events.mark(BROKEN_LINK);
-route.reset();
-}
+  private static void breakLink(Member replica, Route route) {
+    replica.trace("loses its link");
+    replica.events.mark(BROKEN_LINK);
+    route.reset();
+  }
 
   /**
    * Makes a replica lag so far that its offset is no longer in the master's backlog. Stalls the
@@ -319,12 +318,16 @@ route.reset();
 
   private void writeBurst() {
     // Use incompressible data, so that a replica on a compressed link falls behind too.
-    byte[] value = new byte[BURST_BYTES / BURST_WRITES];
     for (int i = 0; i < BURST_WRITES && pacer.isActive(); i++) {
-      draw.random().nextBytes(value);
-      var _ =
-          deployment.master().call("SET", "burst", new String(value, StandardCharsets.ISO_8859_1));
+      writeIncompressible();
     }
+  }
+
+  private void writeIncompressible() {
+    byte[] value = new byte[BURST_BYTES / BURST_WRITES];
+    draw.random().nextBytes(value);
+    var _ =
+        deployment.master().call("SET", "burst", new String(value, StandardCharsets.ISO_8859_1));
   }
 
   /** Forces a full sync and interrupts it a few times. */
@@ -358,33 +361,37 @@ route.reset();
   }
 
   /**
- * Forces a full sync from a slow snapshot. While the base is both written and sent, breaks the link,
- * the snapshot or one of the servers.
- */
-private void disturbGrowingBase() {
-onLink((replica, route) -> {
-Member master = deployment.at(Objects.requireNonNull(replica.masterAddress()));
-replica.wipe();
-master.trace("writes its snapshots slowly");
-var _ = master.call("CONFIG", "SET", SNAPSHOT_RATE, Integer.toString(draw.logUniform(2000, 20_000)));
-Pacer wait = pacer.atMost(Duration.ofSeconds(3));
-while (!master.events.isOngoing(GROWING_BASE) && wait.isActive()) {
-wait.sleep(Duration.ofMillis(20));
-}
-pacer.sleep(draw.millis(50, 500));
-if (master.events.isOngoing(GROWING_BASE)) {
-switch (draw.between(0, 4)) {
-case 0, 1 -> failDisk(master);
-case 2 -> crash(draw.oneIn(2) ? replica : master);
-default -> breakLink(replica, route);
-}
-pacer.sleep(draw.millis(700, 2000));
-}
-master.callWithRetry("CONFIG", "SET", SNAPSHOT_RATE, master.settings.get(SNAPSHOT_RATE));
-});
-}
+   * Forces a full sync from a slow snapshot. While the base is both written and sent, breaks the
+   * link, the snapshot or one of the servers.
+   */
+  private void disturbGrowingBase() {
+    onLink((replica, route) -> {
+      Member master = deployment.at(Objects.requireNonNull(replica.masterAddress()));
+      master.trace("writes its snapshots slowly");
+      // The value makes the base large enough to take a few seconds, and a new one necessary.
+      writeIncompressible();
+      var _ =
+          master.call(
+              "CONFIG", "SET", SNAPSHOT_RATE, Integer.toString(draw.logUniform(4000, 40_000)));
+      replica.wipe();
+      Pacer wait = pacer.atMost(Duration.ofSeconds(3));
+      while (!master.events.isOngoing(GROWING_BASE) && wait.isActive()) {
+        wait.sleep(Duration.ofMillis(20));
+      }
+      pacer.sleep(draw.millis(50, 500));
+      if (master.events.isOngoing(GROWING_BASE)) {
+        switch (draw.between(0, 5)) {
+          case 0, 1 -> failDisk(master);
+          case 2 -> crash(draw.oneIn(2) ? replica : master);
+          default -> breakLink(replica, route);
+        }
+        pacer.sleep(draw.millis(700, 2000));
+      }
+      master.callWithRetry("CONFIG", "SET", SNAPSHOT_RATE, master.settings.get(SNAPSHOT_RATE));
+    });
+  }
 
-private void onLink(BiConsumer<Member, Route> fault) {
+  private void onLink(BiConsumer<Member, Route> fault) {
     if (!deployment.replicas().isEmpty()) {
       Member replica = draw.of(deployment.replicas());
       fault.accept(

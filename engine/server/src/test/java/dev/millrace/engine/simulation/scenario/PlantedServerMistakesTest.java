@@ -68,10 +68,21 @@ class PlantedServerMistakesTest {
         DEFAULT_SEEDS,
         new Mutation("aof.files.FileErrors", "isLackOfDescriptors", FALSE),
         new Mutation("engine.persistence.BaseRequests", "mayRenewFailed", FALSE)),
-    A_MASTER_NEVER_FINDS_THE_BASE_TO_RESUME("although it could", DEFAULT_SEEDS, new Mutation("engine.replication.BaseResumptions", "pinned", code -> code.aconst_null().areturn())),
-A_MASTER_FORGETS_A_PROVISIONAL_IDENTITY("although it could", DEFAULT_SEEDS, new Mutation("engine.replication.transfer.BaseFile", "completes", FALSE)),
-A_REPLICA_NEVER_OFFERS_ITS_PARTIAL_BASE("although it could", DEFAULT_SEEDS, new Mutation("engine.following.link.DatasetReceiver", "offerResumption", CodeBuilder::return_)),
-REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
+    A_MASTER_NEVER_FINDS_THE_BASE_TO_RESUME(
+        "although it could",
+        DEFAULT_SEEDS,
+        new Mutation(
+            "engine.replication.BaseResumptions", "pinned", code -> code.aconst_null().areturn())),
+    A_MASTER_FORGETS_A_PROVISIONAL_IDENTITY(
+        "although it could",
+        DEFAULT_SEEDS,
+        new Mutation("engine.replication.transfer.BaseFile", "completes", FALSE)),
+    A_REPLICA_NEVER_OFFERS_ITS_PARTIAL_BASE(
+        "although it could",
+        DEFAULT_SEEDS,
+        new Mutation(
+            "engine.following.link.DatasetReceiver", "offerResumption", CodeBuilder::return_)),
+    REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
         "without a cause",
         SEEDS_MAX,
         new Mutation(

@@ -30,9 +30,11 @@ import java.util.regex.Pattern;
  */
 final class ResumptionRules {
   private static final Pattern DECISION =
-      Pattern.compile("(?<ip>[\\d.]+):(?<port>\\d+) asked for .*; full sync, .*?(?:cannot resume .*, because (?<reason>.*))?$");
+      Pattern.compile(
+          "(?<ip>[\\d.]+):(?<port>\\d+) asked for .*; full sync, .*?(?:cannot resume .*, because (?<reason>.*))?$");
   private static final Pattern PART = Pattern.compile("temp-partial-\\w+-(?<offset>\\d+)-.*");
-  private static final List<String> DIRECTORIES = List.of(Member.AOF_DIRECTORY, Member.AOF_DIRECTORY + "-replicas");
+  private static final List<String> DIRECTORIES =
+      List.of(Member.AOF_DIRECTORY, Member.AOF_DIRECTORY + "-replicas");
 
   private final World world;
   private final Deployment deployment;
@@ -59,7 +61,10 @@ final class ResumptionRules {
     if (line.contains(" asked for ") && decision.find()) {
       Member replica = deployment.at(decision.group("ip"));
       if (!replica.host.isPortOfEarlierServer(Integer.parseInt(decision.group("port")))) {
-        AofFiles.of(replica).files().keySet().forEach(name -> judge(member, replica, name, decision));
+        AofFiles.of(replica)
+            .files()
+            .keySet()
+            .forEach(name -> judge(member, replica, name, decision));
         decidedNanos.put(replica, world.nanos());
       }
     } else if (line.contains("while it is being written")) {
@@ -85,35 +90,52 @@ final class ResumptionRules {
     long since = begunNanos.computeIfAbsent(name, _ -> decidedNanos.getOrDefault(replica, 0L));
     byte[] part = replica.disk.read(Member.AOF_DIRECTORY, name);
     // A shorter part may be the beginning of several bases.
-    if (!coverage.tally().shouldRun(Check.RESUMPTION, part.length < BaseIdentity.HEAD_BYTES ? "hardly anything had arrived" : "")) {
+    if (!coverage
+        .tally()
+        .shouldRun(
+            Check.RESUMPTION,
+            part.length < BaseIdentity.HEAD_BYTES ? "hardly anything had arrived" : "")) {
       return;
     }
     long offset = Long.parseLong(fields.group("offset"));
     if (!decision.group().contains("(BASE_RESUMED)")) {
       String reason = decision.group("reason");
       master.require(
-          reason == null ? mayNotOffer(replica, since) : isTrue(reason, master, offset, part, since),
+          reason == null
+              ? mayNotOffer(replica, since)
+              : isTrue(reason, master, offset, part, since),
           "does not resume " + name + " although it could: " + decision.group());
     } else if (name.contains("-head")) {
-      coverage.reached().add(master.events.isOngoing(GROWING_BASE) ? Mechanism.RESUMED_GROWING_BASE : Mechanism.RESUMED_BASE_THAT_HAS_GROWN);
+      coverage
+          .reached()
+          .add(
+              master.events.isOngoing(GROWING_BASE)
+                  ? Mechanism.RESUMED_GROWING_BASE
+                  : Mechanism.RESUMED_BASE_THAT_HAS_GROWN);
     }
   }
 
-  /** Whether the replica may have been unable to open or delete the file, or have left its directory. */
+  /**
+   * Whether the replica may have been unable to open or delete the file, or have left its
+   * directory.
+   */
   private static boolean mayNotOffer(Member replica, long since) {
     return replica.events.since(since, FAILING_DISK, NO_AOF);
   }
 
   private boolean isTrue(String reason, Member master, long offset, byte[] part, long since) {
     if (reason.contains("another history")) {
-      return !holds(master, offset, part) || master.events.since(since, LOST_HISTORY, LOST_TAIL)
+      return !holds(master, offset, part)
+          || master.events.since(since, LOST_HISTORY, LOST_TAIL)
           || (deployment.since(0, LOCAL_WRITE) && master.events.since(since, ROLE_CHANGE, DOWN));
     }
     if (reason.contains("repl-log-max-gap-percent")) {
-      return !master.settings.is("repl-log-max-gap-percent", "0") || master.events.since(since, RECONFIGURATION);
+      return !master.settings.is("repl-log-max-gap-percent", "0")
+          || master.events.since(since, RECONFIGURATION);
     }
     // No run writes the 64 MB from which a resumption may cost more than a new base.
-    return !reason.contains("cost more") && (!holds(master, offset, part) || mayDistrustFiles(master, since));
+    return !reason.contains("cost more")
+        && (!holds(master, offset, part) || mayDistrustFiles(master, since));
   }
 
   /** Whether the master may have files that it cannot read, or whose checksums it has lost. */
@@ -130,7 +152,9 @@ final class ResumptionRules {
           && names.stream()
               .filter(name -> name.matches("(temp-)?base-" + digits + "\\.rdb"))
               .map(name -> master.disk.read(directory, name))
-              .anyMatch(base -> Arrays.equals(base, 0, Math.min(base.length, part.length), part, 0, part.length))) {
+              .anyMatch(base ->
+                  Arrays.equals(
+                      base, 0, Math.min(base.length, part.length), part, 0, part.length))) {
         return true;
       }
     }

@@ -54,7 +54,7 @@ final class ServerScenario {
   }
 
   private void play() {
-ResumptionRules _ = new ResumptionRules(world, deployment, checks.coverage());
+    ResumptionRules _ = new ResumptionRules(world, deployment, checks.coverage());
     for (Member member : deployment.members()) {
       member.onLogLine(checks.coverage()::record);
       DiskAges ages = new DiskAges(world, member, checks.tally());

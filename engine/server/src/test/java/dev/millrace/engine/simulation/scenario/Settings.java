@@ -45,8 +45,8 @@ final class Settings {
     GENERATORS.put("repl-timeout", draw -> draw.of("3", "5", "60"));
     GENERATORS.put("repl-diskless-load", draw -> draw.of("swapdb", "on-empty-db", "disabled"));
     // A larger base is sent while it is being written, and loaded while it arrives.
-GENERATORS.put("loading-process-events-interval-bytes", draw -> draw.oneIn(3) ? 2048 * KB : KB);
-GENERATORS.put("repl-rdb-channel", draw -> draw.of("yes", "no"));
+    GENERATORS.put("loading-process-events-interval-bytes", draw -> draw.oneIn(3) ? 2048 * KB : KB);
+    GENERATORS.put("repl-rdb-channel", draw -> draw.of("yes", "no"));
     GENERATORS.put("repl-compression", draw -> draw.of("no", "no", "zstd"));
     GENERATORS.put("aof-compression", draw -> draw.of("no", "no", "yes"));
     GENERATORS.put(
