@@ -13,12 +13,10 @@ import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.replication.transfer.BaseFile;
-import dev.millrace.engine.replication.transfer.TransferThreads;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -85,6 +83,12 @@ public final class FullSyncs implements Slice {
    */
   private static final long SHARE_GAP_BYTES_MAX = 1 << 20;
 
+  /** Decides whether one more replica is sent a base before it is complete. */
+  @FunctionalInterface
+  interface GrowingRule {
+    boolean allows(long bytesWritten, int readers);
+  }
+
   /** A waiting replica and the replication offset at the time of its request. */
   private record Pending(Waiter waiter, long offset) {}
 
@@ -103,8 +107,7 @@ public final class FullSyncs implements Slice {
   private final LogKeeper keeper;
   private final BaseRequests requests;
   private final BooleanSupplier mayTakeBase;
-  private final TransferThreads threads;
-  private final LongPredicate isLarge;
+  private final GrowingRule growingRule;
   private final List<Pending> queue = new ArrayList<>();
 
   /** The replicas that have joined the running snapshot, and are not being sent it yet. */
@@ -122,7 +125,6 @@ public final class FullSyncs implements Slice {
    * Serves full syncs from the base snapshots of {@code log}.
    *
    * @param mayTakeBase whether the dataset may be snapshotted now
-   * @param isLarge whether a base of so many bytes is worth sending before it is complete
    */
   FullSyncs(
       Bases bases,
@@ -133,8 +135,7 @@ public final class FullSyncs implements Slice {
       LogKeeper keeper,
       BaseRequests requests,
       BooleanSupplier mayTakeBase,
-      TransferThreads threads,
-      LongPredicate isLarge) {
+      GrowingRule growingRule) {
     this.bases = bases;
     this.inMemory = inMemory;
     this.snapshots = snapshots;
@@ -143,8 +144,7 @@ public final class FullSyncs implements Slice {
     this.keeper = keeper;
     this.requests = requests;
     this.mayTakeBase = mayTakeBase;
-    this.threads = threads;
-    this.isLarge = isLarge;
+    this.growingRule = growingRule;
   }
 
   /**
@@ -232,10 +232,12 @@ public final class FullSyncs implements Slice {
 
   private void sendGrowingBase() {
     GrowingBase base = bases.growing();
-    if (base == null || !isLarge.test(base.bytes())) {
+    if (base == null) {
       return;
     }
-    for (int i = unsent.size() - 1; i >= 0 && threads.hasRoomForGrowingBase(growingReaders); i--) {
+    for (int i = unsent.size() - 1;
+        i >= 0 && growingRule.allows(base.bytes(), growingReaders);
+        i--) {
       if (unsent.get(i).offer(base)) {
         unsent.remove(i);
         growingReaders++;

@@ -74,9 +74,10 @@ public final class MasterSide implements AutoCloseable {
             storage.keeper(),
             storage.baseRequests(),
             store.position()::mayTakeBase,
-            transfers,
             // A replica loads a smaller RDB in another way, for which it needs the length.
-            bytes -> Loading.isVisibleToClients(config, bytes));
+            (bytes, readers) ->
+                Loading.isVisibleToClients(config, bytes)
+                    && transfers.hasRoomForGrowingBase(readers));
     replication =
         new Replication(
             store.stream(),

@@ -50,6 +50,11 @@ final class BrokenSync {
 
   /** Runs BGREWRITEAOF on the master and waits for the rewrite to finish. */
   static void rewrite(Peer master) {
+    // A link may have broken while its base was still being written.
+    await()
+        .atMost(Followers.TIMEOUT)
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
     long before = master.infoNumber("persistence", "aof_rewrites");
     master.client().text("BGREWRITEAOF");
     await()

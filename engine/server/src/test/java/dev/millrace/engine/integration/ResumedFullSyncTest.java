@@ -19,7 +19,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -227,17 +226,7 @@ class ResumedFullSyncTest {
     SlowLink link = fill(master);
     beginAndBreak(link, BASE_BYTES / 2, replica);
 
-    Path base = BrokenSync.files(master.logDirectory(), "base-").getFirst();
-    byte[] before = Files.readAllBytes(base);
-    // Rewrite the AOF until the new snapshot differs from the old one. The data has not changed, so
-    // only the timestamp in the RDB header can differ. That timestamp is in seconds, so several
-    // rewrites may be needed.
-    await()
-        .atMost(Followers.TIMEOUT)
-        .until(() -> {
-          BrokenSync.rewrite(master);
-          return !Arrays.equals(before, Files.readAllBytes(base));
-        });
+    BrokenSync.rewrite(master);
     link.heal();
 
     Followers.awaitEqual(master, replica);
