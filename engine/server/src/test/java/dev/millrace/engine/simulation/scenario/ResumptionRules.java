@@ -9,8 +9,12 @@ import static dev.millrace.engine.simulation.scenario.Event.LOST_HISTORY;
 import static dev.millrace.engine.simulation.scenario.Event.LOST_TAIL;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.RECONFIGURATION;
+import static dev.millrace.engine.simulation.scenario.Event.REMOVAL;
 import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
+import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Coverage.Mechanism;
@@ -19,9 +23,9 @@ import java.util.Arrays;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Checks that a replica with a part of a base on its disk is sent only the rest. If the master
@@ -105,7 +109,14 @@ final class ResumptionRules {
               ? mayNotOffer(replica, since)
               : isTrue(reason, master, offset, part, since),
           "does not resume " + name + " although it could: " + decision.group());
-    } else if (name.contains("-head")) {
+      return;
+    }
+    master.require(
+        DIRECTORIES.stream().anyMatch(directory -> hasBase(master, directory, offset, part))
+            || master.events.since(0, REMOVAL)
+            || master.events.since(since, FAILING_DISK, TIGHT_DISK),
+        "resumes " + name + " from another base");
+    if (name.contains("-head")) {
       coverage
           .reached()
           .add(
@@ -143,21 +154,21 @@ final class ResumptionRules {
     return master.events.since(since, FAILING_DISK, FILE_REMOVED, LOST_HISTORY);
   }
 
-  /** Whether the master has a file that begins with this part, and the segment that follows it. */
   private static boolean holds(Member master, long offset, byte[] part) {
-    String digits = "%020d".formatted(offset);
-    for (String directory : DIRECTORIES) {
-      Set<String> names = master.disk.list(directory).keySet();
-      if (names.stream().anyMatch(name -> name.startsWith("stream-" + digits))
-          && names.stream()
-              .filter(name -> name.matches("(temp-)?base-" + digits + "\\.rdb"))
-              .map(name -> master.disk.read(directory, name))
-              .anyMatch(base ->
-                  Arrays.equals(
-                      base, 0, Math.min(base.length, part.length), part, 0, part.length))) {
-        return true;
-      }
-    }
-    return false;
+    String segment = new SegmentName(offset).fileName();
+    return DIRECTORIES.stream()
+        .anyMatch(directory ->
+            hasBase(master, directory, offset, part)
+                && master.disk.list(directory).keySet().stream()
+                    .anyMatch(name -> name.startsWith(segment)));
+  }
+
+  /** Whether a complete or growing base in this directory begins with the part. */
+  private static boolean hasBase(Member master, String directory, long offset, byte[] part) {
+    String name = new BaseName(offset).fileName();
+    return Stream.of(name, "temp-" + name)
+        .map(each -> master.disk.read(directory, each))
+        .anyMatch(base ->
+            Arrays.equals(base, 0, Math.min(base.length, part.length), part, 0, part.length));
   }
 }
