@@ -68,18 +68,6 @@ public final class LookAhead {
     loadBuckets(batch, from + GROUP, databaseIndex);
   }
 
-  /**
-   * Prefetches the data for the first {@link #GROUP} commands of a batch. For callers that run one
-   * batch at a time, such as AOF replay.
-   */
-  public void begin(RequestBuffer batch, int databaseIndex) {
-    loadBuckets(batch, 0, databaseIndex);
-    loadEntries(batch, 0, databaseIndex);
-    endEntries();
-    loadMembers(batch, 0, databaseIndex);
-    endMembers();
-  }
-
   /** Prefetches the keys' hash buckets for the group of commands at index {@code from}. */
   public void loadBuckets(RequestBuffer batch, int from, int databaseIndex) {
     Database database = keyspace.database(databaseIndex);
