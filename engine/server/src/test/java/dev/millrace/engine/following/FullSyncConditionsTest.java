@@ -19,7 +19,7 @@ class FullSyncConditionsTest {
 
   private boolean keepsOldDataset(DisklessLoad mode, long keys, long rdbBytes) {
     return new FullSyncConditions(mode, keys, USED, EvictionPolicy.NOEVICTION, true, null)
-        .loadsAlongside(rdbBytes, room);
+        .loadsAlongside(rdbBytes, -1, room);
   }
 
   @Test
@@ -28,6 +28,15 @@ class FullSyncConditionsTest {
     assertThat(keepsOldDataset(DisklessLoad.ON_EMPTY_DB, 0, 1)).isTrue();
     assertThat(keepsOldDataset(DisklessLoad.ON_EMPTY_DB, 1, 1)).isFalse();
     assertThat(keepsOldDataset(DisklessLoad.SWAPDB, 1, 1)).isTrue();
+  }
+
+  @Test
+  void theMemoryThatTheMasterAnnouncesShouldDecideIfTwoDatasetsFit() {
+    FullSyncConditions terms =
+        new FullSyncConditions(DisklessLoad.SWAPDB, 1, USED, EvictionPolicy.NOEVICTION, true, null);
+    available = 1000 + SecondDatasetRoom.RESERVE_BYTES;
+    assertThat(terms.loadsAlongside(UNKNOWN, 1000, room)).isTrue();
+    assertThat(terms.loadsAlongside(UNKNOWN, 1001, room)).isFalse();
   }
 
   @Test

@@ -109,6 +109,10 @@ public final class SimulatedServer implements Peer {
     return client;
   }
 
+  public Route routeTo(SimulatedServer other) {
+    return world.route(host, other.host);
+  }
+
   public RespClient connect() {
     try {
       return RespClient.over(world.socketTo(host));
