@@ -31,6 +31,9 @@ final class ReplyRules {
   /** The 8 ms that a reply may wait, and time for threads that the scheduler holds back. */
   private static final long HELD_NANOS_MAX = Duration.ofMillis(50).toNanos();
 
+  private static final long STALL_NANOS = Duration.ofMillis(500).toNanos();
+  private static final Duration SLOW_OPERATION_MAX = Duration.ofSeconds(2);
+
   private final World world;
   private final Member member;
   private final Checks checks;
@@ -41,6 +44,9 @@ final class ReplyRules {
 
   private long dismissedNanos = -1;
   private long acknowledgedOffset;
+  private long watchedOffset;
+  private long watchedNanos;
+  private long stalledNanos = Long.MIN_VALUE;
 
   ReplyRules(World world, Member member, Checks checks) {
     this.world = world;
@@ -58,6 +64,17 @@ final class ReplyRules {
 
   void executed(Write write) {
     links.forEach(link -> link.executed(write));
+  }
+
+  /** Notes a stalled AOF. The sockets do not show it, because senders stop waiting for it. */
+  void roundEnded(long offset) {
+    if (!member.events.within(SLOW_OPERATION_MAX, SLOW_DISK, HUNG_DISK)
+        || AofFiles.of(member).writtenOffset() >= watchedOffset) {
+      watchedOffset = offset;
+      watchedNanos = world.nanos();
+    } else if (world.nanos() - watchedNanos >= STALL_NANOS) {
+      stalledNanos = world.nanos();
+    }
   }
 
   void replied(Write write) {
@@ -102,6 +119,9 @@ final class ReplyRules {
     boolean hasAof = member.settings.is("appendonly", "yes");
     if (hasAof && member.events.since(sinceNanos, TIGHT_DISK, FAILING_DISK)) {
       return "a full or failing disk";
+    }
+    if (hasAof && stalledNanos >= sinceNanos) {
+      return "a stalled disk";
     }
     if (links.stream()
         .noneMatch(link -> (hasAof || link.mayBeCompressed()) && link.wasLateSince(sinceNanos))) {

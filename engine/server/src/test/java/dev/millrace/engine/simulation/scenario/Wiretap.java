@@ -88,6 +88,7 @@ final class Wiretap {
 
   private void roundEnded() {
     noteRole();
+    rules.roundEnded(stream.offset());
     for (Client client : server.clients().withOutput()) {
       linkOf(client).ifPresent(link -> link.roundEnded(client.reply().bytesPending()));
     }
