@@ -4,11 +4,12 @@ import static dev.millrace.bench.servers.PlainClient.command;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.recovery.PastDataset;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.ValueLayout;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
@@ -39,33 +40,37 @@ import org.openjdk.jmh.annotations.Warmup;
 @OperationsPerInvocation(ApplierBenchmark.WRITES)
 @SuppressWarnings("NullAway.Init")
 public class ApplierBenchmark {
-  /** Enough for a dataset that exceeds the CPU caches. */
+
   static final int WRITES = 1 << 20;
 
   @Param({"SET", "HSET", "ZADD", "MULTI"})
   public String workload;
 
+  @Param("1000000")
+  public int keys;
+
   // Two streams take turns, because repeating a ZADD would change nothing.
-  private final Region[] streams = new Region[2];
+  private final MemorySegment[] streams = new MemorySegment[2];
+  private final Arena arena = Arena.ofShared();
   private int turn;
   private PastDataset dataset;
 
   /** Encodes the streams. */
   @Setup
-  public void encode() throws IOException {
+  public void encode() {
     SplittableRandom random = new SplittableRandom(1);
     for (int i = 0; i < streams.length; i++) {
       ByteArrayOutputStream bytes = new ByteArrayOutputStream();
       for (int write = 0; write < WRITES; write += workload.equals("MULTI") ? 2 : 1) {
         bytes.writeBytes(unit(random).getBytes(StandardCharsets.US_ASCII));
       }
-      streams[i] = Requests.offHeap(bytes.toByteArray());
+      streams[i] = arena.allocateFrom(ValueLayout.JAVA_BYTE, bytes.toByteArray());
     }
     dataset = new PastDataset(new Config(), _ -> _ -> {}, EvictionPolicy.NOEVICTION);
   }
 
   private String unit(SplittableRandom random) {
-    String key = "key:" + random.nextInt(WRITES);
+    String key = "key:" + random.nextInt(keys);
     return switch (workload) {
       case "SET" -> command("SET", key, "v".repeat(Requests.VALUE_BYTES));
       case "HSET" -> command("HSET", key, "f" + random.nextInt(8), "value");
@@ -82,7 +87,7 @@ public class ApplierBenchmark {
   /** Applies one stream. */
   @Benchmark
   public void apply() throws IOException {
-    MemorySegment stream = MemorySegment.ofBuffer(streams[turn++ % streams.length].view());
+    MemorySegment stream = streams[turn++ % streams.length];
     dataset.load(null, _ -> true, target -> target.replay(0, stream));
   }
 
@@ -90,8 +95,6 @@ public class ApplierBenchmark {
   @TearDown
   public void close() {
     dataset.close();
-    for (Region stream : streams) {
-      stream.close();
-    }
+    arena.close();
   }
 }
