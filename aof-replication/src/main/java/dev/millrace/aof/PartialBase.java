@@ -94,8 +94,10 @@ public final class PartialBase implements WritableByteChannel {
   public static @Nullable PartialBase createAnonymous(Path directory, BaseIdentity base)
       throws IOException {
     SegmentStore store = FileSegmentStore.existing(directory);
+    // The estimate of a provisional identity is generous already.
+    int margin = base.isProvisional() ? 1 : 2;
     return Files.isWritable(directory)
-            && (store.usableBytes() - BaseDraft.METADATA_RESERVE_BYTES) / 2 >= base.bytes()
+            && (store.usableBytes() - BaseDraft.METADATA_RESERVE_BYTES) / margin >= base.bytes()
         ? new PartialBase(store, base, Lifetime.UNTIL_CLOSED, ScratchFile.openOnDisk(directory))
         : null;
   }

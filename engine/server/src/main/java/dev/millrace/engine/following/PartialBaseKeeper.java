@@ -137,7 +137,7 @@ final class PartialBaseKeeper implements AutoCloseable {
             : log.isInMemory() ? null : PartialBase.createIn(log, base);
     if (partial == null) {
       LOG.warn(
-          "This full sync starts again if its link breaks. To be resumed, it needs a writable {} with room for twice the {} bytes of the master's base",
+          "This full sync starts again if its link breaks. To be resumed, it needs a writable {} with room for twice the master's base, which is announced with {} bytes",
           directory.get(),
           base.bytes());
     } else {

@@ -2,6 +2,7 @@ package dev.millrace.engine.following;
 
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.Request;
@@ -20,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * commands and transactions.
  *
  * <p>The reading thread blocks while {@value #BATCHES_MAX} batches are waiting, or fewer that are
- * as large together (law L7). The first invalid command ends the stream: the last batch names the
- * cause, and later input is ignored.
+ * as large together (law L7). An invalid command, or a lack of memory, ends the stream: the last
+ * batch names the cause, and later input is ignored.
  *
  * <p>Threads: the reading thread calls {@link #write} and finally {@link #close}. The executor
  * calls the other methods, and finally {@link #discard}.
@@ -79,20 +80,27 @@ final class StreamPipe implements MasterLink.StreamSink {
     if (batch == null) {
       return;
     }
-    batch.append(bytes, 0, length);
-    decoder.decode(batch, Integer.MAX_VALUE);
     IOException failure = null;
     try {
+      batch.append(bytes, 0, length);
+      decoder.decode(batch, Integer.MAX_VALUE);
       checkNewCommands(batch);
-    } catch (IOException e) {
-      failure = e;
-    }
-    if (whole == 0 && failure == null) {
-      return;
+      if (whole == 0) {
+        return;
+      }
+      current = continuationOf(batch);
+    } catch (IOException | MemoryRefusedError | RuntimeException e) {
+      failure =
+          e instanceof IOException invalid
+              ? invalid
+              : new IOException("cannot decode the replication stream: " + e, e);
+      current = null;
     }
     batch.seal(whole, batch.positionAfter(whole), failure);
+    decoder.reset();
+    checked = 0;
+    whole = 0;
     room.acquire(weightOf(batch));
-    current = failure == null ? continuationOf(batch) : null;
     if (offer(batch)) {
       onReady.run();
     }
@@ -121,12 +129,10 @@ final class StreamPipe implements MasterLink.StreamSink {
   }
 
   /** Begins the next batch with the incomplete command or transaction, which is decoded again. */
-  private StreamBatch continuationOf(StreamBatch sealed) {
+  private StreamBatch continuationOf(StreamBatch batch) {
     StreamBatch next = Objects.requireNonNullElseGet(pollFree(), StreamBatch::new);
-    next.append(sealed.base() + sealed.bytes(), sealed.filled() - sealed.bytes());
-    decoder.reset();
-    checked = 0;
-    whole = 0;
+    int from = batch.positionAfter(whole);
+    next.append(batch.base() + from, batch.filled() - from);
     return next;
   }
 

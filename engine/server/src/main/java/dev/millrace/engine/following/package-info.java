@@ -8,10 +8,10 @@
  *   <li>Before PSYNC, the link reads the master's replication IDs ({@code MasterHistory}). A
  *       replica that is ahead, such as a former master, first rolls back to the divergence point
  *       using its own AOF ({@code Rejoin}, {@code Rollback}).
- *   <li>After +CONTINUE, the link passes a bounded number of chunks to the executor ({@code
- *       MasterStreamQueue}). {@code MasterStream} applies each command and appends it unchanged to
- *       our stream; a transaction is appended after its EXEC. Our AOF therefore holds the master's
- *       bytes at the master's offsets (law L1).
+ *   <li>After +CONTINUE, the link decodes the stream into a bounded number of batches ({@code
+ *       StreamPipe}, {@code MasterStreamQueue}). {@code MasterStream} applies each command and
+ *       appends it unchanged to our stream; a transaction is appended after its EXEC. Our AOF
+ *       therefore holds the master's bytes at the master's offsets (law L1).
  *   <li>After +FULLRESYNC, the link thread loads the RDB alongside the live dataset ({@code
  *       FullSync}, {@code IncomingDataset}). It also stores the RDB as the next base snapshot
  *       ({@code FullSyncLog}). Once the RDB is complete, {@code DatasetSwitch} atomically replaces

@@ -11,7 +11,7 @@ import java.util.function.LongSupplier;
  * <p>Reading the clock costs a tenth of a short write. While a replication stream is applied in
  * bulk, the clock is therefore read after only one in {@value #SAMPLE_EVERY} short commands, and
  * the others are taken to last the average. The next reading includes the error, so no time is
- * lost. Any command that may have been slow is measured.
+ * lost. A short command that is slow by exception is thus charged to one of the next.
  *
  * <p>Owned by: executor thread.
  */
@@ -33,7 +33,9 @@ final class CommandTimer {
     this.lastNanos = nanoClock.getAsLong();
   }
 
-  /** Whether a command that has just run cannot have taken long. EXEC's own work cannot. */
+  /**
+   * Whether a command that has just run is of a kind and size that is quick. So is EXEC's own work.
+   */
   static boolean wasShort(Command command, long bytes, long changes) {
     return (command.has(CommandFlag.FAST)
             || command.has(Trait.CONSTANT_TIME)

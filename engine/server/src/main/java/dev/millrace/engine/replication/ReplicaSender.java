@@ -93,7 +93,9 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   // Accessed only by the thread that is running the send loop, pump().
   private @Nullable BacklogReader reader;
   private @Nullable FrameRing frames;
-  private boolean waitsForSocket;
+
+  // From a full window until half of it is free. Meanwhile nothing more is queued.
+  private volatile boolean waitsForSocket;
 
   /**
    * Creates a sender for one connection.
@@ -351,7 +353,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     long start = from.offset();
     long end = Math.min(sendLimit.applyAsLong(feeds.feeder().limit()), finalOffset);
     boolean reachedEnd = false;
-    while (connection.isBelow(feeds.windowBytes())) {
+    while (!waitsForSocket && connection.isBelow(feeds.windowBytes())) {
       long maxBytes = Math.min(SLICE_BYTES_MAX, end - from.offset());
       BlockSlice slice = maxBytes <= 0 ? null : from.next((int) maxBytes);
       if (slice == null) {

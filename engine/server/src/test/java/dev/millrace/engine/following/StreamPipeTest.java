@@ -97,6 +97,22 @@ class StreamPipeTest {
   }
 
   @Test
+  void aFailureOnTheReadingThreadShouldReachTheExecutor() throws Exception {
+    byte[] sent = FollowerParts.bytes("NOTE any");
+    try (StreamPipe failing =
+        new StreamPipe(
+            parts.commands,
+            (_, _) -> {
+              throw new IllegalStateException("broken");
+            },
+            () -> {})) {
+      failing.write(sent, sent.length);
+      assertThatThrownBy(failing::removeIfApplied).hasMessageContaining("broken");
+      failing.discard();
+    }
+  }
+
+  @Test
   void l7_theReaderShouldBlockUntilABatchIsApplied() throws Exception {
     for (int i = 0; i < StreamPipe.BATCHES_MAX; i++) {
       write(FollowerParts.bytes("NOTE small"));

@@ -12,6 +12,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the order of AOF, replicas and reply on real sockets. The simulation adds the faults. */
 @Tag("server")
@@ -60,14 +61,15 @@ class ReplyOrderTest {
     }
   }
 
-  @Test
-  void aReplicaThatDoesNotReadShouldHoldUpNoReply() {
+  @ParameterizedTest
+  @ValueSource(ints = {100_000, 1_200_000})
+  void aReplicaThatDoesNotReadShouldHoldUpNoReply(int valueBytes) {
     try (InProcessServer master =
             InProcessServer.start(
                 "--aof-write-before-reply", "yes", "--repl-backlog-size", "64mb");
         RespClient _ = attachReplica(master)) {
-      String value = "v".repeat(100_000);
-      for (int i = 0; i < 300; i++) {
+      String value = "v".repeat(valueBytes);
+      for (int i = 0; i < 30_000_000 / valueBytes; i++) {
         assertThat(master.client().text("SET", "k", value)).isEqualTo("OK");
       }
       assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(1);

@@ -130,7 +130,9 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(MasterLink.class);
-  private static final long IMMEDIATE_RETRY_INTERVAL_MILLIS = 1000;
+
+  /** A little longer than the usual pause between two attempts. */
+  private static final long RECENT_LOSS_MILLIS = 1200;
 
   private final Environment environment;
   private final ReplicaOf master;
@@ -140,7 +142,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private final byte[] chunk = new byte[CHUNK_BYTES];
   private final Thread thread;
   private final Wakeup closing;
-  private final Cooldown immediateRetry = new Cooldown(IMMEDIATE_RETRY_INTERVAL_MILLIS);
+  private final Cooldown recentLoss = new Cooldown(RECENT_LOSS_MILLIS);
 
   // True if this link was created for FAILOVER and its peer has not replied to PSYNC FAILOVER yet.
   private volatile boolean failover;
@@ -376,13 +378,16 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   /**
-   * The pause before the next attempt. A lost link is retried at once, but not twice in a short
-   * time: a replica that is stuck at a command loses each new link immediately.
+   * The pause before the next attempt. A lost link is retried at once, unless the one before was
+   * lost only just now: a replica that is stuck at a command loses each new link immediately.
    */
   private long retryMillis(boolean wasConnected) {
-    return wasConnected && immediateRetry.restartIfOver(environment.currentTimeMillis())
-        ? 0
-        : datasets.retryMillis(settings.retryMillis());
+    long nowMillis = environment.currentTimeMillis();
+    boolean isFirst = wasConnected && recentLoss.isOver(nowMillis);
+    if (wasConnected) {
+      recentLoss.start(nowMillis);
+    }
+    return isFirst ? 0 : datasets.retryMillis(settings.retryMillis());
   }
 
   private void closeStream() {

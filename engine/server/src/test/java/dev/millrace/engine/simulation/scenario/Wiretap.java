@@ -101,6 +101,8 @@ final class Wiretap {
     if (isMaster && stream.isFollowing()) {
       demotedNanos = world.nanos();
     } else if (!isMaster && !stream.isFollowing()) {
+      // From now on it acknowledges writes of a new history, which the old links must not carry.
+      demotedNanos = -DEMOTION_NANOS;
       rules.promoted();
     }
     isMaster = !stream.isFollowing();
