@@ -78,8 +78,8 @@ final class LagWatch {
     for (Replica replica : attached) {
       Trend trend = trends.computeIfAbsent(replica, _ -> new Trend(nowMillis));
       // Sample only once the replica's offset is known. The lag's initial jump from 0 would look
-      // like growth.
-      if (replica.sentOffset() != Long.MAX_VALUE) {
+      // like growth. While its base is being written, the lag is not the replica's doing.
+      if (replica.sentOffset() != Long.MAX_VALUE && !replica.state().awaitsBase()) {
         trend.growth.sample(lagBytes(replica), nowMillis);
       }
       // Do not warn about a replica that has just reconnected: it has had no time to acknowledge
