@@ -20,10 +20,12 @@ class VersionTest {
   @CsvSource({
     "pom.xml, <version>(.+)</version>",
     "CHANGELOG.md, ## (\\d\\S+)",
-    "docs/java.md, <version>(.+)</version>",
+    "tools/packages/chart/Chart.yaml, version: (.+)",
+"tools/packages/chart/Chart.yaml, appVersion: (.+)",
+"docs/java.md, <version>(.+)</version>",
     "docs/install.md, millrace:(\\d\\S+)"
   })
-  void pomAndDocsShouldMatchTheServerVersion(String file, String version) throws IOException {
+  void pomChartAndDocsShouldMatchTheServerVersion(String file, String version) throws IOException {
     String text = Files.readString(Path.of("..", file));
 
     assertThat(Pattern.compile(version).matcher(text).results().map(match -> match.group(1)))
