@@ -21,8 +21,8 @@ class VersionTest {
     "pom.xml, <version>(.+)</version>",
     "CHANGELOG.md, ## (\\d\\S+)",
     "tools/packages/chart/Chart.yaml, version: (.+)",
-"tools/packages/chart/Chart.yaml, appVersion: (.+)",
-"docs/java.md, <version>(.+)</version>",
+    "tools/packages/chart/Chart.yaml, appVersion: (.+)",
+    "docs/java.md, <version>(.+)</version>",
     "docs/install.md, millrace:(\\d\\S+)"
   })
   void pomChartAndDocsShouldMatchTheServerVersion(String file, String version) throws IOException {
