@@ -46,6 +46,9 @@ public interface Environment {
     return newThread(name, 0, task);
   }
 
+  /** Returns a virtual thread that is not started, for a task that mostly waits for a socket. */
+  Thread newVirtualThread(String name, Runnable task);
+
   /** Returns a pool that starts up to {@code threads} threads on demand and may stop idle ones. */
   ExecutorService newPool(int threads, BlockingQueue<Runnable> waiting, ThreadFactory factory);
 

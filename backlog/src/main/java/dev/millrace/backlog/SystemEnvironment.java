@@ -45,6 +45,11 @@ public class SystemEnvironment implements Environment {
   }
 
   @Override
+  public Thread newVirtualThread(String name, Runnable task) {
+    return Thread.ofVirtual().name(name).unstarted(task);
+  }
+
+  @Override
   public ExecutorService newPool(
       int threads, BlockingQueue<Runnable> waiting, ThreadFactory factory) {
     ThreadPoolExecutor pool =

@@ -35,7 +35,9 @@ class PluginArchitectureTest {
 
   @ArchTest
   static final ArchRule SENTINEL =
-      plugin("sentinel", "admin client command config glob net pipeline protocol pubsub statefile");
+      plugin(
+          "sentinel",
+          "backlog admin client command config glob net pipeline promotion protocol pubsub statefile");
 
   @ArchTest
   static final ArchRule CHANGES =
@@ -55,7 +57,7 @@ class PluginArchitectureTest {
   static final ArchRule CLUSTER =
       plugin(
           "cluster",
-          "aof backlog admin client command config following keyspace memory net pipeline protocol pubsub replication rewrite snapshot statefile struct value");
+          "aof backlog admin client command config following keyspace memory net pipeline promotion protocol pubsub replication rewrite snapshot statefile struct value");
 
   private static ArchRule plugin(String name, String allowed) {
     String[] packages =

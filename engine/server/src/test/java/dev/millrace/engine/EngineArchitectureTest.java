@@ -284,7 +284,7 @@ class EngineArchitectureTest {
    */
   private static final String OUTSIDE_THE_SIMULATION =
       ".*\\.(tls\\..*|process\\.(?!StopSignals).*|admin\\.migrate\\..*|Tls.*|Handshake.*|CertificateWatch"
-          + "|MillraceServer.*|WarmUp|Probe|CoreAffinity|DuplexSocket|Transit)";
+          + "|MillraceServer.*|WarmUp|Probe|CoreAffinity|Transit)";
 
   private static final String DIRECT_USES =
       String.join(

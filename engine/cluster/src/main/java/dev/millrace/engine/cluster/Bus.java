@@ -7,6 +7,8 @@ import dev.millrace.engine.cluster.state.Link;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.net.BindName;
+import dev.millrace.engine.net.Machine;
+import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.PartContext.NodeLayers;
 import java.io.IOException;
 import java.net.BindException;
@@ -17,9 +19,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,6 +33,7 @@ final class Bus implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Bus.class);
   private static final long ACCEPT_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
+  private final Machine machine;
   private final Config config;
   private final NodeLayers layers;
   private final BusInbox inbox;
@@ -40,10 +41,11 @@ final class Bus implements AutoCloseable {
   private final List<ServerSocket> serverSockets = new ArrayList<>();
   private final Set<BusConnection> open = ConcurrentHashMap.newKeySet();
 
-  Bus(Config config, NodeLayers layers, Executor executor, Cluster cluster) {
-    this.config = config;
-    this.layers = layers;
-    this.inbox = new BusInbox(executor);
+  Bus(PartContext server, Cluster cluster) {
+    this.machine = server.machine();
+    this.config = server.config();
+    this.layers = server.nodes();
+    this.inbox = new BusInbox(server.executor());
     this.cluster = cluster;
   }
 
@@ -55,7 +57,7 @@ final class Bus implements AutoCloseable {
   void listen(int port) throws IOException {
     for (BindName name : BindName.of(config.network.bind.value())) {
       try {
-        serverSockets.add(name.listen(port).socket());
+        serverSockets.add(machine.network().listen(name, port));
       } catch (IOException e) {
         if (!name.maySkip()) {
           throw new IOException(
@@ -72,7 +74,7 @@ final class Bus implements AutoCloseable {
   /** Starts accepting connections. */
   void open() {
     for (ServerSocket serverSocket : serverSockets) {
-      Thread.ofVirtual().name("bus entrance").start(() -> accept(serverSocket));
+      machine.environment().newVirtualThread("bus entrance", () -> accept(serverSocket)).start();
     }
   }
 
@@ -81,14 +83,14 @@ final class Bus implements AutoCloseable {
       try {
         LinkListener listener = new LinkListener(null);
         Socket socket = serverSocket.accept();
-        listener.connection = BusConnection.accepted(socket, layers.from(), listener);
+        listener.connection = BusConnection.accepted(machine, socket, layers.from(), listener);
         open.add(listener.connection);
         listener.connection.start();
       } catch (IOException e) {
         if (!serverSocket.isClosed()) {
           LOG.warn("Error accepting cluster node: {}", e.getMessage());
           // Back off before retrying; the usual cause is a lack of file descriptors.
-          LockSupport.parkNanos(ACCEPT_BACKOFF_NANOS);
+          machine.environment().parkNanos(ACCEPT_BACKOFF_NANOS);
         }
       }
     }
@@ -103,7 +105,7 @@ final class Bus implements AutoCloseable {
             InetSocketAddress.createUnresolved(ip, port),
             config.network.bindSourceAddr.value(),
             timeout);
-    BusConnection connection = BusConnection.to(node, layers.to(), listener);
+    BusConnection connection = BusConnection.to(machine, node, layers.to(), listener);
     listener.connection = connection;
     open.add(connection);
     connection.start();

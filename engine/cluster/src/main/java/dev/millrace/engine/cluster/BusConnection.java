@@ -7,6 +7,7 @@ import dev.millrace.engine.cluster.state.Connection;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketCodec;
 import dev.millrace.engine.memory.HeapShare;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -62,15 +63,17 @@ final class BusConnection implements Connection, DuplexSocket.Receiver {
   }
 
   /** Creates an outgoing connection, which connects on {@link #start}. */
-  static BusConnection to(Endpoint node, SocketLayer layer, Listener listener) {
+  static BusConnection to(Machine machine, Endpoint node, SocketLayer layer, Listener listener) {
     String name = "bus to " + node.address();
-    return new BusConnection(DuplexSocket.to(node, transport(layer), name), listener);
+    return new BusConnection(DuplexSocket.to(node, transport(layer).on(machine), name), listener);
   }
 
   /** Wraps an incoming connection; not started yet. */
-  static BusConnection accepted(Socket socket, SocketLayer layer, Listener listener) {
+  static BusConnection accepted(
+      Machine machine, Socket socket, SocketLayer layer, Listener listener) {
     String name = "bus from " + socket.getInetAddress();
-    return new BusConnection(DuplexSocket.accepted(socket, transport(layer), name), listener);
+    return new BusConnection(
+        DuplexSocket.accepted(socket, transport(layer).on(machine), name), listener);
   }
 
   private static Transport transport(SocketLayer layer) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.cluster;
 
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.cluster.migration.Copies;
 import dev.millrace.engine.cluster.migration.HeldSlots;
@@ -70,12 +71,12 @@ final class ClusterNode implements Membership, AutoCloseable {
    *
    * @throws IOException if the file is in use by another node, or corrupt
    */
-  ClusterNode(Config config) throws IOException {
+  ClusterNode(Environment environment, Config config) throws IOException {
     this.config = config;
     settings = new Directives(config);
     Path path = config.persistence.directory().resolve(config.cluster.configFile.value());
-    file = NodeFile.acquire(path, "process " + ProcessHandle.current().pid());
-    world = new SystemWorld(file);
+    file = NodeFile.acquire(environment, path, "process " + ProcessHandle.current().pid());
+    world = new SystemWorld(environment, file);
     cluster = new Cluster(world, host, settings);
     try {
       String text = file.read();
@@ -127,8 +128,9 @@ final class ClusterNode implements Membership, AutoCloseable {
     Imports imports = new Imports(cluster, server, copies, KeySlots::new);
     MigrationCommand migration = new MigrationCommand(cluster, imports);
     OpenSlotsFeed openSlots = new OpenSlotsFeed(cluster, server);
-    Bus bus = new Bus(config, server.nodes(), server.executor(), cluster);
-    BackgroundThread writer = new BackgroundThread(server.executor());
+    Bus bus = new Bus(server, cluster);
+    BackgroundThread writer =
+        new BackgroundThread(server.machine().environment(), server.executor());
     components = new Components(server, copies, imports, migration, openSlots, bus, writer);
     host.attach(server, copies, _ -> onSlotsLost());
     server.clients().pauses().handoffs(new HeldSlots(redirects, cluster.handoffs()));

@@ -1,8 +1,10 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
@@ -16,12 +18,18 @@ import org.jspecify.annotations.Nullable;
  * but the {@link ClusterNode} is created only if {@code cluster-enabled} is set.
  */
 public final class ClusterPart implements ServerPart {
+  private Environment environment = Environment.SYSTEM;
   private @Nullable ClusterNode node;
+
+  @Override
+  public void runOn(Machine machine) {
+    environment = machine.environment();
+  }
 
   @Override
   public void prepare(Config config) throws IOException {
     if (config.cluster.enabled.value()) {
-      node = new ClusterNode(config);
+      node = new ClusterNode(environment, config);
     }
   }
 

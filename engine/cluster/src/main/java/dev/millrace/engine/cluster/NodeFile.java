@@ -31,9 +31,9 @@ final class NodeFile implements AutoCloseable {
    * @param owner describes this node to others that try to take the lock
    * @throws IOException if another node holds the lock
    */
-  static NodeFile acquire(Path path, String owner) throws IOException {
+  static NodeFile acquire(Environment environment, Path path, String owner) throws IOException {
     try {
-      return new NodeFile(path, DirectoryLock.take(Environment.SYSTEM, path, owner, Duration.ZERO));
+      return new NodeFile(path, DirectoryLock.take(environment, path, owner, Duration.ZERO));
     } catch (DirectoryInUseException used) {
       throw new IOException(
           "Sorry, the cluster configuration file "

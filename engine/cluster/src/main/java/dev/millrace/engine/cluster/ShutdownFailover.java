@@ -1,12 +1,12 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
-import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
@@ -37,7 +37,8 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
   private static final int POLLS = 120;
 
   void run() throws InterruptedException {
-    ExecutorCalls executor = new ExecutorCalls(server.executor());
+    Environment environment = server.machine().environment();
+    ExecutorCalls executor = new ExecutorCalls(environment, server.executor());
     try {
       if (!executor.query(this::hasSlots, REPLY_TIMEOUT)) {
         return;
@@ -47,7 +48,7 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
               .query(this::successor, REPLY_TIMEOUT)
               .orElseThrow(() -> new IOException("no replica is available")));
       for (int i = 0; i < POLLS; i++) {
-        Thread.sleep(POLL_INTERVAL);
+        environment.sleep(POLL_INTERVAL.toNanos());
         if (!executor.query(this::hasSlots, REPLY_TIMEOUT)) {
           return;
         }
@@ -73,7 +74,7 @@ record ShutdownFailover(Cluster cluster, PartContext server) {
     Config config = server.config();
     try (MasterConnection open =
         new MasterConnection(
-            Machine.SYSTEM,
+            server.machine(),
             replica,
             config.network.bindSourceAddr.value(),
             () -> (int) REPLY_TIMEOUT.toSeconds(),

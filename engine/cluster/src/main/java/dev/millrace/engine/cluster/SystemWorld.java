@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.cluster.state.Connection;
 import dev.millrace.engine.cluster.state.Link;
@@ -16,15 +17,20 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class SystemWorld implements World {
-  private final SplittableRandom random = new SplittableRandom();
-  private final long startMillis = System.currentTimeMillis();
-  private final long startNanos = System.nanoTime();
+  private final Environment environment;
+  private final SplittableRandom random;
+  private final long startMillis;
+  private final long startNanos;
   private final NodeFile file;
   private @Nullable Bus bus;
   private @Nullable OffExecutor files;
 
-  SystemWorld(NodeFile file) {
+  SystemWorld(Environment environment, NodeFile file) {
+    this.environment = environment;
     this.file = file;
+    random = environment.newRandom();
+    startMillis = environment.currentTimeMillis();
+    startNanos = environment.nanoTime();
   }
 
   /** Supplies the cluster bus and the background writer for nodes.conf, once the server exists. */
@@ -35,7 +41,7 @@ final class SystemWorld implements World {
 
   @Override
   public long now() {
-    return startMillis + TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - startNanos);
+    return startMillis + TimeUnit.NANOSECONDS.toMillis(environment.nanoTime() - startNanos);
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.LineRefusedException;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.pipeline.Periodic;
@@ -35,10 +36,14 @@ public final class SentinelPart implements ServerPart {
   }
 
   @Override
-  public void declare(Declarations directives) {
-    world = new SystemWorld();
+  public void runOn(Machine machine) {
+    world = new SystemWorld(machine.environment());
     sentinel = new Sentinel(world);
-    directives.lines("sentinel", this::configure).setLineSupplier(sentinel::lines);
+  }
+
+  @Override
+  public void declare(Declarations directives) {
+    directives.lines("sentinel", this::configure).setLineSupplier(sentinel()::lines);
   }
 
   private SystemWorld world() {
@@ -60,16 +65,16 @@ public final class SentinelPart implements ServerPart {
 
   @Override
   public void initialize(PartContext server) throws IOException {
-    String file = server.config().file();
+    Path file = server.config().file();
     if (file == null) {
       throw new IOException("Sentinel needs a config file on disk to save its state: specify one");
     }
-    if (!Files.isWritable(Path.of(file))) {
+    if (!Files.isWritable(file)) {
       throw new IOException(
           "Sentinel config file " + file + " is not writable; Sentinel needs it to save its state");
     }
     clients = server.clients();
-    world().attach(server, Path.of(file));
+    world().attach(server, file);
     server.executor().execute(sentinel()::start);
   }
 

@@ -7,6 +7,7 @@ import dev.millrace.engine.client.ReplyLimits;
 import dev.millrace.engine.client.ReplyReader;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.client.Transport;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.sentinel.watch.Connection;
 import java.io.IOException;
@@ -47,6 +48,7 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
    * @param sentinel runs tasks on the Sentinel's thread
    */
   ServerConnection(
+      Machine machine,
       InetSocketAddress server,
       String from,
       SocketLayer layer,
@@ -55,7 +57,7 @@ final class ServerConnection implements Connection, DuplexSocket.Receiver {
     this.socket =
         DuplexSocket.to(
             new Endpoint(server, from, CONNECT_MILLIS),
-            Transport.over(layer, BUFFER_BYTES),
+            Transport.over(layer, BUFFER_BYTES).on(machine),
             "to " + server);
     this.sentinel = sentinel;
     this.listener = listener;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.ChoiceDirective;
@@ -34,13 +35,19 @@ final class SystemWorld implements World {
   private static final int CRASHED = 99;
 
   private final Hosts hosts = new Hosts();
-  private final SplittableRandom random = new SplittableRandom();
+  private final Environment environment;
+  private final SplittableRandom random;
   private final Frame channel = new Frame();
   private final Frame message = new Frame();
   private final Programs programs = new Programs();
   private @Nullable PartContext context;
   private @Nullable Path file;
   private @Nullable OffExecutor files;
+
+  SystemWorld(Environment environment) {
+    this.environment = environment;
+    random = environment.newRandom();
+  }
 
   /** Sets the scripts' working directory, against which their paths are resolved. */
   void workingDirectory(Path directory) {
@@ -53,7 +60,7 @@ final class SystemWorld implements World {
     hosts.attach(server.executor());
     programs.attach(server.executor());
     file = path;
-    files = new BackgroundThread(server.executor());
+    files = new BackgroundThread(environment, server.executor());
   }
 
   private PartContext server() {
@@ -62,7 +69,7 @@ final class SystemWorld implements World {
 
   @Override
   public long now() {
-    return System.currentTimeMillis();
+    return environment.currentTimeMillis();
   }
 
   @Override
@@ -80,6 +87,7 @@ final class SystemWorld implements World {
   @Override
   public Connection connect(String ip, int port, Connection.Listener listener) {
     return new ServerConnection(
+            server().machine(),
             new InetSocketAddress(ip, port),
             server().config().network.bindSourceAddr.value(),
             server().toServers(),

@@ -136,12 +136,11 @@ public final class ConfigCommands implements CommandGroup {
   }
 
   private void rewrite(Call call, boolean all) {
-    String file = config.file();
-    if (file == null) {
+    Path path = config.file();
+    if (path == null) {
       throw NO_FILE;
     }
     ConfigRewriter rewriter = new ConfigRewriter(config, userLines.get(), all);
-    Path path = Path.of(file);
     Waiting waiting = Waiting.begin(clients, call);
     files.run(
         () -> {

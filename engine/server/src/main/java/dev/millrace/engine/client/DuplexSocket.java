@@ -53,7 +53,7 @@ public final class DuplexSocket {
 
   /** A socket that connects when it is started. */
   public static DuplexSocket to(Endpoint endpoint, Transport transport, String threadName) {
-    return new DuplexSocket(new Socket(), endpoint, transport, threadName);
+    return new DuplexSocket(transport.newSocket(), endpoint, transport, threadName);
   }
 
   /** A socket that is connected already. */
@@ -63,7 +63,7 @@ public final class DuplexSocket {
 
   /** Starts the threads. Called once. */
   public void start(Receiver receiver) {
-    Thread.ofVirtual().name(threadName).start(() -> run(receiver));
+    startThread(threadName, () -> run(receiver));
   }
 
   /**
@@ -94,7 +94,13 @@ public final class DuplexSocket {
   /** Closes the socket asynchronously and discards queued data. */
   public void close() {
     // Close on another thread, because closing a TLS socket may block until the peer responds.
-    Thread.ofVirtual().name(threadName + " closer").start(this::closeSocket);
+    startThread(threadName + " closer", this::closeSocket);
+  }
+
+  private Thread startThread(String name, Runnable task) {
+    Thread thread = transport.environment().newVirtualThread(name, task);
+    thread.start();
+    return thread;
   }
 
   private void run(Receiver receiver) {
@@ -107,7 +113,7 @@ public final class DuplexSocket {
       Transport.Streams streams = transport.open(socket);
       peerIp = NetUtil.toAddressString(socket.getInetAddress());
       localIp = NetUtil.toAddressString(socket.getLocalAddress());
-      writer = Thread.ofVirtual().name(threadName + " writer").start(() -> write(streams.out()));
+      writer = startThread(threadName + " writer", () -> write(streams.out()));
       reason = receiver.receive(streams.in());
     } catch (IOException | RuntimeException e) {
       reason = String.valueOf(e.getMessage());

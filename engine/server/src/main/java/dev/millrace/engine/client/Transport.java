@@ -1,5 +1,6 @@
 package dev.millrace.engine.client;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import java.io.BufferedInputStream;
@@ -91,7 +92,11 @@ public final class Transport {
     return new Transport(other, layer, bufferBytes, keepAlive, readMillis, dynamicTimeoutMillis);
   }
 
-  Socket newSocket() throws IOException {
+  Environment environment() {
+    return machine.environment();
+  }
+
+  Socket newSocket() {
     return machine.network().newSocket();
   }
 }

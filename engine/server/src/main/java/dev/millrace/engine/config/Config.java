@@ -3,6 +3,7 @@ package dev.millrace.engine.config;
 import dev.millrace.engine.glob.GlobPattern;
 import java.nio.file.FileSystem;
 import java.nio.file.FileSystems;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
@@ -54,7 +55,7 @@ public final class Config {
   private final List<List<String>> renameLines = new ArrayList<>();
   private final Set<String> ignoredDirectives = new LinkedHashSet<>();
   private final Set<String> notices = new LinkedHashSet<>();
-  private @Nullable String file;
+  private @Nullable Path file;
 
   /** Creates the default configuration of a standalone server. */
   public Config() {
@@ -202,11 +203,11 @@ public final class Config {
   }
 
   /** Absolute path of the configuration file, or null. */
-  public @Nullable String file() {
+  public @Nullable Path file() {
     return file;
   }
 
-  void file(String absolutePath) {
+  void file(Path absolutePath) {
     this.file = absolutePath;
   }
 

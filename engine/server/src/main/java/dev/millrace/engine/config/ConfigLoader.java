@@ -51,9 +51,10 @@ public final class ConfigLoader {
     StringBuilder content = new StringBuilder();
     String path = arguments.file();
     if (path != null) {
-      Path absolute = Path.of(path).toAbsolutePath().normalize();
+      Path absolute =
+          config.persistence.directory().getFileSystem().getPath(path).toAbsolutePath().normalize();
       content.append(read(absolute, path)).append('\n');
-      config.file(absolute.toString());
+      config.file(absolute);
     }
     if (arguments.readsStandardInput()) {
       try {

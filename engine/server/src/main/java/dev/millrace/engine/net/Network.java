@@ -3,6 +3,7 @@ package dev.millrace.engine.net;
 import dev.millrace.engine.net.transport.Transport;
 import dev.millrace.engine.net.transport.TransportChoice;
 import java.io.IOException;
+import java.net.ServerSocket;
 import java.net.Socket;
 
 /** Creates a server's sockets. Injected so that a simulation can replace them. Thread-safe. */
@@ -20,6 +21,11 @@ public interface Network {
         }
 
         @Override
+        public ServerSocket listen(BindName address, int port) throws IOException {
+          return address.listen(port).socket();
+        }
+
+        @Override
         public long spareDescriptors() {
           return Descriptors.spare();
         }
@@ -29,7 +35,10 @@ public interface Network {
   Transport openTransport(TransportChoice choice, int loops) throws IOException;
 
   /** Returns an unconnected socket for a link to another server. */
-  Socket newSocket() throws IOException;
+  Socket newSocket();
+
+  /** Opens a blocking listener for a plugin's own protocol. */
+  ServerSocket listen(BindName address, int port) throws IOException;
 
   /** How many more sockets and files the process may open. */
   long spareDescriptors();

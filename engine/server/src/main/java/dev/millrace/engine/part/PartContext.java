@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import dev.millrace.engine.net.TlsMaterial;
 import dev.millrace.engine.pipeline.Clock;
@@ -18,6 +19,7 @@ import java.util.function.Supplier;
 /**
  * The server's services that a plugin ({@link ServerPart}) may use beyond the dataset.
  *
+ * @param machine the source of clocks, randomness, threads and sockets
  * @param config the loaded configuration
  * @param clients this server's clients
  * @param channels the Pub/Sub channels
@@ -38,6 +40,7 @@ import java.util.function.Supplier;
  * @param datasets creates a private dataset owned by the calling thread
  */
 public record PartContext(
+    Machine machine,
     Config config,
     Clients clients,
     PubSub channels,

@@ -8,6 +8,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
 import java.io.IOException;
@@ -26,6 +27,9 @@ public interface ServerPart {
   default boolean appliesTo(Mode mode) {
     return mode.hasDataset();
   }
+
+  /** Passes {@link PartContext#machine} to a plugin that needs it before {@link #initialize}. */
+  default void runOn(Machine machine) {}
 
   /** Declares the plugin's directives, before any configuration is read. */
   default void declare(Declarations directives) {}

@@ -8,6 +8,7 @@ import dev.millrace.engine.config.Declarations;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.following.link.MasterCheck;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.pipeline.Periodic;
@@ -28,7 +29,13 @@ public final class ServerParts implements PluginCommands {
 
   /** Uses exactly the given plugins. */
   public ServerParts(List<ServerPart> all) {
+    this(Machine.SYSTEM, all);
+  }
+
+  /** Uses exactly the given plugins, for a server on the given machine. */
+  public ServerParts(Machine machine, List<ServerPart> all) {
     this.all = List.copyOf(all);
+    all.forEach(part -> part.runOn(machine));
   }
 
   /** Loads the plugins on the class path that apply to a server with a dataset. */

@@ -32,7 +32,8 @@ public final class ExecutorCalls {
     this(Environment.SYSTEM, executor);
   }
 
-  private ExecutorCalls(Environment environment, Executor executor) {
+  /** Creates an instance whose timeouts follow the given environment. */
+  public ExecutorCalls(Environment environment, Executor executor) {
     this.environment = environment;
     this.executor = executor;
   }

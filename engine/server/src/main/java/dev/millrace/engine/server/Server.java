@@ -98,7 +98,7 @@ public final class Server {
             new ClientIntake(
                 core, subsystems.clients(), subsystems.limits()::clientsMax, subsystems::forget));
 
-    plugins.initialize(subsystems.contextForPlugins());
+    plugins.initialize(subsystems.contextForPlugins(machine));
     executor = newExecutor(subsystems);
     rounds.attachTo(executor, statistics);
     core.scripts().engine().others(this::serveDuringScript);

@@ -87,10 +87,11 @@ record Subsystems(
   }
 
   /** The services exposed to plugins. */
-  PartContext contextForPlugins() {
+  PartContext contextForPlugins(Machine machine) {
     Config config = core.config();
     TlsDirectives tls = entrances.tls();
     return new PartContext(
+        machine,
         config,
         core.clients(),
         clients.messaging().pubSub(),

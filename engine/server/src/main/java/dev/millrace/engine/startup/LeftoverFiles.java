@@ -12,9 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -61,7 +61,7 @@ final class LeftoverFiles {
               || (SCRATCH.matcher(name).matches() && Files.size(file) == 0);
         });
     FileSystem files = rdb.getFileSystem();
-    deleteRewritesOf(files, config.file());
+    deleteRewritesOf(files, Objects.toString(config.file(), ""));
     deleteRewritesOf(files, config.server.aclfile.value());
   }
 
@@ -78,8 +78,8 @@ final class LeftoverFiles {
             .isPresent();
   }
 
-  private static void deleteRewritesOf(FileSystem files, @Nullable String path) {
-    if (path != null && !path.isEmpty()) {
+  private static void deleteRewritesOf(FileSystem files, String path) {
+    if (!path.isEmpty()) {
       Path target = files.getPath(path);
       Pattern rewrite = Pattern.compile(Pattern.quote(nameOf(target)) + "\\.\\d{12,20}\\.tmp");
       delete(WholeFile.directoryOf(target), (name, _) -> rewrite.matcher(name).matches());

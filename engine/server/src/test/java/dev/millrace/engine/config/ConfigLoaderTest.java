@@ -33,7 +33,7 @@ class ConfigLoaderTest {
     assertThat(config.network.port.value()).isEqualTo(1);
     assertThat(config.network.timeout.value()).isEqualTo(2);
     assertThat(config.server.hz.value()).isEqualTo(3);
-    assertThat(config.file()).isEqualTo(file.toString());
+    assertThat(config.file()).isEqualTo(file);
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.millrace.engine.admin.info;
 
 import dev.millrace.engine.config.Config;
+import java.nio.file.Path;
 import java.util.function.LongSupplier;
 
 /**
@@ -35,7 +36,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
   private void write(InfoWriter out) {
     long now = clockMillis.getAsLong();
     long uptimeSeconds = Math.max(0, now - server.startedMillis()) / 1000;
-    String file = config.file();
+    Path file = config.file();
     out.field("redis_version", server.redisVersion());
     out.field("redis_git_sha1", "00000000");
     out.field("redis_git_dirty", 0);
@@ -60,7 +61,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("configured_hz", config.server.hz.value());
     out.field("lru_clock", now / 1000 & LRU_CLOCK_MAX);
     out.field("executable", ThisProcess.EXECUTABLE);
-    out.field("config_file", file == null ? "" : file);
+    out.field("config_file", file == null ? "" : file.toString());
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
     out.field("tls_engine", server.tlsEngine());
     out.field("tls_engine_reason", server.tlsEngineReason());

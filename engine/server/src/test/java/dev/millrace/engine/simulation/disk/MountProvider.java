@@ -23,8 +23,13 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.FileAttributeView;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.GroupPrincipal;
+import java.nio.file.attribute.PosixFileAttributes;
+import java.nio.file.attribute.PosixFilePermission;
+import java.nio.file.attribute.UserPrincipal;
 import java.nio.file.spi.FileSystemProvider;
 import java.util.ArrayList;
+import java.util.EnumSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
@@ -185,7 +190,22 @@ final class MountProvider extends FileSystemProvider {
   }
 
   private record Attributes(Object fileKey, long size, FileTime lastModifiedTime)
-      implements BasicFileAttributes {
+      implements PosixFileAttributes {
+    @Override
+    public UserPrincipal owner() {
+      return FixedPermissions.OWNER;
+    }
+
+    @Override
+    public GroupPrincipal group() {
+      return FixedPermissions.OWNER;
+    }
+
+    @Override
+    public Set<PosixFilePermission> permissions() {
+      return EnumSet.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE);
+    }
+
     @Override
     public FileTime lastAccessTime() {
       return lastModifiedTime;
@@ -260,7 +280,7 @@ final class MountProvider extends FileSystemProvider {
   @Override
   public <V extends FileAttributeView> V getFileAttributeView(
       Path path, Class<V> type, LinkOption... options) {
-    throw new UnsupportedOperationException();
+    return type.cast(new FixedPermissions(path));
   }
 
   @Override

@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class BlockingSocket extends Socket {
   private final SimulatedNetwork network;
   private @Nullable SimulatedSocket connected;
+  private boolean isClosed;
   private long readNanos = Signal.FOREVER;
 
   @SuppressWarnings("NullAway") // the null SocketImpl is never used
@@ -34,6 +35,16 @@ final class BlockingSocket extends Socket {
   @Override
   public void connect(SocketAddress address, int timeoutMillis) throws IOException {
     connected = network.connect((InetSocketAddress) address, nanos(timeoutMillis));
+    if (isClosed) {
+      connected.close();
+      throw new SocketException("Socket closed");
+    }
+  }
+
+  /** Makes this the blocking view of an accepted connection. */
+  BlockingSocket over(SimulatedSocket accepted) {
+    connected = accepted;
+    return this;
   }
 
   @Override
@@ -114,6 +125,7 @@ final class BlockingSocket extends Socket {
 
   @Override
   public void close() {
+    isClosed = true;
     if (connected != null) {
       connected.close();
     }

@@ -1,15 +1,21 @@
 package dev.millrace.engine.simulation.machine;
 
 import dev.millrace.backlog.StreamBounds;
+import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.server.Server;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.FileSystem;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /** A simulated machine with an IP address and its own clocks. It runs one server at a time. */
@@ -29,6 +35,7 @@ public final class Host {
   private int connectionsAtStart;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
+  private UnaryOperator<ServerPart> plugins = plugin -> plugin;
   private Consumer<Server> beforeStart = _ -> {};
   private Function<SimulatedSocket, Tap> taps = _ -> Tap.NONE;
 
@@ -52,11 +59,21 @@ public final class Host {
    * ready.
    */
   public Node start(Path directory, String... directives) {
+    List<String> lines = new ArrayList<>(Node.DEFAULTS);
+    lines.add("dir " + directory);
+    lines.addAll(List.of(directives));
+    return start(
+        directory.getFileSystem(),
+        new ServerArguments(
+            ServerArguments.Action.RUN, Mode.STANDALONE, null, false, String.join("\n", lines)));
+  }
+
+  Node start(FileSystem files, ServerArguments arguments) {
     if (node != null && node.isRunning()) {
       throw new IllegalStateException(name + " is running a server");
     }
     connectionsAtStart = connections;
-    node = new Node(world, this, bounds, directory, List.of(directives));
+    node = new Node(world, this, bounds, files, arguments);
     return node;
   }
 
@@ -73,6 +90,15 @@ public final class Host {
   /** Sets the source of a {@link Tap} for each connection to this host's server. */
   public void tapAccepted(Function<SimulatedSocket, Tap> source) {
     taps = source;
+  }
+
+  /** Sets a function that may replace each plugin of the class path when a server starts. */
+  public void plugins(UnaryOperator<ServerPart> substitute) {
+    plugins = substitute;
+  }
+
+  ServerPart substituteFor(ServerPart plugin) {
+    return plugins.apply(plugin);
   }
 
   Tap tapFor(SimulatedSocket accepted) {

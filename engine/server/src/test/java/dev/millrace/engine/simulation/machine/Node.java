@@ -5,8 +5,8 @@ import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
-import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.Release;
+import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.ProcessMemory;
 import dev.millrace.engine.part.PartContext;
@@ -16,7 +16,8 @@ import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.server.Exit;
 import dev.millrace.engine.server.Server;
 import java.io.IOException;
-import java.nio.file.Path;
+import java.io.InputStream;
+import java.nio.file.FileSystem;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -38,7 +39,8 @@ public final class Node {
    * Directives for every simulated server. They override machine-dependent defaults and allow
    * connections from other hosts.
    */
-  private static final String DEFAULTS = "bind *\nprotected-mode no\nio-threads 1\n";
+  static final List<String> DEFAULTS =
+      List.of("bind *", "port " + Host.PORT, "protected-mode no", "io-threads 1");
 
   /**
    * Reports constant memory usage, to keep the simulation deterministic. Real numbers vary between
@@ -71,13 +73,13 @@ public final class Node {
   private @Nullable PartContext context;
   private OptionalInt exitStatus = OptionalInt.empty();
 
-  Node(World world, Host host, StreamBounds bounds, Path directory, List<String> directives) {
+  Node(World world, Host host, StreamBounds bounds, FileSystem files, ServerArguments arguments) {
     this.world = world;
     this.network = new SimulatedNetwork(world, host);
     this.program = world.newProgram(host.name());
     this.environment = world.newEnvironment(host, program);
     Machine machine = new Machine(environment, network, MEMORY, bounds);
-    environment.newThread("main", () -> main(host, machine, directory, directives)).start();
+    environment.newThread("main", () -> main(host, machine, files, arguments)).start();
   }
 
   public boolean isRunning() {
@@ -125,6 +127,20 @@ public final class Node {
     end("is killed", OptionalInt.empty());
   }
 
+  /** Simulates SIGSTOP. The kernel still accepts connections and buffers their data. */
+  public void freeze() {
+    world.scheduler.freeze(program);
+  }
+
+  /** Simulates SIGCONT. */
+  public void thaw() {
+    world.scheduler.thaw(program);
+  }
+
+  public boolean isFrozen() {
+    return program.frozen != null;
+  }
+
   /** Simulates SIGTERM. */
   public void terminate() {
     Server running = server;
@@ -135,7 +151,7 @@ public final class Node {
     }
   }
 
-  private void main(Host host, Machine machine, Path directory, List<String> directives) {
+  private void main(Host host, Machine machine, FileSystem files, ServerArguments arguments) {
     ServerPart observer =
         new ServerPart() {
           @Override
@@ -144,12 +160,15 @@ public final class Node {
           }
         };
     List<ServerPart> all = new ArrayList<>(List.of(observer));
-    ServiceLoader.load(ServerPart.class, Node.class.getClassLoader()).forEach(all::add);
-    ServerParts parts = new ServerParts(all);
-    Config config = new Config(Mode.STANDALONE, parts::declare, directory.getFileSystem());
+    for (ServerPart plugin : ServiceLoader.load(ServerPart.class, Node.class.getClassLoader())) {
+      if (plugin.appliesTo(arguments.mode())) {
+        all.add(host.substituteFor(plugin));
+      }
+    }
+    ServerParts parts = new ServerParts(machine, all);
+    Config config = new Config(arguments.mode(), parts::declare, files);
     try {
-      new ConfigLoader(config, Release.PRODUCT)
-          .load(DEFAULTS + "dir " + directory + "\n" + String.join("\n", directives));
+      new ConfigLoader(config, Release.PRODUCT).load(arguments, InputStream.nullInputStream());
       server =
           new Server(
               machine,
@@ -161,7 +180,11 @@ public final class Node {
       host.starting(server);
       server.start();
     } catch (ConfigFileException e) {
-      throw new IllegalArgumentException(e.text(), e);
+      if (!e.text().contains("can't open config file")) {
+        throw new IllegalArgumentException(e.text(), e);
+      }
+      world.log(program, "ERROR " + e.text());
+      exit(1);
     } catch (IOException e) {
       world.log(program, "ERROR cannot start: " + e);
       exit(1);

@@ -8,6 +8,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** A simulated process, which owns its threads, mapped memory and server log. */
 final class Program {
@@ -17,6 +18,10 @@ final class Program {
   final List<String> log = new ArrayList<>();
   final List<Consumer<String>> logListeners = new ArrayList<>();
   final List<Runnable> whenFreed = new ArrayList<>();
+
+  /** While the process is frozen, the threads that would have run. Otherwise null. */
+  @Nullable List<Fiber> frozen;
+
   private final String name;
 
   /** Maps the start address of each mapped range to its end. */

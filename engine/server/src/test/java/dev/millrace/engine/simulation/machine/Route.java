@@ -17,6 +17,7 @@ public final class Route {
   private long bytesPerSecond = Long.MAX_VALUE;
   private int bufferBytes = 256 << 10;
   private boolean stalled;
+  private boolean removed;
   private @Nullable BaseBreak baseBreak;
 
   Route(Scheduler scheduler) {
@@ -52,7 +53,14 @@ public final class Route {
     stalled = true;
   }
 
+  /** As {@link #stall}, but new connections fail at once with "No route to host". */
+  public void remove() {
+    stall();
+    removed = true;
+  }
+
   public void resume() {
+    removed = false;
     stalled = false;
     resumed.raise();
     List.copyOf(sockets).forEach(SimulatedSocket::deliver);
@@ -76,7 +84,11 @@ public final class Route {
     return baseBreak == null ? bytes.remaining() : baseBreak.deliveredBytes(socket, bytes);
   }
 
-  boolean isStalled() {
+  boolean isRemoved() {
+    return removed;
+  }
+
+  public boolean isStalled() {
     return stalled;
   }
 

@@ -201,6 +201,19 @@ final class Scheduler {
     }
   }
 
+  void freeze(Program program) {
+    if (program.frozen == null) {
+      program.frozen = new ArrayList<>();
+    }
+  }
+
+  void thaw(Program program) {
+    if (program.frozen != null) {
+      runnable.addAll(program.frozen);
+      program.frozen = null;
+    }
+  }
+
   private void makeRunnable(Fiber fiber) {
     fiber.state = State.RUNNABLE;
     runnable.add(fiber);
@@ -226,7 +239,9 @@ final class Scheduler {
     // order.
     runnable.sort(Comparator.comparingInt(each -> each.number));
     Fiber fiber = runnable.remove(random.nextInt(runnable.size()));
-    if (!fiber.program.hasEnded()) {
+    if (fiber.program.frozen != null) {
+      fiber.program.frozen.add(fiber);
+    } else if (!fiber.program.hasEnded()) {
       trace.mix(nowNanos + fiber.thread.getName().hashCode());
       run(fiber);
     }

@@ -70,6 +70,11 @@ final class SimulatedEnvironment implements Environment {
   }
 
   @Override
+  public Thread newVirtualThread(String name, Runnable task) {
+    return newThread(name, task);
+  }
+
+  @Override
   public ExecutorService newPool(
       int threads, BlockingQueue<Runnable> waiting, ThreadFactory factory) {
     return new ThreadPoolExecutor(threads, threads, 0, TimeUnit.SECONDS, waiting, factory);

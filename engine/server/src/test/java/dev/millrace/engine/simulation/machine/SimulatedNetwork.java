@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.machine;
 
+import dev.millrace.engine.net.BindName;
 import dev.millrace.engine.net.Network;
 import dev.millrace.engine.net.transport.AcceptedSocket;
 import dev.millrace.engine.net.transport.Driver;
@@ -8,9 +9,12 @@ import dev.millrace.engine.net.transport.SimulatedDriver;
 import dev.millrace.engine.net.transport.Transport;
 import dev.millrace.engine.net.transport.TransportChoice;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.net.BindException;
 import java.net.ConnectException;
 import java.net.InetSocketAddress;
+import java.net.NoRouteToHostException;
+import java.net.ServerSocket;
 import java.net.Socket;
 import java.net.SocketAddress;
 import java.net.SocketException;
@@ -50,12 +54,33 @@ final class SimulatedNetwork implements Network {
                 () -> new SimulatedDriver(new Signal(world.scheduler), sockets::get))
             .limit(loops)
             .toList();
-    return new Transport(TransportChoice.NIO, drivers, (address, _, _) -> listen(address));
+    return new Transport(TransportChoice.NIO, drivers, (address, _, _) -> bind(address));
   }
 
   @Override
-  public Socket newSocket() throws SocketException {
-    return new BlockingSocket(this);
+  public BlockingSocket newSocket() {
+    try {
+      return new BlockingSocket(this);
+    } catch (SocketException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  @Override
+  public ServerSocket listen(BindName address, int number) throws IOException {
+    Port port = bind(new InetSocketAddress(number));
+    return new ServerSocket() {
+      @Override
+      public Socket accept() throws IOException {
+        return newSocket().over(sockets.get(port.next().descriptor()));
+      }
+
+      @Override
+      public void close() throws IOException {
+        super.close();
+        port.close();
+      }
+    };
   }
 
   @Override
@@ -73,6 +98,9 @@ final class SimulatedNetwork implements Network {
     Host to = address.getAddress().isLoopbackAddress() ? host : world.hostAt(address.getAddress());
     Route route = world.route(host, to);
     world.scheduler.sleep(2 * route.delayNanos());
+    if (route.isRemoved()) {
+      throw new NoRouteToHostException("No route to host");
+    }
     if (!route.resumed.await(() -> !route.isStalled(), timeoutNanos)) {
       throw new SocketTimeoutException("Connect timed out");
     }
@@ -92,7 +120,7 @@ final class SimulatedNetwork implements Network {
     return near;
   }
 
-  private Listener listen(SocketAddress address) throws BindException {
+  private Port bind(SocketAddress address) throws BindException {
     Port port = new Port(((InetSocketAddress) address).getPort());
     if (ports.putIfAbsent(port.number, port) != null) {
       throw new BindException("Address already in use");
@@ -116,6 +144,10 @@ final class SimulatedNetwork implements Network {
 
     @Override
     public AcceptedSocket accept(Supplier<KeepAlive> keepAlive) throws IOException {
+      return next();
+    }
+
+    AcceptedSocket next() throws IOException {
       signal.await(() -> !pending.isEmpty() || ports.get(number) != this, Signal.FOREVER);
       if (pending.isEmpty()) {
         throw new SocketException("Socket closed");

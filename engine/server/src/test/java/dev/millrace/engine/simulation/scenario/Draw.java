@@ -5,34 +5,34 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /** A source of random choices for one simulated task. */
-record Draw(SplittableRandom random) {
-  Draw split() {
+public record Draw(SplittableRandom random) {
+  public Draw split() {
     return new Draw(random.split());
   }
 
-  boolean oneIn(int cases) {
+  public boolean oneIn(int cases) {
     return random.nextInt(cases) == 0;
   }
 
   /** Returns a uniformly distributed integer from {@code min} to {@code max}, inclusive. */
-  int between(int min, int max) {
+  public int between(int min, int max) {
     return random.nextInt(min, max + 1);
   }
 
   /** Returns a log-uniformly distributed integer from {@code min} to {@code max}, inclusive. */
-  int logUniform(int min, int max) {
+  public int logUniform(int min, int max) {
     return (int) Math.round(min * StrictMath.pow((double) max / min, random.nextDouble()));
   }
 
-  Duration millis(int min, int max) {
+  public Duration millis(int min, int max) {
     return Duration.ofMillis(logUniform(min, max));
   }
 
-  <T> T of(List<T> choices) {
+  public <T> T of(List<T> choices) {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  String of(String... choices) {
+  public String of(String... choices) {
     return of(List.of(choices));
   }
 
@@ -40,7 +40,7 @@ record Draw(SplittableRandom random) {
    * Returns a random non-empty subset. Each run uses this to enable only a few features, which it
    * then exercises more deeply (swarm testing).
    */
-  <T> List<T> someOf(List<T> all) {
+  public <T> List<T> someOf(List<T> all) {
     int cases = between(2, 3);
     List<T> some = all.stream().filter(_ -> oneIn(cases)).toList();
     return some.isEmpty() ? List.of(of(all)) : some;

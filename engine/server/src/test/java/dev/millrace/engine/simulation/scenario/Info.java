@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Objects;
 
 /** A parsed INFO reply. */
-record Info(Map<String, String> fields) {
+public record Info(Map<String, String> fields) {
   static final String[] COMMAND = {"INFO", "persistence", "replication", "memory", "stats"};
 
-  static Info of(Reply reply) throws IOException {
+  public static Info of(Reply reply) throws IOException {
     if (!(reply instanceof Reply.Text text)) {
       throw new IOException("INFO replied " + reply);
     }
@@ -26,27 +26,27 @@ record Info(Map<String, String> fields) {
     return new Info(fields);
   }
 
-  String text(String field) {
+  public String text(String field) {
     return fields.getOrDefault(field, "");
   }
 
-  long number(String field) {
+  public long number(String field) {
     return Long.parseLong(Objects.requireNonNull(fields.get(field), field));
   }
 
-  boolean is(String field, String value) {
+  public boolean is(String field, String value) {
     return text(field).equals(value);
   }
 
-  boolean isMaster() {
+  public boolean isMaster() {
     return is("role", "master");
   }
 
-  boolean isLinkUp() {
+  public boolean isLinkUp() {
     return is("master_link_status", "up");
   }
 
-  long offset() {
+  public long offset() {
     return number("master_repl_offset");
   }
 
@@ -54,7 +54,7 @@ record Info(Map<String, String> fields) {
    * Returns the offset up to which writes have been applied. On a delayed replica it may be less
    * than {@link #offset}.
    */
-  long datasetOffset() {
+  public long datasetOffset() {
     return fields.containsKey("repl_applied_offset") ? number("repl_applied_offset") : offset();
   }
 
@@ -62,7 +62,7 @@ record Info(Map<String, String> fields) {
    * Returns false while a load, a full sync or a rollback is in progress. During those operations
    * the dataset may not match {@link #offset}, and the server may replace its AOF.
    */
-  boolean isSettled() {
+  public boolean isSettled() {
     return is("loading", "0")
         && !is("master_sync_in_progress", "1")
         && !is("master_rollback_in_progress", "1");

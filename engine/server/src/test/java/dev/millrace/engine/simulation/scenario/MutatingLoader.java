@@ -14,13 +14,13 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /** Loads a separate copy of Millrace's classes with some method bodies replaced. */
-final class MutatingLoader extends ClassLoader {
+public final class MutatingLoader extends ClassLoader {
   /** A method and its replacement body. The class name is relative to {@code dev.millrace}. */
-  record Mutation(String className, String methodName, Consumer<CodeBuilder> body) {}
+  public record Mutation(String className, String methodName, Consumer<CodeBuilder> body) {}
 
   private final List<Mutation> mutations;
 
-  MutatingLoader(List<Mutation> mutations) {
+  public MutatingLoader(List<Mutation> mutations) {
     super(MutatingLoader.class.getClassLoader());
     this.mutations = mutations;
     for (Mutation mutation : mutations) {

@@ -8,8 +8,8 @@ import java.util.List;
  * Runs actions, such as faults, at random times until a deadline. The deadline, {@code endNanos},
  * is the end of the fault injection period.
  */
-record Pacer(World world, long endNanos) {
-  boolean isActive() {
+public record Pacer(World world, long endNanos) {
+  public boolean isActive() {
     return world.nanos() < endNanos;
   }
 
@@ -17,17 +17,17 @@ record Pacer(World world, long endNanos) {
    * Returns a pacer whose deadline is the given duration from now, but no later than this pacer's
    * deadline.
    */
-  Pacer atMost(Duration duration) {
+  public Pacer atMost(Duration duration) {
     return new Pacer(world, Math.min(endNanos, world.nanos() + duration.toNanos()));
   }
 
   /** Sleeps for the given duration, but not beyond {@code endNanos}. */
-  void sleep(Duration duration) {
+  public void sleep(Duration duration) {
     world.sleep(Duration.ofNanos(Math.clamp(endNanos - world.nanos(), 1, duration.toNanos())));
   }
 
   /** Runs randomly chosen actions, one at a time, until {@code endNanos}. */
-  void repeat(List<Runnable> actions, Draw draw) {
+  public void repeat(List<Runnable> actions, Draw draw) {
     int meanMillis = draw.logUniform(500, 8000);
     for (sleep(pause(meanMillis, draw)); isActive(); sleep(pause(meanMillis, draw))) {
       draw.of(actions).run();
