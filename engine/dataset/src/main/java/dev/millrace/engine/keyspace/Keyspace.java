@@ -39,7 +39,7 @@ public final class Keyspace implements AutoCloseable {
   private final Eviction eviction;
   private final ActiveDefrag defrag;
   private boolean hasLocalWrites;
-  private volatile JsonDialect jsonDialect = JsonDialect.MILLRACE;
+  private volatile SourceFacts sourceFacts = SourceFacts.NONE;
   private final Database[] databases;
   private final Database scratchDatabase;
   private final @Nullable Slots slots;
@@ -335,13 +335,13 @@ public final class Keyspace implements AutoCloseable {
     hasLocalWrites = has;
   }
 
-  /** Identifies which JSON module wrote the commands from the master or the AOF. Thread-safe. */
-  public JsonDialect jsonDialect() {
-    return jsonDialect;
+  /** Describes the server that wrote the commands from the master or the AOF. Thread-safe. */
+  public SourceFacts sourceFacts() {
+    return sourceFacts;
   }
 
-  public void jsonDialect(JsonDialect dialect) {
-    jsonDialect = dialect;
+  public void sourceFacts(SourceFacts facts) {
+    sourceFacts = facts;
   }
 
   /** Per-key introspection, as for OBJECT and MEMORY USAGE. */
@@ -499,7 +499,7 @@ public final class Keyspace implements AutoCloseable {
     boolean had = hasLocalWrites;
     hasLocalWrites = other.hasLocalWrites;
     other.hasLocalWrites = had;
-    jsonDialect = other.jsonDialect;
+    sourceFacts = other.sourceFacts;
   }
 
   /** Frees everything; the keyspace is not to be used afterwards. */

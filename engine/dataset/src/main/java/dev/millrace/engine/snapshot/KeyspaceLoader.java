@@ -2,10 +2,10 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Inspection;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.value.ModuleTypes;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueLoader;
 import dev.millrace.engine.value.ValueSource;
@@ -136,8 +136,8 @@ public final class KeyspaceLoader implements RdbVisitor {
     aux.put(name, value);
     if (name.equals(RdbHeader.ReplicationPoint.LOCAL_WRITES)) {
       keyspace.localWrites(true);
-    } else if (name.equals(JsonDialect.AUX)) {
-      keyspace.jsonDialect(JsonDialect.of(value));
+    } else if (ModuleTypes.SOURCE_FACTS.stream().anyMatch(fact -> fact.auxField().equals(name))) {
+      keyspace.sourceFacts(keyspace.sourceFacts().with(name, value));
     } else {
       keyspace.skipped().restore(name, value);
     }

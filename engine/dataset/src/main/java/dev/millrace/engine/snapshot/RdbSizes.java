@@ -23,6 +23,11 @@ public final class RdbSizes implements RdbVisitor {
     ARRAY,
     JSON,
     BLOOM,
+    CUCKOO,
+    CMS,
+    TOPK,
+    TDIGEST,
+    TIMESERIES,
     MODULE
   }
 
@@ -77,6 +82,11 @@ public final class RdbSizes implements RdbVisitor {
     return switch (name) {
       case "ReJSON-RL" -> Type.JSON;
       case "MBbloom--", "bloomfltr" -> Type.BLOOM;
+      case "MBbloomCF" -> Type.CUCKOO;
+      case "CMSk-TYPE" -> Type.CMS;
+      case "TopK-TYPE" -> Type.TOPK;
+      case "TDIS-TYPE" -> Type.TDIGEST;
+      case "TSDB-TYPE" -> Type.TIMESERIES;
       default -> Type.MODULE;
     };
   }

@@ -5,9 +5,10 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 
 /**
- * A channel that inserts an aux field into the RDB passing through it. The stored checksum is
+ * A channel that inserts aux fields into the RDB passing through it. The stored checksum is
  * adjusted rather than recomputed, so a corrupt RDB still fails its checksum.
  *
  * <p>Owned by: the reading thread.
@@ -29,7 +30,7 @@ public final class RdbWithAux implements ReadableByteChannel {
   private static final byte[] ZEROS = new byte[64 << 10];
 
   private final ReadableByteChannel from;
-  private final byte[] field;
+  private final byte[] fields;
   private final ByteBuffer buffer =
       ByteBuffer.allocate(ZEROS.length).order(ByteOrder.LITTLE_ENDIAN).limit(0);
   private Stage stage = Stage.MAGIC;
@@ -41,15 +42,29 @@ public final class RdbWithAux implements ReadableByteChannel {
   private int headLeft;
 
   /**
-   * The field's name and value must each be ASCII and shorter than 64 bytes. The source channel
-   * must contain nothing after the RDB.
+   * Each name and value must be shorter than 16 KiB. The source channel must contain nothing after
+   * the RDB.
    */
-  public RdbWithAux(ReadableByteChannel from, String name, String value) {
+  public RdbWithAux(ReadableByteChannel from, Map<String, String> auxFields) {
     this.from = from;
-    this.field =
-        "%c%c%s%c%s"
-            .formatted(RdbFormat.OPCODE_AUX, name.length(), name, value.length(), value)
-            .getBytes(StandardCharsets.ISO_8859_1);
+    StringBuilder encoded = new StringBuilder();
+    auxFields.forEach((name, value) ->
+        encoded
+            .append((char) RdbFormat.OPCODE_AUX)
+            .append(rdbString(name))
+            .append(rdbString(value)));
+    this.fields = encoded.toString().getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  private static String rdbString(String text) {
+    int length = text.length();
+    if (length >= 1 << 14) {
+      throw new IllegalArgumentException("an aux field of " + length + " bytes");
+    }
+    return (length < 1 << 6
+            ? "%c".formatted(length)
+            : "%c%c".formatted(0x40 | length >> 8, length & 0xff))
+        + text;
   }
 
   @Override
@@ -77,8 +92,8 @@ public final class RdbWithAux implements ReadableByteChannel {
     } else if (stage == Stage.MAGIC && !buffer.hasRemaining()) {
       stage = Stage.BODY;
       long headerCrc = Crc64.update(Crc64.EMPTY, buffer.array(), 0, HEAD_BYTES);
-      difference = headerCrc ^ Crc64.update(headerCrc, field, 0, field.length);
-      headLeft = buffer.limit(buffer.capacity()).put(field).position();
+      difference = headerCrc ^ Crc64.update(headerCrc, fields, 0, fields.length);
+      headLeft = buffer.limit(buffer.capacity()).put(fields).position();
     }
     buffer.flip();
   }

@@ -4,6 +4,7 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.io.IOException;
+import java.util.List;
 
 /**
  * A value type that a plugin supplies. RDB stores such a value as a Redis module value ({@link
@@ -26,6 +27,11 @@ public interface ModuleType extends StoredType {
      * @param memory the keyspace's allocator
      */
     ModuleType create(int entryType, SlabAllocator memory, Keyspace keyspace);
+
+    /** What the type's commands need to know about a stock server that wrote them. */
+    default List<SourceFact> sourceFacts() {
+      return List.of();
+    }
   }
 
   /**

@@ -3,6 +3,7 @@ package dev.millrace.engine.value;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.io.IOException;
 import java.util.List;
@@ -20,10 +21,24 @@ public final class ModuleTypes implements ValueLoader {
           .map(ServiceLoader.Provider::get)
           .toList();
 
+  /** The facts that the plugins on the class path need about the source of a stream. */
+  public static final List<SourceFact> SOURCE_FACTS =
+      FACTORIES.stream().flatMap(factory -> factory.sourceFacts().stream()).toList();
+
   private final Keyspace keyspace;
 
   public ModuleTypes(Keyspace keyspace) {
     this.keyspace = keyspace;
+  }
+
+  /** Determines all {@link #SOURCE_FACTS}. */
+  public static SourceFacts factsOf(StockSource source) throws IOException {
+    SourceFacts facts = SourceFacts.NONE;
+    for (SourceFact fact : SOURCE_FACTS) {
+      String value = fact.of(source);
+      facts = facts.with(fact.auxField(), value != null ? value : fact.assumed(source));
+    }
+    return facts;
   }
 
   /** Creates and registers the types of the plugins on the class path. */

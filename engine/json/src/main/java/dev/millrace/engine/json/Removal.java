@@ -4,9 +4,9 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.json.Changes.Action;
 import dev.millrace.engine.json.document.Document;
 import dev.millrace.engine.json.document.Kind;
+import dev.millrace.engine.json.path.JsonDialect;
 import dev.millrace.engine.json.path.ValkeySearch;
 import dev.millrace.engine.json.text.Numbers;
-import dev.millrace.engine.keyspace.JsonDialect;
 import java.util.function.IntConsumer;
 
 /**

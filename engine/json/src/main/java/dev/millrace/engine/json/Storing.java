@@ -5,12 +5,12 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.json.document.Document;
 import dev.millrace.engine.json.document.Kind;
 import dev.millrace.engine.json.document.Order;
+import dev.millrace.engine.json.path.JsonDialect;
 import dev.millrace.engine.json.path.ValkeySearch;
 import dev.millrace.engine.json.text.Precision;
 import dev.millrace.engine.json.text.Text;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
-import dev.millrace.engine.keyspace.JsonDialect;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
 
@@ -86,7 +86,8 @@ final class Storing {
    * for other commands.
    */
   private static boolean isFromRelease020(Call call) {
-    return call.isReplayed() && call.keyspace().jsonDialect() == JsonDialect.MILLRACE;
+    return call.isReplayed()
+        && JsonDialect.of(call.keyspace().sourceFacts()) == JsonDialect.MILLRACE;
   }
 
   private static Precision precision(String name) {

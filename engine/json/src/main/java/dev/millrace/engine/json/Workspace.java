@@ -11,6 +11,7 @@ import dev.millrace.engine.json.document.Kind;
 import dev.millrace.engine.json.document.Order;
 import dev.millrace.engine.json.path.Comparisons;
 import dev.millrace.engine.json.path.Dialect;
+import dev.millrace.engine.json.path.JsonDialect;
 import dev.millrace.engine.json.path.Matches;
 import dev.millrace.engine.json.path.PathParser;
 import dev.millrace.engine.json.path.PathSearch;
@@ -20,7 +21,6 @@ import dev.millrace.engine.json.text.JsonParser;
 import dev.millrace.engine.json.text.Numbers;
 import dev.millrace.engine.json.text.Strings;
 import dev.millrace.engine.json.text.Text;
-import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
  * The parsers and buffers of the JSON commands, reused from one command to the next.
@@ -99,7 +99,8 @@ final class Workspace implements AutoCloseable {
 
   void beginDialect(Call call) {
     boolean isReplayedWrite = call.client().isMasterOrInternal() && call.command().isWrite();
-    dialect.begin(isReplayedWrite ? call.keyspace().jsonDialect() : JsonDialect.REDIS);
+    dialect.begin(
+        isReplayedWrite ? JsonDialect.of(call.keyspace().sourceFacts()) : JsonDialect.REDIS);
   }
 
   void beginBudget(Call call) {

@@ -2,7 +2,7 @@ package dev.millrace.engine.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.json.path.JsonDialect;
 import dev.millrace.engine.snapshot.ModuleTypeModel;
 import java.nio.file.Path;
 import java.util.List;

@@ -4,7 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.config.RedisVersion;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.json.path.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
@@ -45,7 +46,7 @@ final class JsonRunner implements AutoCloseable {
   /** Treats later commands as coming from a master with the given JSON dialect. */
   JsonRunner following(JsonDialect dialect) {
     runner.client().masterOrInternal(true);
-    runner.keyspace().jsonDialect(dialect);
+    runner.keyspace().sourceFacts(SourceFacts.NONE.with(JsonDialect.AUX, dialect.fact()));
     return this;
   }
 

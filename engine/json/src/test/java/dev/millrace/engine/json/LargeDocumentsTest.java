@@ -2,7 +2,7 @@ package dev.millrace.engine.json;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.json.path.JsonDialect;
 import java.util.List;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;

@@ -53,6 +53,7 @@ final class OtherVersions {
   private static final Set<String> REMOVED =
       Set.of("list-max-ziplist-entries", "list-max-ziplist-value", "lua-replicate-commands");
 
+  /** Ignored unless a plugin declares them, as none does in a Sentinel or a voter. */
   private static final Set<String> IGNORED =
       Arrays.stream(
               """
@@ -70,7 +71,7 @@ final class OtherVersions {
               enable-debug-assert events-per-io-thread extended-redis-compatibility gopher-enabled
               hash-max-template-entries hash-min-template-entries hash-rdb-load-max-template-entries
               hash-rdb-load-min-template-entries hash-rdb-load-template-disassembly-threshold
-              hash-seed io-threads-always-active key-memory-histograms
+              hash-seed io-threads-always-active json-source-dialect key-memory-histograms
               lazyexpire-nested-arbitrary-keys locale-collate
               lookahead lua-enable-insecure-api max-new-connections-per-cycle
               max-new-tls-connections-per-cycle min-io-threads-avoid-copy-reply

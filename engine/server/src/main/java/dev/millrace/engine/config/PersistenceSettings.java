@@ -11,7 +11,6 @@ import static dev.millrace.engine.config.Declarations.Trait.MANY_ARGUMENTS;
 import static dev.millrace.engine.config.Declarations.Trait.PROTECTED;
 
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.engine.keyspace.JsonDialect;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.FileSystem;
 import java.nio.file.Files;
@@ -54,7 +53,6 @@ public final class PersistenceSettings {
   public final NumberDirective autoAofRewriteMinSize;
   public final BooleanDirective aofLoadTruncated;
   public final BooleanDirective skipUnsupportedTypes;
-  public final ChoiceDirective<JsonDialect> jsonSourceDialect;
   public final ChoiceDirective<WriteBeforeReply> aofWriteBeforeReply;
 
   /** Accepted but ignored: the AOF's base snapshot is always an RDB file. */
@@ -146,7 +144,6 @@ public final class PersistenceSettings {
     autoAofRewriteMinSize = declare.memory("auto-aof-rewrite-min-size", 64 * MEGA, 0, LONG_MAX);
     aofLoadTruncated = declare.bool("aof-load-truncated", true);
     skipUnsupportedTypes = declare.bool("skip-unsupported-types", false, IMMUTABLE);
-    jsonSourceDialect = declare.choice("json-source-dialect", JsonDialect.UNKNOWN);
     aofWriteBeforeReply = declare.choice("aof-write-before-reply", WriteBeforeReply.AUTO);
     aofUseRdbPreamble = declare.bool("aof-use-rdb-preamble", true);
     aofTimestampEnabled = declare.bool("aof-timestamp-enabled", false);

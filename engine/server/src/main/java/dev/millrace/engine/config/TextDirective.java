@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 public final class TextDirective extends Directive {
   /** Validates a new value before it is stored. */
   @FunctionalInterface
-  interface Validator {
+  public interface Validator {
     /** Returns the value to store, which may be normalized. */
     String accept(String text) throws ConfigException;
   }

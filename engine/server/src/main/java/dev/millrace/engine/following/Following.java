@@ -11,7 +11,6 @@ import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.Snapshots;
@@ -246,8 +245,8 @@ public final class Following implements AutoCloseable {
         new MasterVetting(
             ageWatch,
             new FormerDataset(config, dataset.keyspace, storage, lostMaster, executor),
-            new MasterDialect(
-                config.persistence.jsonSourceDialect::value, dataset.keyspace::jsonDialect),
+            config,
+            dataset.keyspace::sourceFacts,
             executor),
         executor);
   }
@@ -396,9 +395,8 @@ public final class Following implements AutoCloseable {
 
   private static CommandTrial newTrial(Core core, PluginCommands plugins) {
     CommandTrial trial = new CommandTrial(core.environment(), core.config(), plugins);
-    // Only a full sync changes the dialect, and it ends the stream that this trial checks.
-    JsonDialect dialect = core.dataset().keyspace.jsonDialect();
-    trial.jsonDialect(() -> dialect);
+    // Only a full sync changes the facts, and it ends the stream that this trial checks.
+    trial.sourceFacts(core.dataset().keyspace.sourceFacts());
     return trial;
   }
 

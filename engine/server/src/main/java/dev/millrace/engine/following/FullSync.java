@@ -8,7 +8,7 @@ import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.UnloadableRdbException;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
@@ -104,10 +104,11 @@ final class FullSync implements MasterLink.Copy {
 
   @Override
   public void receive(ReadableByteChannel sent) throws IOException, InterruptedException {
+    SourceFacts facts = offer.stockFacts();
     ReadableByteChannel rdb =
-        offer.dialect() == JsonDialect.MILLRACE
+        facts == null || facts.equals(SourceFacts.NONE)
             ? sent
-            : new RdbWithAux(sent, JsonDialect.AUX, offer.dialect().configName());
+            : new RdbWithAux(sent, facts.auxFields());
     try {
       boolean isSmall =
           offer.expectedBytes() >= 0 && !Loading.isVisibleToClients(config, offer.expectedBytes());

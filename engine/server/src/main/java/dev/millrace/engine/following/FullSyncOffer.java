@@ -3,7 +3,8 @@ package dev.millrace.engine.following;
 import dev.millrace.aof.resync.BaseIdentity;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A full sync announced by a master.
@@ -14,7 +15,7 @@ import dev.millrace.engine.keyspace.JsonDialect;
  * @param bytes the RDB size, or -1 if unknown
  * @param datasetBytes the memory that the dataset takes on the master, which announces that instead
  *     of the size of a base that it is still writing; otherwise -1
- * @param dialect the JSON dialect of the stream; recorded in the RDB unless it is {@code MILLRACE}
+ * @param stockFacts what to record in the RDB of a stock master; null for a Millrace master
  */
 record FullSyncOffer(
     MasterLink link,
@@ -22,15 +23,20 @@ record FullSyncOffer(
     long offset,
     long bytes,
     long datasetBytes,
-    JsonDialect dialect) {
-  FullSyncOffer(MasterLink link, ReplicationId id, long offset, long bytes, JsonDialect dialect) {
-    this(link, id, offset, bytes, -1, dialect);
+    @Nullable SourceFacts stockFacts) {
+  FullSyncOffer(
+      MasterLink link,
+      ReplicationId id,
+      long offset,
+      long bytes,
+      @Nullable SourceFacts stockFacts) {
+    this(link, id, offset, bytes, -1, stockFacts);
   }
 
   static FullSyncOffer of(MasterLink link, ReplicationId id, BaseIdentity base) {
     return base.isProvisional()
-        ? new FullSyncOffer(link, id, base.offset(), -1, base.bytes(), JsonDialect.MILLRACE)
-        : new FullSyncOffer(link, id, base.offset(), base.bytes(), JsonDialect.MILLRACE);
+        ? new FullSyncOffer(link, id, base.offset(), -1, base.bytes(), null)
+        : new FullSyncOffer(link, id, base.offset(), base.bytes(), null);
   }
 
   /** The RDB size, or an estimate that is usually too high, or -1. */

@@ -82,7 +82,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
 
   @Override
   public boolean mustVetAfterFailover(MasterConnection connection) throws IOException {
-    return vetting.hasForeignDialect(connection);
+    return vetting.revealsFacts(connection);
   }
 
   @Override
@@ -144,7 +144,7 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   public MasterLink.Copy startFullSync(MasterLink from, ReplicationId id, long offset, long bytes)
       throws IOException, InterruptedException {
     vetting.beforeFullSync(from, id);
-    return fullSyncs.begin(new FullSyncOffer(from, id, offset, bytes, vetting.dialectOf(from)));
+    return fullSyncs.begin(new FullSyncOffer(from, id, offset, bytes, vetting.stockFactsOf(from)));
   }
 
   @Override

@@ -1,24 +1,32 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.PositionQuery;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.following.link.StockMaster;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.value.ModuleTypes;
 import java.io.IOException;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
- * Queries a master before PSYNC, to learn three things: its replication offset, its JSON dialect,
- * and whether it shares a replication ID with us. The offset is used to compute the age of our
- * data.
+ * Queries a master before PSYNC, to learn three things: its replication offset, its {@link
+ * SourceFacts}, and whether it shares a replication ID with us. The offset is used to compute the
+ * age of our data.
  *
  * <p>Runs on: the master link thread; the threads of an old and a new link may overlap.
  */
 final class MasterVetting {
+  private static final Logger LOG = LoggerFactory.getLogger(MasterVetting.class);
+
   /**
    * What one handshake revealed about the master.
    *
@@ -28,21 +36,27 @@ final class MasterVetting {
       MasterLink link,
       DataAge.@Nullable Sample sample,
       boolean isMillrace,
-      JsonDialect dialect,
+      @Nullable SourceFacts stockFacts,
       @Nullable MasterHistory history) {}
 
   private final AgeWatch ageWatch;
   private final FormerDataset former;
-  private final MasterDialect dialect;
+  private final Config config;
+  private final Supplier<SourceFacts> datasetFacts;
   private final ExecutorCalls executor;
   private volatile @Nullable Findings latest;
   private volatile @Nullable Findings accepted;
 
   MasterVetting(
-      AgeWatch ageWatch, FormerDataset former, MasterDialect dialect, ExecutorCalls executor) {
+      AgeWatch ageWatch,
+      FormerDataset former,
+      Config config,
+      Supplier<SourceFacts> datasetFacts,
+      ExecutorCalls executor) {
     this.ageWatch = ageWatch;
     this.former = former;
-    this.dialect = dialect;
+    this.config = config;
+    this.datasetFacts = datasetFacts;
     this.executor = executor;
   }
 
@@ -57,8 +71,18 @@ final class MasterVetting {
       throws IOException, InterruptedException {
     PositionQuery query = new PositionQuery(connection, executor.environment());
     DataAge.Sample sample = query.sample(ownOffset);
-    JsonDialect baseDialect =
-        query.isAnsweredByMillrace() ? JsonDialect.MILLRACE : dialect.beforePsync(link, connection);
+    // The bases of a Millrace master already hold the facts of its stream.
+    SourceFacts stockFacts = null;
+    if (!query.isAnsweredByMillrace()) {
+      StockMaster master = new StockMaster(connection, config);
+      stockFacts = ModuleTypes.factsOf(master);
+      if (master.contradicts(datasetFacts.get().auxFields())) {
+        LOG.info(
+            "The master's modules or their settings need a full sync to take effect: {}",
+            stockFacts.auxFields());
+        link.requireFullSync();
+      }
+    }
     // Check whether the master's replication ID is unknown to us. Ignore a master that is still
     // loading: its IDs may yet change, and it will refuse PSYNC anyway.
     boolean mayBeUnrelated =
@@ -67,7 +91,7 @@ final class MasterVetting {
             && !connection.request("PING").startsWith("-LOADING");
     MasterHistory history = mayBeUnrelated ? MasterHistory.query(connection) : null;
     Findings findings =
-        new Findings(link, sample, query.isAnsweredByMillrace(), baseDialect, history);
+        new Findings(link, sample, query.isAnsweredByMillrace(), stockFacts, history);
     if (!link.isClosed()) {
       latest = findings;
     }
@@ -99,17 +123,15 @@ final class MasterVetting {
     accepted(link);
   }
 
-  /**
-   * Returns the master's JSON dialect, which says how to interpret its JSON commands. A full sync
-   * stores the dialect in the received RDB.
-   */
-  JsonDialect dialectOf(MasterLink link) {
+  /** The facts that a full sync adds to a stock master's RDB; null for a Millrace master. */
+  @Nullable SourceFacts stockFactsOf(MasterLink link) {
     Findings findings = latest;
-    return findings != null && findings.link == link ? findings.dialect : JsonDialect.MILLRACE;
+    return findings != null && findings.link == link ? findings.stockFacts : null;
   }
 
-  boolean hasForeignDialect(MasterConnection connection) throws IOException {
-    return dialect.isForeign(connection);
+  /** Whether the master has any fact to record, whatever the dataset's facts are. */
+  boolean revealsFacts(MasterConnection connection) throws IOException {
+    return new StockMaster(connection, config).revealsFacts();
   }
 
   /**

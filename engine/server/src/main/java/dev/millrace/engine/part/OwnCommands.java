@@ -1,7 +1,7 @@
 package dev.millrace.engine.part;
 
 import dev.millrace.engine.command.Command;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
@@ -40,7 +40,7 @@ public interface OwnCommands {
    * @param commands the commands, with their names already resolved by {@link #lookup}
    * @return the failed command and its error; null if all succeeded
    */
-  @Nullable String runMigrated(RequestBuffer commands, JsonDialect dialect);
+  @Nullable String runMigrated(RequestBuffer commands, SourceFacts facts);
 
   /**
    * Returns the error with which the server would currently reject the named command; null if the

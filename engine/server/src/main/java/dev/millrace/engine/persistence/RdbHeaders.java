@@ -1,7 +1,6 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.engine.config.Release;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.snapshot.RdbHeader;
@@ -48,9 +47,7 @@ final class RdbHeaders {
 
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {
     Map<String, String> auxFields = keyspace.skipped().auxFields();
-    if (keyspace.jsonDialect() != JsonDialect.MILLRACE) {
-      auxFields.put(JsonDialect.AUX, keyspace.jsonDialect().configName());
-    }
+    auxFields.putAll(keyspace.sourceFacts().auxFields());
     return new RdbHeader(
         Release.REDIS, clock.getAsLong() / 1000, keyspace.usedBytes(), point, isBase, auxFields);
   }

@@ -12,13 +12,12 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.ExpiryMode;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.Unsupported;
 import dev.millrace.engine.protocol.Request;
 import java.util.IdentityHashMap;
 import java.util.List;
 import java.util.Objects;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,7 +43,7 @@ public final class CommandTrial implements AutoCloseable {
   private final PluginCommands plugins;
   private final IdentityHashMap<Command, When> known = new IdentityHashMap<>();
   private @Nullable PastDataset scratch;
-  private Supplier<JsonDialect> jsonDialect = () -> JsonDialect.MILLRACE;
+  private SourceFacts sourceFacts = SourceFacts.NONE;
 
   /** Creates the checker. The scratch dataset is allocated on first use. */
   public CommandTrial(Environment environment, Config config, PluginCommands plugins) {
@@ -53,9 +52,9 @@ public final class CommandTrial implements AutoCloseable {
     this.plugins = plugins;
   }
 
-  /** Sets the dialect in which JSON paths are parsed. */
-  public void jsonDialect(Supplier<JsonDialect> dialect) {
-    jsonDialect = dialect;
+  /** Describes the server that wrote the commands. */
+  public void sourceFacts(SourceFacts facts) {
+    sourceFacts = facts;
   }
 
   /** Describes the command if it is unsupported; null if it appears to be supported. */
@@ -105,7 +104,7 @@ public final class CommandTrial implements AutoCloseable {
     }
     Command command = found.resolveSubcommand(request);
     Dataset dataset = trial.dataset();
-    dataset.keyspace.jsonDialect(jsonDialect.get());
+    dataset.keyspace.sourceFacts(sourceFacts);
     dataset.call.begin(dataset.internal, request, command, dataset.clock.getAsLong());
     try {
       Objects.requireNonNull(command.handler()).run(dataset.call);
@@ -123,8 +122,7 @@ public final class CommandTrial implements AutoCloseable {
   }
 
   /**
-   * Empties the scratch dataset after a dry run. The dataset was empty before the run, so the
-   * command can have created only the key named by its first key argument.
+   * Empties the scratch dataset after a dry run. Nearly always, only the first key argument exists.
    */
   private static void clear(Dataset dataset, int key) {
     Call call = dataset.call;
@@ -132,7 +130,9 @@ public final class CommandTrial implements AutoCloseable {
     if (database.size() > 0) {
       database.delete(call.address(key), call.length(key), call.keyHash(key));
     }
-    assert database.size() == 0;
+    if (database.size() > 0) {
+      database.flush(true);
+    }
     while (!dataset.keyspace.lazyFree().isIdle()) {
       dataset.keyspace.lazyFree().slice(Long.MAX_VALUE);
     }

@@ -6,11 +6,12 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.TypedNames;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.KnownCommand;
 import dev.millrace.engine.snapshot.RdbFormat;
+import dev.millrace.engine.value.ModuleTypes;
 import dev.millrace.engine.value.ValueFormatException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -177,9 +178,8 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
           for (Path file : files) {
             loading.load(file, file.equals(files.getLast()));
           }
-          // The imported AOF may have used another JSON dialect. Switch back to Millrace's dialect,
-          // because Millrace writes all later commands.
-          dataset.keyspace.jsonDialect(JsonDialect.MILLRACE);
+          // Millrace writes all later commands.
+          dataset.keyspace.sourceFacts(SourceFacts.NONE);
           LOG.info(
               "loaded {} keys from the base and {} commands from the AOF in {} ms",
               loading.keys,
@@ -242,7 +242,7 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
       long end;
       try {
         long rdb = beginsWithRdb(file) ? loadRdb(file) : 0;
-        dataset.keyspace.jsonDialect(config.persistence.jsonSourceDialect.value());
+        dataset.keyspace.sourceFacts(ModuleTypes.factsOf(new ConfiguredSource(config)));
         long replayed = replay.bytes();
         replay.onProgress(all -> progress.read(before + rdb + all - replayed));
         end = replay(file, size, rdb);

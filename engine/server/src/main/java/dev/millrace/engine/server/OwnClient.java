@@ -9,7 +9,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.ExpiryMode;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
@@ -90,18 +90,18 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
   }
 
   @Override
-  public @Nullable String runMigrated(RequestBuffer buffer, JsonDialect dialect) {
+  public @Nullable String runMigrated(RequestBuffer buffer, SourceFacts facts) {
     AtomicReference<@Nullable String> failed = new AtomicReference<>();
     dataset
         .dispatching
         .current()
-        .asMigration(MigrationLabel.IN, dataset.internal, () -> failed.set(apply(buffer, dialect)));
+        .asMigration(MigrationLabel.IN, dataset.internal, () -> failed.set(apply(buffer, facts)));
     return failed.get();
   }
 
-  private @Nullable String apply(RequestBuffer buffer, JsonDialect dialect) {
-    JsonDialect own = dataset.keyspace.jsonDialect();
-    dataset.keyspace.jsonDialect(dialect);
+  private @Nullable String apply(RequestBuffer buffer, SourceFacts facts) {
+    SourceFacts own = dataset.keyspace.sourceFacts();
+    dataset.keyspace.sourceFacts(facts);
     ExpiryMode before = dataset.keyspace.expiryMode();
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
     dataset.internal.select(0);
@@ -131,7 +131,7 @@ final class OwnClient implements OwnCommands, MigrateCommand.Deletion {
       }
     } finally {
       dataset.keyspace.expiryMode(before);
-      dataset.keyspace.jsonDialect(own);
+      dataset.keyspace.sourceFacts(own);
       if (failed != null) {
         dataset.internal.transaction().close();
       }

@@ -32,7 +32,6 @@ class ConfigAgainstRedisTest {
       Set.of(
           "aof-segment-size",
           "skip-unsupported-types",
-          "json-source-dialect",
           "cluster-databases",
           "stream-idmp-duration",
           "stream-idmp-maxsize",

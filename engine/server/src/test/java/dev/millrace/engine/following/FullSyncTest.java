@@ -11,7 +11,6 @@ import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.persistence.StreamOnDisk;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
@@ -51,8 +50,7 @@ class FullSyncTest extends TakeoverFixture {
   private CompletableFuture<Void> receive() {
     byte[] rdb = parts.storage.bases().emptyRdb(MASTER_OFFSET);
     return CompletableFuture.runAsync(() -> {
-      FullSyncOffer offer =
-          new FullSyncOffer(link, MASTER_ID, MASTER_OFFSET, rdb.length, JsonDialect.MILLRACE);
+      FullSyncOffer offer = new FullSyncOffer(link, MASTER_ID, MASTER_OFFSET, rdb.length, null);
       try (MasterLink.Copy copy = starter.begin(offer)) {
         copy.receive(Channels.newChannel(new ByteArrayInputStream(rdb)));
         copy.install();

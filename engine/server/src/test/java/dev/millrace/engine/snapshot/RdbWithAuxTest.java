@@ -9,6 +9,7 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.channels.Channels;
 import java.nio.charset.StandardCharsets;
+import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -49,7 +50,7 @@ class RdbWithAuxTest {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     ByteBuffer part = ByteBuffer.allocate(20);
     try (RdbWithAux in =
-        new RdbWithAux(Channels.newChannel(new ByteArrayInputStream(rdb)), "n", "vv")) {
+        new RdbWithAux(Channels.newChannel(new ByteArrayInputStream(rdb)), Map.of("n", "vv"))) {
       while (in.read(part.clear().limit(random.nextInt(1, part.capacity()))) >= 0) {
         out.write(part.array(), 0, part.position());
       }

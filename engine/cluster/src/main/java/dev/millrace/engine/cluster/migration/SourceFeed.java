@@ -1,14 +1,15 @@
 package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.backlog.ReplicationId;
-import dev.millrace.engine.following.MasterDialect;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
 import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.link.StockMaster;
 import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.rewrite.CommandWriter;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;
+import dev.millrace.engine.value.ModuleTypes;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.BitSet;
@@ -108,9 +109,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   @Override
   public void vet(MasterLink link, MasterLink.Position here, MasterConnection open)
       throws IOException {
-    target.sourceDialect(
-        MasterDialect.ofStream(
-            open.requestHello(), target.config().persistence.jsonSourceDialect.value()));
+    target.sourceFacts(ModuleTypes.factsOf(new StockMaster(open, target.config())));
   }
 
   /**

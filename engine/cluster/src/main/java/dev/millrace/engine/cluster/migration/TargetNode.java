@@ -6,7 +6,7 @@ import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.engine.keyspace.JsonDialect;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.protocol.CommandLookup;
@@ -37,7 +37,7 @@ final class TargetNode {
   private final PartContext server;
   private final ExecutorCalls executor;
   private final Copies copies;
-  private volatile JsonDialect sourceDialect = JsonDialect.UNKNOWN;
+  private volatile SourceFacts sourceFacts = SourceFacts.NONE;
 
   // These flags are for the executor thread only. "complete" means that the source's RDB and all
   // later writes were applied. "claimed" means that this node has announced that it owns the slots.
@@ -70,8 +70,8 @@ final class TargetNode {
     return server.config();
   }
 
-  void sourceDialect(JsonDialect dialect) {
-    sourceDialect = dialect;
+  void sourceFacts(SourceFacts facts) {
+    sourceFacts = facts;
   }
 
   CommandLookup lookup() {
@@ -158,7 +158,7 @@ final class TargetNode {
     requireActive();
     requireUnclaimed();
     requireMemory();
-    String failed = server.commands().runMigrated(batch, sourceDialect);
+    String failed = server.commands().runMigrated(batch, sourceFacts);
     if (failed != null) {
       complete = false;
       throw new IllegalStateException("this node cannot apply what the source sent: " + failed);

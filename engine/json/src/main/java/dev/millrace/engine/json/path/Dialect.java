@@ -1,7 +1,6 @@
 package dev.millrace.engine.json.path;
 
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.keyspace.JsonDialect;
 
 /**
  * Tracks whether the running command must behave as in RedisJSON or as in valkey-json. The code
@@ -104,7 +103,7 @@ public final class Dialect {
           "ERR cannot reproduce the result of an escape in a path for "
               + JsonDialect.DIRECTIVE
               + " "
-              + source.configName());
+              + source.fact());
     }
   }
 

@@ -4,7 +4,6 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.json.text.Numbers;
 import dev.millrace.engine.json.text.Strings;
 import dev.millrace.engine.json.text.Text;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import java.util.ArrayList;

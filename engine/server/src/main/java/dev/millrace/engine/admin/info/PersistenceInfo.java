@@ -1,9 +1,10 @@
 package dev.millrace.engine.admin.info;
 
 import dev.millrace.engine.config.RedisVersion;
-import dev.millrace.engine.keyspace.JsonDialect;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SkippedData;
+import dev.millrace.engine.value.ModuleTypes;
+import dev.millrace.engine.value.SourceFact;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -85,8 +86,11 @@ public record PersistenceInfo(
     out.field("write_stalls", disk.stalls().count());
     out.field("write_stall_current_microseconds", disk.stalls().currentNanos() / 1000);
     out.field("write_stall_total_microseconds", disk.stalls().totalNanos() / 1000);
-    if (keyspace.jsonDialect() != JsonDialect.MILLRACE) {
-      out.field("json_source_dialect", keyspace.jsonDialect().configName());
+    for (SourceFact fact : ModuleTypes.SOURCE_FACTS) {
+      String value = keyspace.sourceFacts().get(fact.auxField());
+      if (!value.isEmpty()) {
+        out.field(fact.infoField(), value);
+      }
     }
     if (keyspace.skipped().isAllowed() || !keyspace.skipped().isEmpty()) {
       skipped(out, keyspace.skipped());

@@ -1,6 +1,10 @@
-package dev.millrace.engine.keyspace;
+package dev.millrace.engine.json.path;
 
+import dev.millrace.engine.keyspace.SourceFacts;
 import java.util.Locale;
+import java.util.Map;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /**
  * Identifies the JSON module that wrote a replication stream or an AOF. The modules propagate
@@ -42,21 +46,19 @@ public enum JsonDialect {
    */
   public static final String AUX = "millrace-json-dialect";
 
-  /** Returns the dialect's name as used in the configuration, in INFO and in the RDB aux field. */
-  public String configName() {
-    return name().toLowerCase(Locale.ROOT).replace('_', '-');
+  private static final Map<String, JsonDialect> BY_FACT =
+      Stream.of(values()).collect(Collectors.toMap(JsonDialect::fact, dialect -> dialect));
+
+  /** The dialect's value in INFO and in the RDB aux field; empty for {@link #MILLRACE}. */
+  public String fact() {
+    return this == MILLRACE ? "" : name().toLowerCase(Locale.ROOT).replace('_', '-');
   }
 
   /**
-   * Returns the dialect with this name. An unrecognized name, perhaps from a newer release, gives
+   * Returns the dialect of a stream. An unrecognized name, perhaps from a newer release, gives
    * {@link #UNKNOWN}.
    */
-  public static JsonDialect of(String name) {
-    for (JsonDialect dialect : values()) {
-      if (dialect.configName().equals(name)) {
-        return dialect;
-      }
-    }
-    return UNKNOWN;
+  public static JsonDialect of(SourceFacts facts) {
+    return BY_FACT.getOrDefault(facts.get(AUX), UNKNOWN);
   }
 }
