@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
@@ -25,6 +26,9 @@ import org.slf4j.LoggerFactory;
 final class MasterStreamQueue implements Slice, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MasterStreamQueue.class);
 
+  private static final long NOT_WAITING = Long.MIN_VALUE;
+
+  private final Environment environment;
   private final CurrentLink link;
   private final MasterStream applier;
   private final Delay delay;
@@ -37,6 +41,9 @@ final class MasterStreamQueue implements Slice, AutoCloseable {
   private final Runnable onReady;
   private @Nullable StreamPipe pipe;
 
+  /** When the pipe ceased to be empty. Set by the link's thread. */
+  private volatile long waitingSinceNanos = NOT_WAITING;
+
   MasterStreamQueue(
       CurrentLink link,
       MasterStream applier,
@@ -48,10 +55,19 @@ final class MasterStreamQueue implements Slice, AutoCloseable {
       RequestRing requests,
       BooleanSupplier isSnapshotCongested) {
     this.pipes = pipes;
+    this.environment = requests.environment();
     // A task runs before the clients' requests, so a read that arrives with a write sees that
     // write.
-    Runnable apply = () -> applyIfPossible(requests.environment().currentTimeMillis());
-    this.onReady = () -> requests.submit(apply);
+    Runnable apply =
+        () -> {
+          applyIfPossible(environment.currentTimeMillis());
+          endWaitIfEmpty();
+        };
+    this.onReady =
+        () -> {
+          waitingSinceNanos = environment.nanoTime();
+          requests.submit(apply);
+        };
     this.isSnapshotCongested = isSnapshotCongested;
     this.link = link;
     this.applier = applier;
@@ -152,6 +168,7 @@ final class MasterStreamQueue implements Slice, AutoCloseable {
         applier.apply(batch, batch.end());
       }
       source.removeIfApplied();
+      reportWait(from);
       from.acks().applied(stream.offset());
       if (stream.offset() != before && delay.unsupported() == null) {
         condition.advanced();
@@ -163,6 +180,20 @@ final class MasterStreamQueue implements Slice, AutoCloseable {
     } catch (IOException e) {
       LOG.error("dropping the link to the master: {}", e.getMessage());
       disconnect(from, e);
+    }
+  }
+
+  private void reportWait(MasterLink to) {
+    long since = waitingSinceNanos;
+    if (since != NOT_WAITING) {
+      to.acks().queued(environment.nanoTime() - since);
+    }
+    endWaitIfEmpty();
+  }
+
+  private void endWaitIfEmpty() {
+    if (!hasBatch()) {
+      waitingSinceNanos = NOT_WAITING;
     }
   }
 

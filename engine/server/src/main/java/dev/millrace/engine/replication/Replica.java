@@ -122,6 +122,7 @@ public final class Replica {
   private long ackOffset;
   private long durableOffset = -1;
   private long ackMillis;
+  private long queuedMillis;
   private long inputSeen;
   private @Nullable ReplicaSender sender;
   private ResyncAudit.@Nullable Entry resync;
@@ -208,6 +209,15 @@ public final class Replica {
 
   void writable(boolean value) {
     isWritable = value;
+  }
+
+  /** How long commands waited for a consensus follower's executor, according to its last ACK. */
+  public long queuedMillis() {
+    return queuedMillis;
+  }
+
+  void queuedMillis(long value) {
+    queuedMillis = value;
   }
 
   /** Address and port of the peer's socket. */

@@ -43,6 +43,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] FAILOVER = ascii("failover");
   private static final byte[] ACK = ascii("ack");
   private static final byte[] FACK = ascii("fack");
+  private static final byte[] QUEUED = ascii("queued");
   private static final byte[] WRITABLE = ascii("writable");
   private static final byte[] POSITION = ascii("position");
   private static final byte[] GETACK = ascii("getack");
@@ -269,6 +270,8 @@ public final class ReplicationCommands implements CommandGroup {
         // Send no reply to an ACK: a streaming replica does not read replies.
         boolean hasFack = i + 3 < call.argc() && call.is(i + 2, FACK);
         long durable = hasFack ? call.longArgument(i + 3) : -1;
+        boolean hasQueued = i + 5 < call.argc() && call.is(i + 4, QUEUED);
+        replica.queuedMillis(hasQueued ? call.longArgument(i + 5) : 0);
         replica.writable(
             !call.is(call.argc() - 2, WRITABLE) || call.longArgument(call.argc() - 1) != 0);
         replication.acknowledged(replica, call.longArgument(i + 1), durable, call.serverMillis());

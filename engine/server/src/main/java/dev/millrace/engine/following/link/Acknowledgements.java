@@ -37,6 +37,11 @@ public final class Acknowledgements {
     }
   }
 
+  /** Records for how long the master's commands have been waiting for the executor. */
+  public void queued(long nanos) {
+    progress.queued(nanos);
+  }
+
   /** Records whether this replica could accept writes as a master. */
   public void writable(boolean isWritable) {
     if (progress.writable(isWritable)) {

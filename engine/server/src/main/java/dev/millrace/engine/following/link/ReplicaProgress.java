@@ -2,6 +2,8 @@ package dev.millrace.engine.following.link;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -23,6 +25,9 @@ public final class ReplicaProgress {
   private long awaited = NOT_AWAITED;
   private boolean ackRequested;
   private volatile boolean isWritable = true;
+
+  // The longest wait for the executor since the last ACK.
+  private final AtomicLong queuedMillis = new AtomicLong();
 
   /**
    * Creates a tracker with nothing applied yet.
@@ -65,6 +70,11 @@ public final class ReplicaProgress {
     return value != before;
   }
 
+  /** Lets a leader that waits for each ACK tell a slow executor from a long round trip. */
+  void queued(long nanos) {
+    queuedMillis.accumulateAndGet(TimeUnit.NANOSECONDS.toMillis(nanos), Math::max);
+  }
+
   /** Requests an ACK now, and another once the currently applied offset is fsynced. */
   public void requestAck() {
     ackRequested = true;
@@ -74,11 +84,14 @@ public final class ReplicaProgress {
   /** Builds the REPLCONF ACK command that reports the applied and fsynced offsets. */
   public String[] ack() {
     List<String> words = new ArrayList<>(List.of("REPLCONF", "ACK", Long.toString(appliedOffset)));
-    // The options FACK (the fsynced offset) and WRITABLE can be sent to any master, because masters
-    // ignore ACK options that they do not know.
+    // These options can be sent to any master, because masters ignore those that they do not know.
     long durable = durableOffset;
     if (durable >= 0) {
       words.addAll(List.of("FACK", Long.toString(durable)));
+      long queued = queuedMillis.getAndSet(0);
+      if (queued > 0 && acksEveryFsync.getAsBoolean()) {
+        words.addAll(List.of("QUEUED", Long.toString(queued)));
+      }
     }
     if (!isWritable) {
       words.addAll(List.of("WRITABLE", "0"));
