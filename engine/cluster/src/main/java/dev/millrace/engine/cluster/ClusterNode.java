@@ -100,7 +100,8 @@ final class ClusterNode implements Membership, AutoCloseable {
             config.cluster,
             config.server.redisVersion.value(),
             endpoints,
-            () -> config.consensus.isOn() && config.consensus.followerReads.value());
+            () -> config.consensus.isOn() && config.consensus.followerReads.value(),
+            () -> server().replication().consensus().servesReads());
     answers = new Answers(config, cluster, endpoints, () -> server().keyspace().slots(), host);
     orders = new Orders(cluster, () -> server().clients());
     Node master = cluster.nodes().self().master();

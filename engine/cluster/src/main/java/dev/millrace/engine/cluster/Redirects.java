@@ -58,6 +58,7 @@ final class Redirects implements SlotCheck {
   private final KeySlots keys = new KeySlots();
   private final SlotTable slots;
   private final BooleanSupplier readsAreLinearizable;
+  private final BooleanSupplier servesReads;
   private final BitSet readAsReplica = new BitSet();
 
   /**
@@ -73,7 +74,9 @@ final class Redirects implements SlotCheck {
       ClusterSettings settings,
       RedisVersion version,
       Endpoints endpoints,
-      BooleanSupplier readsAreLinearizable) {
+      BooleanSupplier readsAreLinearizable,
+      BooleanSupplier servesReads) {
+    this.servesReads = servesReads;
     this.readsAreLinearizable = readsAreLinearizable;
     this.cluster = cluster;
     this.settings = settings;
@@ -258,7 +261,7 @@ final class Redirects implements SlotCheck {
   private boolean mayReadHere(Client client, Node owner, boolean isPubSub) {
     return cluster.nodes().self().master() == owner
         && !keys.writes()
-        && (client.options().readsFromReplica() || isPubSub);
+        && (isPubSub || (client.options().readsFromReplica() && servesReads.getAsBoolean()));
   }
 
   @Override

@@ -6,6 +6,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.group.Roster;
 import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.Takeover;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConsensusCommand implements CommandHandler {
   private static final int FIELDS = 8;
+  private static final String NO_QUORUM = "TRYAGAIN No quorum of voters is reachable";
   private static final CommandError LOADING =
       new CommandError("LOADING This node is loading its consensus group membership.");
   private static final CommandError UNKNOWN =
@@ -47,6 +49,10 @@ final class ConsensusCommand implements CommandHandler {
       takeOver(call, member);
     } else if (keyword.equals("VOTERS")) {
       voters(call);
+    } else if (keyword.equals("CHANGES") && call.argc() == 3) {
+      node.get().changes().write(call.reply());
+    } else if (keyword.equals("FORGET") && call.argc() == 4) {
+      forget(call, member);
     } else {
       throw UNKNOWN;
     }
@@ -70,6 +76,34 @@ final class ConsensusCommand implements CommandHandler {
                         client.reply().error(outcome.text());
                       }
                     })));
+  }
+
+  private void forget(Call call, Member member) {
+    Group group = member.group();
+    if (group == null) {
+      throw new CommandError(NO_QUORUM);
+    }
+    String address = call.text(3);
+    Roster.Seat seat =
+        group.roster().seats().stream()
+            .filter(each -> each.address().equals(address))
+            .findFirst()
+            .orElseThrow(
+                () -> new CommandError("ERR No such node; INFO consensus lists their addresses"));
+    Waiting waiting = Waiting.begin(clients.get(), call);
+    member.report(
+        Roster.Event.FORGOTTEN,
+        seat.node(),
+        answer ->
+            waiting.end(client -> {
+              if (answer != null && answer.granted()) {
+                client.reply().ok();
+              } else {
+                client
+                    .reply()
+                    .error(answer == null ? NO_QUORUM : "ERR That node is in sync; stop it first");
+              }
+            }));
   }
 
   private static String keyword(Call call, int at) {

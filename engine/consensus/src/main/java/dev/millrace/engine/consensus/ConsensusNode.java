@@ -9,9 +9,11 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.member.Availability;
 import dev.millrace.engine.consensus.member.Member;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
+import dev.millrace.engine.consensus.member.NodeStatus;
 import dev.millrace.engine.consensus.member.Profile;
 import dev.millrace.engine.consensus.member.Profiles;
 import dev.millrace.engine.consensus.member.Verdict;
@@ -24,6 +26,7 @@ import dev.millrace.engine.pipeline.Gatekeeper;
 import dev.millrace.engine.replication.Consensus;
 import dev.millrace.engine.replication.Replica;
 import java.io.IOException;
+import java.util.Collection;
 import java.util.Locale;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -48,6 +51,11 @@ final class ConsensusNode
   private final PartContext server;
   private final Config config;
   private final VoterClient voters;
+
+  /** For requests that may take long, and must not delay an election. */
+  private final VoterClient voterAdmin;
+
+  private final VoterWatch voterWatch;
   private final BackgroundThread files;
   private final NodeIdentityFile file;
   private final ServerHost host;
@@ -61,7 +69,10 @@ final class ConsensusNode
   ConsensusNode(PartContext server) {
     this.server = server;
     config = server.config();
-    voters = new VoterClient(server, new VoterCheck(server, this::groupId));
+    VoterCheck check = new VoterCheck(server, this::groupId);
+    voters = new VoterClient(server, check);
+    voterAdmin = new VoterClient(server, check);
+    voterWatch = new VoterWatch(voterAdmin, config.consensus.voters.value());
     files = new BackgroundThread(server.executor());
     file = new NodeIdentityFile(config.persistence.logDirectory());
     clients =
@@ -135,6 +146,7 @@ final class ConsensusNode
    */
   void tick() {
     ticks++;
+    voterWatch.tick();
     Member current = member;
     if (current == null && ticks == retryAtTick) {
       begin();
@@ -162,6 +174,9 @@ final class ConsensusNode
     clients.update(
         reportedLeader(current.group()),
         current.availability().isServing() || current.availability().hearsLeader());
+    if (!current.isLeader()) {
+      clients.updateReads(servesReads());
+    }
     // Redis and Valkey replicas receive the replication stream only up to the commit offset.
     // Refresh that offset even if no client is waiting, so that they get the leader's PINGs.
     long _ = server.replication().commit().refresh();
@@ -251,7 +266,7 @@ final class ConsensusNode
                 profiles.put(
                     hello.node(),
                     new Profile(
-                        Profile.UNKNOWN.priority(), "", EarlierReleases.abilitiesOf(version)));
+                        Profile.UNKNOWN.priority(), "", EarlierReleases.abilitiesOf(version), ""));
               }
             });
   }
@@ -290,9 +305,23 @@ final class ConsensusNode
 
   @Override
   public void refused(Client client) {
-    if (member != null && !member.availability().isServing() && clients.mayBeMisled(client)) {
+    if (member == null || member.availability().isServing()) {
+      return;
+    }
+    boolean expectsReads = config.consensus.followerReads.value() || clients.hasStoppedReads();
+    if (clients.mayBeMisled(client) || (expectsReads && !servesReads())) {
       client.closeAfterReply();
     }
+  }
+
+  @Override
+  public boolean servesReads() {
+    if (member == null || member.isLeader()) {
+      return member != null;
+    }
+    return config.consensus.followerReads.value()
+        ? member.availability().confirmsReads()
+        : config.consensus.staleReads.value();
   }
 
   @Override
@@ -340,7 +369,11 @@ final class ConsensusNode
   }
 
   VoterClient voters() {
-    return voters;
+    return voterAdmin;
+  }
+
+  RecentChanges changes() {
+    return host.changes();
   }
 
   @Override
@@ -378,10 +411,27 @@ final class ConsensusNode
         "consensus_state",
         current == null ? "starting" : current.state().name().toLowerCase(Locale.ROOT));
     out.field("consensus_in_sync", current != null && current.availability().isInSync());
-    if (group != null) {
+    if (current != null && group != null) {
       out.field("consensus_epoch", group.epoch());
       out.field("consensus_leader", group.leader().address());
       out.field("consensus_members", group.members().size());
+      writeNodes(out, current.availability());
+    }
+    voterWatch.write(out);
+  }
+
+  private static void writeNodes(InfoWriter out, Availability availability) {
+    Collection<NodeStatus> nodes = availability.nodes();
+    out.field("consensus_nodes", nodes.size());
+    availability
+        .toleratedFailures()
+        .ifPresent(count -> out.field("consensus_tolerated_node_failures", count));
+    int number = 0;
+    for (NodeStatus node : nodes) {
+      String state = node.state().name().toLowerCase(Locale.ROOT).replace('_', '-');
+      out.field(
+          "consensus_node" + number++,
+          "address=" + node.address() + ",state=" + state + ",zone=" + node.zone());
     }
   }
 
@@ -390,6 +440,7 @@ final class ConsensusNode
     busy.close();
     host.closeReadLine();
     voters.close();
+    voterAdmin.close();
     files.close();
   }
 }

@@ -14,6 +14,8 @@ import java.util.function.Predicate;
  * before the next leader is elected, though. Such a connection is closed as soon as one of its
  * commands is refused.
  *
+ * <p>A follower that stops serving reads sends its clients away in the same way.
+ *
  * <p>Owned by: executor thread.
  */
 final class LeaderClients {
@@ -27,11 +29,18 @@ final class LeaderClients {
     ANOTHER
   }
 
+  private enum Reads {
+    NEVER_SERVED,
+    SERVED,
+    STOPPED
+  }
+
   private final Clients clients;
   private final LongSupplier clockMillis;
   private final long timeoutMillis;
   private final boolean isInCluster;
   private ReportedLeader reportedLeader = ReportedLeader.UNKNOWN;
+  private Reads reads = Reads.NEVER_SERVED;
   private long nextSweep = Long.MAX_VALUE;
 
   /**
@@ -81,6 +90,21 @@ final class LeaderClients {
    */
   boolean mayBeMisled(Client client) {
     return client.createdMillis() <= reportedUntil;
+  }
+
+  /** Records whether this node, which does not lead, serves reads. Call this regularly. */
+  void updateReads(boolean areServed) {
+    if (areServed) {
+      reads = Reads.SERVED;
+    } else if (reads == Reads.SERVED) {
+      reads = Reads.STOPPED;
+      // Subscribers still get their messages, and a cluster redirects its readers.
+      disconnect(client -> !client.isSubscriber() && !isInCluster);
+    }
+  }
+
+  boolean hasStoppedReads() {
+    return reads == Reads.STOPPED;
   }
 
   void disconnectBlocked() {

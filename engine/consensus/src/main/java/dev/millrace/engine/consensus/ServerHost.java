@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.member.Follower;
@@ -15,6 +16,8 @@ import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
+import java.net.URLEncoder;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -40,6 +43,9 @@ final class ServerHost implements Host {
 
   private static final long SOON_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
+  /** Keeps a proposal that names the zone within the voters' limit for a token. */
+  private static final int ZONE_CHARS_MAX = 192;
+
   private final PartContext server;
   private final Supplier<String> localHost;
   private final NodeIdentityFile file;
@@ -47,6 +53,7 @@ final class ServerHost implements Host {
   private final long startNanos = System.nanoTime();
   private final PeerClient peers;
   private final Runnable tick;
+  private final RecentChanges changes = new RecentChanges();
   private final LeaderClients clients;
   private final Supplier<Set<String>> abilities;
 
@@ -118,6 +125,10 @@ final class ServerHost implements Host {
     hellos.put(replica, greeting);
   }
 
+  RecentChanges changes() {
+    return changes;
+  }
+
   PeerClient peers() {
     return peers;
   }
@@ -183,10 +194,23 @@ final class ServerHost implements Host {
 
   @Override
   public Profile profile() {
+    String zone =
+        URLEncoder.encode(server.config().server.availabilityZone.value(), StandardCharsets.UTF_8);
     return new Profile(
         server.config().replication.replicaPriority.intValue(),
         shard == null ? "" : shard.describe(),
-        abilities.get());
+        abilities.get(),
+        zone.substring(0, Math.min(zone.length(), ZONE_CHARS_MAX)));
+  }
+
+  @Override
+  public DismissSlow dismissSlow() {
+    return server.config().consensus.dismissSlow.value();
+  }
+
+  @Override
+  public long wallMillis() {
+    return server.clock().getAsLong();
   }
 
   @Override
@@ -273,6 +297,11 @@ final class ServerHost implements Host {
     @Override
     public long durable() {
       return replica.durableOffset();
+    }
+
+    @Override
+    public long queuedNanos() {
+      return TimeUnit.MILLISECONDS.toNanos(replica.queuedMillis());
     }
   }
 
@@ -440,10 +469,12 @@ final class ServerHost implements Host {
   @Override
   public void info(String text) {
     LOG.info(text);
+    changes.add(wallMillis(), text);
   }
 
   @Override
   public void warn(String text) {
     LOG.warn(text);
+    changes.add(wallMillis(), text);
   }
 }

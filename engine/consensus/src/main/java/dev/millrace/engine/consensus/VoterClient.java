@@ -148,7 +148,8 @@ final class VoterClient implements Voters, AutoCloseable {
         failure = result.failure();
       }
     }
-    if (!failure.equals(lastFailure)) {
+    // The callers of ask() report their own failures.
+    if (request.hedgeMillis() == HEDGE_MILLIS && !failure.equals(lastFailure)) {
       lastFailure = failure;
       LOG.warn("No voter is reachable: {}", failure);
     }

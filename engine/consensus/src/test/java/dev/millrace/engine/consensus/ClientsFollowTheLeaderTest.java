@@ -24,7 +24,8 @@ class ClientsFollowTheLeaderTest {
       throws Exception {
     try (LiveGroup group = new LiveGroup(2)) {
       int _ = group.awaitLeader(1);
-      try (LibraryWriters writers = new LibraryWriters(directory, group.voter().port())) {
+      try (LibraryClients writers = new LibraryClients(directory)) {
+        writers.write(group.voter().port());
         int _ = change("a takeover", group, writers, leader -> takeOver(group, 1 - leader));
         group.restart(
             change("a planned stop", group, writers, leader -> group.node(leader).stop()));
@@ -47,7 +48,7 @@ class ClientsFollowTheLeaderTest {
    * Returns the former leader's index.
    */
   private static int change(
-      String name, LiveGroup group, LibraryWriters writers, IntConsumer fault) {
+      String name, LiveGroup group, LibraryClients writers, IntConsumer fault) {
     int leader = group.awaitLeader(1);
     long before = System.nanoTime();
     await().atMost(Duration.ofSeconds(60)).until(() -> writers.stuckSince(before).isEmpty());

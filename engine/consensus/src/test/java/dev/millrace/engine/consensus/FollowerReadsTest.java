@@ -47,13 +47,9 @@ class FollowerReadsTest {
 
       group.partition(follower);
       group.partition(1 - follower);
-      // The partitioned follower may keep serving reads until its read lease expires. Wait until
-      // GET no longer returns the value.
-      String reply =
-          await()
-              .atMost(Duration.ofSeconds(20))
-              .until(() -> reader.wire("GET", "k"), each -> !each.contains("99"));
-      assertThat(reply).contains("MASTERDOWN This follower cannot confirm");
+      assertThat(reader.isAtEnd()).as("an idle reader is sent away").isTrue();
+      assertThat(group.node(follower).connect().wire("GET", "k"))
+          .contains("MASTERDOWN This follower cannot confirm");
     }
   }
 
@@ -73,7 +69,7 @@ class FollowerReadsTest {
       group.node(1 - follower).connect().text("SET", "k", "v");
 
       RedisClient lettuce = RedisClient.create();
-      RedissonClient redisson = LibraryWriters.redisson(group.voter().port());
+      RedissonClient redisson = LibraryClients.redisson(group.voter().port());
       RedisURI uri = RedisURI.Builder.sentinel("127.0.0.1", group.voter().port(), "main").build();
       try (StatefulRedisMasterReplicaConnection<String, String> connection =
           MasterReplica.connect(lettuce, StringCodec.UTF8, uri)) {

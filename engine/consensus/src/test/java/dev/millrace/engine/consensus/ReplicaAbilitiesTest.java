@@ -15,7 +15,7 @@ class ReplicaAbilitiesTest {
   private final ReplicaAbilities abilities = new ReplicaAbilities(() -> OWN);
 
   private void setReplicaAbilities(Set<String> theirs) {
-    abilities.update(Map.of("b:1", new Profile(100, "", theirs)));
+    abilities.update(Map.of("b:1", new Profile(100, "", theirs, "")));
   }
 
   @Test
@@ -48,9 +48,10 @@ class ReplicaAbilitiesTest {
   void shouldParseHelloWithAndWithoutCapabilities() {
     Message hello =
         new Message.Hello(
-            "g", 1, "a", "b", 2, "b:1", 500, Committed.NOTHING, new Profile(0, "", OWN));
+            "g", 1, "a", "b", 2, "b:1", 500, Committed.NOTHING, new Profile(0, "", OWN, "west"));
     assertThat(Message.of(hello.text())).isEqualTo(hello);
-    assertThat(Message.of("hello g 1 a b 2 b:1 500 0 0"))
+    assertThat(Message.of("hello g 1 a b 2 b:1 500 0 0 100  "))
+        .isEqualTo(Message.of("hello g 1 a b 2 b:1 500 0 0"))
         .isEqualTo(
             new Message.Hello("g", 1, "a", "b", 2, "b:1", 500, Committed.NOTHING, Profile.UNKNOWN));
   }

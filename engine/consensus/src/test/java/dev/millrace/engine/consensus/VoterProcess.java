@@ -21,10 +21,10 @@ final class VoterProcess implements AutoCloseable {
    * @param voters the space-separated addresses for {@code consensus-voters}, which need not
    *     include the address of this voter
    */
-  VoterProcess(int port, String voters) throws IOException, InterruptedException {
+  VoterProcess(int port, String voters, String... more) throws IOException, InterruptedException {
     this.port = port;
     this.voters = voters;
-    process = started();
+    process = started(more);
   }
 
   static String address(int port) {

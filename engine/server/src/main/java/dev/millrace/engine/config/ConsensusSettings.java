@@ -16,6 +16,15 @@ public final class ConsensusSettings {
   private static final int VOTERS_MAX = 9;
   private static final int PORT_MAX = 65535;
 
+  /** Which slow followers a leader dismisses from the in-sync replicas. */
+  public enum DismissSlow {
+    /** Those with a slow disk or executor, or with a link that is much slower than it was. */
+    DEGRADED,
+    /** Also those that are merely distant, in whatever zone. */
+    ALL,
+    NONE
+  }
+
   /** The voters' addresses. An empty list disables consensus. */
   public final ValueDirective<List<ReplicaOf>> voters;
 
@@ -34,6 +43,9 @@ public final class ConsensusSettings {
    */
   public final BooleanDirective followerReads;
 
+  /** Which slow followers this node dismisses while it leads. */
+  public final ChoiceDirective<DismissSlow> dismissSlow;
+
   ConsensusSettings(Declarations declare) {
     voters =
         declare.value("consensus-voters", new Addresses(), List.of(), IMMUTABLE, MANY_ARGUMENTS);
@@ -41,6 +53,7 @@ public final class ConsensusSettings {
     timeout = declare.integer("consensus-timeout", 1000, TIMEOUT_MIN, TIMEOUT_MAX, IMMUTABLE);
     staleReads = declare.bool("consensus-stale-reads", false);
     followerReads = declare.bool("consensus-follower-reads", false);
+    dismissSlow = declare.choice("consensus-dismiss-slow", DismissSlow.DEGRADED);
   }
 
   /** Whether voters elect the leader. */

@@ -40,6 +40,13 @@ public interface Consensus {
     throw new CommandError("ERR this server does not run with consensus-voters");
   }
 
+  /**
+   * Whether this node serves reads at the moment. If not, a cluster redirects them to the master.
+   */
+  default boolean servesReads() {
+    return true;
+  }
+
   /** Called when a replica sends {@code REPLCONF ACK}. */
   default void acknowledged() {}
 

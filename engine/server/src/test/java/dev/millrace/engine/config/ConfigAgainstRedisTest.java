@@ -76,6 +76,7 @@ class ConfigAgainstRedisTest {
           "consensus-timeout",
           "consensus-stale-reads",
           "consensus-follower-reads",
+          "consensus-dismiss-slow",
           "redis-version",
           "set-max-listpack-entries",
           "set-max-listpack-value",

@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  *     leader lacked
  * @param bypassed members that an election did not wait for and that have not returned, oldest
  *     first
+ * @param roster the nodes that count, whether or not they are in sync
  */
 public record Group(
     String id,
@@ -40,7 +41,8 @@ public record Group(
     SortedMap<String, Long> candidates,
     long committed,
     long forcedEpoch,
-    List<Bypassed> bypassed) {
+    List<Bypassed> bypassed,
+    Roster roster) {
   /**
    * The value in {@code candidates} for a member that has not reported its offset. A restarted node
    * sets the other members' entries to this value, which asks them to report again.
@@ -55,11 +57,12 @@ public record Group(
 
   private static final int BYPASSED_MAX = 16;
 
-  // The fields committed, forcedEpoch and bypassed are serialized as fake candidates with these
-  // names, so that older releases can still parse a group.
+  // The fields after candidates are serialized as fake candidates with these names, so that older
+  // releases can still parse a group.
   private static final String COMMITTED = "@committed";
   private static final String FORCED = "@forced";
   private static final String BYPASSED = "@bypassed:";
+  private static final String SEAT = "@seat";
 
   public Group {
     members = Collections.unmodifiableSortedMap(new TreeMap<>(members));
@@ -78,7 +81,8 @@ public record Group(
         new TreeMap<>(),
         0,
         epoch,
-        List.of());
+        List.of(),
+        Roster.EMPTY);
   }
 
   private static long firstVersion(long epoch) {
@@ -95,7 +99,7 @@ public record Group(
     more.put(node, address);
     List<Bypassed> absent = bypassed.stream().filter(each -> !each.node().equals(node)).toList();
     return new Group(
-        id, epoch, version + 1, leader, more, candidates, committed, forcedEpoch, absent);
+        id, epoch, version + 1, leader, more, candidates, committed, forcedEpoch, absent, roster);
   }
 
   /** Returns a copy without the member. */
@@ -103,21 +107,36 @@ public record Group(
     SortedMap<String, String> fewer = new TreeMap<>(members);
     fewer.remove(node);
     return new Group(
-        id, epoch, version + 1, leader, fewer, candidates, committed, forcedEpoch, bypassed);
+        id,
+        epoch,
+        version + 1,
+        leader,
+        fewer,
+        candidates,
+        committed,
+        forcedEpoch,
+        bypassed,
+        roster);
   }
 
   /** Returns a copy with the candidate added. */
   Group withCandidate(String node, long offset) {
     SortedMap<String, Long> more = new TreeMap<>(candidates);
     more.put(node, offset);
-    return new Group(id, epoch, version, leader, members, more, committed, forcedEpoch, bypassed);
+    return new Group(
+        id, epoch, version, leader, members, more, committed, forcedEpoch, bypassed, roster);
+  }
+
+  Group withRoster(Roster next) {
+    return new Group(
+        id, epoch, version, leader, members, candidates, committed, forcedEpoch, bypassed, next);
   }
 
   /** Returns a copy whose commit offset is at least {@code offset}. */
   Group committedUpTo(long offset) {
     long highest = Math.max(committed, offset);
     return new Group(
-        id, epoch, version, leader, members, candidates, highest, forcedEpoch, bypassed);
+        id, epoch, version, leader, members, candidates, highest, forcedEpoch, bypassed, roster);
   }
 
   /** Starts the next epoch. The previous leader loses its membership unless it is re-elected. */
@@ -142,7 +161,8 @@ public record Group(
         new TreeMap<>(),
         committed,
         forcedEpoch,
-        absent);
+        absent,
+        roster);
   }
 
   /** The offset that a member has reported in this epoch, or {@link #UNREPORTED}. */
@@ -166,7 +186,7 @@ public record Group(
    * the other nodes may lack its data.
    */
   Group ledAloneBy(Leader next) {
-    return createdBy(next, id, epoch + 1);
+    return createdBy(next, id, epoch + 1).withRoster(roster);
   }
 
   /** Whether the node is the leader or an in-sync replica. */
@@ -196,6 +216,10 @@ public record Group(
       tokens.add(BYPASSED + each.epoch() + ":" + each.node());
       tokens.add(Long.toString(each.offset()));
     }
+    for (Roster.Seat seat : roster.seats()) {
+      tokens.add(String.join(",", SEAT, seat.node(), seat.zone(), seat.address()));
+      tokens.add(Long.toString(seat.sinceMillis()));
+    }
     tokens.addAll(List.of(COMMITTED, Long.toString(committed), FORCED, Long.toString(forcedEpoch)));
     return tokens;
   }
@@ -217,12 +241,16 @@ public record Group(
       }
       SortedMap<String, Long> candidates = new TreeMap<>();
       List<Bypassed> bypassed = new ArrayList<>();
+      List<Roster.Seat> seats = new ArrayList<>();
       while (next.hasNext()) {
         String name = next.next();
         long offset = Long.parseLong(next.next());
         String[] parts = name.split(":", 3);
+        String[] seat = name.split(",", 4);
         if (name.startsWith(BYPASSED) && parts.length == 3) {
           bypassed.add(new Bypassed(parts[2], Long.parseLong(parts[1]), offset));
+        } else if (seat.length == 4 && seat[0].equals(SEAT)) {
+          seats.add(new Roster.Seat(seat[1], seat[2], seat[3], offset));
         } else {
           candidates.put(name, offset);
         }
@@ -230,7 +258,16 @@ public record Group(
       long committed = Objects.requireNonNullElse(candidates.remove(COMMITTED), 0L);
       long forcedEpoch = Objects.requireNonNullElse(candidates.remove(FORCED), 0L);
       return new Group(
-          id, epoch, version, leader, members, candidates, committed, forcedEpoch, bypassed);
+          id,
+          epoch,
+          version,
+          leader,
+          members,
+          candidates,
+          committed,
+          forcedEpoch,
+          bypassed,
+          new Roster(seats));
     } catch (NumberFormatException | NoSuchElementException e) {
       throw new IllegalArgumentException("invalid group state: " + tokens, e);
     }

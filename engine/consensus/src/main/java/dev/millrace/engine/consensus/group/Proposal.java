@@ -128,6 +128,24 @@ public sealed interface Proposal {
     }
   }
 
+  /**
+   * Changes the {@link Roster}.
+   *
+   * @param millis the sender's wall clock
+   */
+  record RosterChange(
+      String group, String id, Roster.Event event, String node, String zone, long millis)
+      implements Proposal {
+    private static final String PREFIX = "@roster";
+
+    @Override
+    public List<String> tokens() {
+      // Encoded like a Bypass, so that a voter of an older release refuses it.
+      return new Stand(group, id, 0, String.join(",", PREFIX, event.name(), node, zone), millis)
+          .tokens();
+    }
+  }
+
   private static String text(long number) {
     return Long.toString(number);
   }
@@ -139,7 +157,7 @@ public sealed interface Proposal {
     }
     try {
       return tokens.isEmpty() ? null : parsed(tokens);
-    } catch (NumberFormatException e) {
+    } catch (IllegalArgumentException e) {
       return null;
     }
   }
@@ -187,6 +205,16 @@ public sealed interface Proposal {
 
   private static Proposal stand(List<String> tokens) {
     String node = tokens.get(4);
+    String[] parts = node.split(",", -1);
+    if (parts.length == 4 && parts[0].equals(RosterChange.PREFIX)) {
+      return new RosterChange(
+          tokens.get(1),
+          tokens.get(2),
+          Roster.Event.valueOf(parts[1]),
+          parts[2],
+          parts[3],
+          number(tokens, 5));
+    }
     if (node.startsWith(Group.BYPASSING)) {
       String name = node.substring(Group.BYPASSING.length());
       return new Bypass(tokens.get(1), tokens.get(2), number(tokens, 3), name, number(tokens, 5));

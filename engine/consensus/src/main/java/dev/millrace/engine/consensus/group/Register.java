@@ -77,6 +77,10 @@ public class Register {
         }
         yield mayLead(current, request) ? current.ledBy(request.leader()) : null;
       }
+      case Proposal.RosterChange request -> {
+        Roster next = current.roster().after(request, current.members());
+        yield next != null && request.id().equals(current.id()) ? current.withRoster(next) : null;
+      }
       case Proposal.Admit request ->
           leads(current, request.id(), request.version(), request.by())
               ? current.with(request.node(), request.address())

@@ -1,6 +1,9 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Group;
+import java.util.Collection;
+import java.util.List;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +54,29 @@ public final class Availability {
             + watch.address()
             + "."
         : NO_LEADER;
+  }
+
+  /** Whether this node is a follower whose reads the leader can be expected to confirm. */
+  public boolean confirmsReads() {
+    return groupIfReadable() != null && !watch.isLost() && !member.reads().isFailing();
+  }
+
+  /** The group's nodes, including those that are stopped or partitioned. */
+  public Collection<NodeStatus> nodes() {
+    Leadership leadership = member.leadership();
+    if (leadership != null) {
+      return leadership.nodes();
+    }
+    Group group = member.group();
+    return group == null ? List.of() : NodeStatus.of(group, NodeStatus.State.OUT_OF_SYNC).values();
+  }
+
+  /** How many more nodes may fail. Only the leader knows. */
+  public OptionalLong toleratedFailures() {
+    Leadership leadership = member.leadership();
+    return leadership == null
+        ? OptionalLong.empty()
+        : OptionalLong.of(leadership.toleratedFailures());
   }
 
   /** Whether this node is a serving leader, or a follower that could take over at once. */

@@ -1,6 +1,7 @@
 package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.group.Roster;
 
 /**
  * Takes this node out of the consensus group during a graceful shutdown.
@@ -10,22 +11,27 @@ import dev.millrace.engine.consensus.group.Group;
  *
  * <p>The last remaining member records its final commit offset with the voters. They can then
  * detect if that node later returns with an older disk.
+ *
+ * <p>Finally the node reports its stop, because a new node may be replacing it ({@link Roster}).
  */
 final class Departure {
   private enum Step {
     NEW,
     WAITING,
     RECORDING,
+    REPORTING,
     OVER
   }
 
   private final Member member;
+  private final String node;
   private final Host host;
   private final long deadline;
   private Step step = Step.NEW;
 
-  Departure(Member member, Host host, long deadline) {
+  Departure(Member member, String node, Host host, long deadline) {
     this.member = member;
+    this.node = node;
     this.host = host;
     this.deadline = deadline;
   }
@@ -34,19 +40,31 @@ final class Departure {
     return step == Step.OVER;
   }
 
-  /** Lets the shutdown proceed. A resigning leader calls this once its successor has replied. */
-  void end() {
+  /**
+   * Called when no other node waits for this one. A resigning leader calls this once its successor
+   * has replied.
+   */
+  void left() {
+    if (step != Step.REPORTING && !isOver()) {
+      step = Step.REPORTING;
+      member.report(Roster.Event.STOPPED, node, _ -> end());
+    }
+  }
+
+  private void end() {
     step = Step.OVER;
   }
 
   void tick(long now) {
     Group known = member.group();
-    if (isOver() || known == null || !member.isMemberOf(known) || now >= deadline) {
+    if (isOver() || known == null || now >= deadline) {
       end();
       return;
     }
     host.tickSoon();
-    if (step == Step.NEW) {
+    if (!member.isMemberOf(known)) {
+      left();
+    } else if (step == Step.NEW) {
       step = Step.WAITING;
       begin(known);
     } else if (step == Step.RECORDING && member.recordCommit()) {

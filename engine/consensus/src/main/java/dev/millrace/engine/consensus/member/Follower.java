@@ -16,9 +16,26 @@ public interface Follower {
   /** The follower's handshake message; null for an older release, which sends none. */
   Message.@Nullable Hello hello();
 
+  /** Identifies one start of the follower's process; -1 for an older release. */
+  default long incarnation() {
+    Message.Hello hello = hello();
+    return hello == null ? -1 : hello.incarnation();
+  }
+
+  /** See {@link Profile#zone}. */
+  default String zone() {
+    Message.Hello hello = hello();
+    return hello == null ? "" : hello.profile().zone();
+  }
+
   /** The offset that the follower has applied. */
   long applied();
 
   /** The offset that the follower has fsynced; -1 if it reports none. */
   long durable();
+
+  /** How long commands waited for the follower's executor, according to its last ACK. */
+  default long queuedNanos() {
+    return 0;
+  }
 }

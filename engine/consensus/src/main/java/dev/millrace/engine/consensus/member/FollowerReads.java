@@ -63,6 +63,7 @@ public final class FollowerReads implements CommitOffset.Reads {
   private long deadline;
   private long askedAt;
   private long leaseEnd;
+  private long failingUntil;
 
   // The next batch of reads for the leader to confirm: its ID, its number of reads, and the range
   // of replication offsets at which they ran.
@@ -191,9 +192,13 @@ public final class FollowerReads implements CommitOffset.Reads {
 
   private void onVerdict(Verdict verdict, long offset, int reads) {
     if (verdict != Verdict.OK && verdict != Verdict.LEASED) {
+      if (verdict != Verdict.SLOT_MOVED) {
+        failingUntil = host.nanos() + timeoutNanos;
+      }
       fail("the leader has not confirmed it, because " + verdict.reason());
       return;
     }
+    failingUntil = 0;
     confirmedTicket = askedTicket;
     confirmedOffset = offset;
     leaseEnd = verdict == Verdict.LEASED ? askedAt + LEASE_NANOS : 0;
@@ -208,6 +213,7 @@ public final class FollowerReads implements CommitOffset.Reads {
 
   void tick(long now) {
     if (step == Step.ASKING && now >= deadline) {
+      failingUntil = now + timeoutNanos;
       fail("the leader does not reply");
     } else if (waiting == 0) {
       // No read is waiting, so forget the recorded offset and slots. They can be left over from a
@@ -217,6 +223,14 @@ public final class FollowerReads implements CommitOffset.Reads {
     }
   }
 
+  /**
+   * Whether the leader has just failed to confirm reads. A follower that cannot reach the voters
+   * has no other sign of its dismissal.
+   */
+  boolean isFailing() {
+    return host.nanos() < failingUntil;
+  }
+
   /** Extends the confirmation deadline, because the leader has reported a long-running command. */
   void extendDeadline() {
     deadline = host.nanos() + timeoutNanos;
@@ -224,6 +238,7 @@ public final class FollowerReads implements CommitOffset.Reads {
 
   /** Drops the read lease and fails pending reads, because they saw the previous leader's data. */
   void leaderChanged() {
+    failingUntil = 0;
     confirmedOffset = 0;
     leaseEnd = 0;
     if (step == Step.ASKING || waiting > 0) {

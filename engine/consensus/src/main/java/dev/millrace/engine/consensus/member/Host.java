@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
 import java.util.List;
 import java.util.function.Consumer;
 
@@ -7,6 +8,9 @@ import java.util.function.Consumer;
 public interface Host {
   /** Reads a monotonic clock, in nanoseconds. The clock starts near 0. */
   long nanos();
+
+  /** Reads the wall clock, on which no guarantee may depend. */
+  long wallMillis();
 
   /** Calls {@link Member#tick} within a few milliseconds, besides the regular calls. */
   void tickSoon();
@@ -45,6 +49,9 @@ public interface Host {
 
   /** The value of {@code min-replicas-to-write}. */
   int minReplicas();
+
+  /** The value of {@code consensus-dismiss-slow}. */
+  DismissSlow dismissSlow();
 
   /** Whether {@code consensus-follower-reads} is enabled. */
   boolean servesFollowerReads();

@@ -3,13 +3,14 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
+import dev.millrace.engine.consensus.member.FollowerPace.Cause;
 import dev.millrace.engine.pipeline.CommitOffset;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -110,7 +111,7 @@ class InSync {
   private final FollowerPace pace = new FollowerPace();
   private final List<Peer> peers = new ArrayList<>();
 
-  /** The peak number of nodes in this epoch, including the leader. */
+  /** How many nodes the group has, including the leader and those that are absent. */
   private int nodes;
 
   // A ring buffer with the end offset and send time of recent lease-renewing ACK requests.
@@ -259,14 +260,36 @@ class InSync {
    * the node must not be the last electable replica.
    */
   private boolean isDispensable(String node, long now) {
-    List<Peer> others =
-        peers.stream()
-            .filter(peer -> peer.isMember && !peer.node.equals(node))
-            .filter(peer -> !isSilent(peer, now) && !leaving.contains(peer.follower))
-            .toList();
+    List<Peer> others = workingMembersBut(node, now);
     return others.size() >= needed()
         && (!profiles.of(node).isElectable()
             || others.stream().anyMatch(peer -> profiles.of(peer.node).isElectable()));
+  }
+
+  private List<Peer> workingMembersBut(String node, long now) {
+    return peers.stream()
+        .filter(peer -> peer.isMember && !peer.node.equals(node))
+        .filter(peer -> !isSilent(peer, now) && !leaving.contains(peer.follower))
+        .toList();
+  }
+
+  /** The kinds of slowness for which this follower is removed. */
+  private Set<Cause> heldAgainst(String node, long now) {
+    return switch (host.dismissSlow()) {
+      case NONE -> Set.of();
+      case ALL -> Set.of(Cause.NODE, Cause.LINK, Cause.DISTANCE);
+      case DEGRADED ->
+          isInOtherZone(node)
+                  && workingMembersBut(node, now).stream()
+                      .noneMatch(peer -> isInOtherZone(peer.node))
+              ? Set.of(Cause.NODE)
+              : Set.of(Cause.NODE, Cause.LINK);
+    };
+  }
+
+  private boolean isInOtherZone(String node) {
+    String zone = profiles.of(node).zone();
+    return !zone.isEmpty() && !zone.equals(host.profile().zone());
   }
 
   /** Records that a follower is running a long command. */
@@ -289,7 +312,8 @@ class InSync {
   boolean wasInSyncFor(Message.Reads reads) {
     Peer peer = find(reads.node());
     return peer != null
-        && incarnation(peer.follower) == reads.incarnation()
+        && peer.follower != null
+        && peer.follower.incarnation() == reads.incarnation()
         && reads.from() >= peer.floor;
   }
 
@@ -310,16 +334,15 @@ class InSync {
     return now - leasedAt < Member.withMargin(FollowerReads.LEASE_NANOS);
   }
 
-  private static long incarnation(@Nullable Follower follower) {
-    Message.Hello hello = follower == null ? null : follower.hello();
-    return hello == null ? -1 : hello.incarnation();
-  }
-
   /** The profiles of the followers that must acknowledge writes, keyed by address. */
   Map<String, Profile> awaited() {
     Map<String, Profile> byAddress = new TreeMap<>();
     peers.forEach(peer -> byAddress.put(peer.address, profiles.of(peer.node)));
     return byAddress;
+  }
+
+  void countNodes(int count) {
+    nodes = count;
   }
 
   /** Refreshes the peers' state, and starts requiring ACKs from followers that have caught up. */
@@ -334,10 +357,7 @@ class InSync {
         peers.add(caughtUp);
       }
     }
-    Stream<String> known =
-        Stream.concat(
-            peers.stream().map(peer -> peer.node), followers.stream().map(Follower::node));
-    nodes = Math.max(nodes, 1 + (int) known.distinct().count());
+
     for (Peer peer : peers) {
       Follower follower = peer.follower;
       if (follower != null) {
@@ -353,13 +373,18 @@ class InSync {
     return holdsLease(follower, now)
         && !leaving.contains(follower)
         && host.isInShard(follower)
-        && !(pace.isBarred(follower.node(), now) && isDispensable(follower.node(), now));
+        && !isBarred(follower.node(), now);
+  }
+
+  /** Whether the node is kept out of the in-sync set because it is slow. */
+  boolean isBarred(String node, long now) {
+    return pace.isBarred(node, heldAgainst(node, now), now) && isDispensable(node, now);
   }
 
   private void connect(Peer peer, Follower follower) {
     // A restarted follower may have been restored from an older disk snapshot, so it must show
     // again that it has reached the commit offset.
-    if (peer.follower == null || incarnation(peer.follower) != incarnation(follower)) {
+    if (peer.follower == null || peer.follower.incarnation() != follower.incarnation()) {
       peer.floor = Math.max(committed, startOffset);
     }
     peer.follower = follower;
@@ -402,9 +427,11 @@ class InSync {
     return byRank < 0 || (byRank == 0 && one.durable() > other.durable());
   }
 
-  /** Whether a member could be elected if this node resigned. */
-  boolean hasElectableMember() {
-    return peers.stream().anyMatch(peer -> peer.isMember && profiles.of(peer.node).isElectable());
+  /** How many members could be elected if this node resigned. */
+  long electableMembers() {
+    return peers.stream()
+        .filter(peer -> peer.isMember && profiles.of(peer.node).isElectable())
+        .count();
   }
 
   /** Whether commits are waiting for a node that should be removed from the in-sync set. */
@@ -438,7 +465,9 @@ class InSync {
         && !host.isInShard(peer.follower)) {
       return Fault.OUTSIDE_SHARD;
     }
-    boolean holdsUpWrites = isSilent || (peer.isMember && pace.isSlow(peer.node));
+    Set<Cause> causes = heldAgainst(peer.node, now);
+    boolean holdsUpWrites =
+        isSilent ? causes.contains(Cause.NODE) : peer.isMember && pace.isSlow(peer.node, causes);
     if (!holdsUpWrites || !isDispensable(peer.node, now)) {
       return Fault.NONE;
     }
@@ -507,15 +536,13 @@ class InSync {
           case LEAVING -> "it is shutting down";
           case OUTSIDE_SHARD -> "the cluster does not know it as a replica of this node";
           case BUSY -> "it has not replied since it began a long command";
-          case SLOW -> pace.describe(peer.node);
+          case SLOW -> pace.dismissed(peer.node, host.nanos());
           case NONE, SILENT ->
               "it has confirmed no fsync for "
                   + TimeUnit.NANOSECONDS.toMillis(lease(peer.follower))
                   + " ms; it is down or unreachable, or its disk is full or stalled";
         };
-    if (peer.fault == Fault.SLOW) {
-      pace.dismissed(peer.node, host.nanos());
-    }
+
     if (peer.fault == Fault.LEAVING) {
       host.info(change("Dismissed", peer, reason, group));
     } else {

@@ -16,6 +16,7 @@ final class LeaderWatch {
 
   private long epoch;
   private int priority;
+  private String zone = "";
   private long profileSentInVersion;
 
   /** When the leader became unreachable; -1 while it is reachable. */
@@ -57,19 +58,21 @@ final class LeaderWatch {
     address = group.leader().address();
     epoch = group.epoch();
     priority = hello.profile().priority();
+    zone = hello.profile().zone();
     profileSentInVersion = 0;
     reset();
     host.follow(address, hello);
   }
 
   /**
-   * Whether the link goes to the group's leader, and the handshake's epoch and priority are still
-   * current.
+   * Whether the link goes to the group's leader, and the handshake's epoch, priority and zone are
+   * still current.
    */
   boolean follows(Group group) {
     return group.epoch() == epoch
         && group.leader().address().equals(address)
-        && host.profile().priority() == priority;
+        && host.profile().priority() == priority
+        && host.profile().zone().equals(zone);
   }
 
   /**

@@ -3,7 +3,11 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
+import dev.millrace.engine.consensus.group.Roster;
+import java.util.Collection;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -14,6 +18,9 @@ import org.jspecify.annotations.Nullable;
 final class Leadership {
   /** The leader sends its commit offset to the voters at most once per this interval. */
   private static final long CHECKPOINT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** The pause after a roster change that had no effect, as with voters of an older release. */
+  private static final long ROSTER_RETRY_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** A handover waits up to 1/10 of the timeout for the replication stream to stop growing. */
   private static final int QUIET_DIVISOR = 10;
@@ -52,6 +59,7 @@ final class Leadership {
   private @Nullable Handover handover;
   private boolean quorumLost;
   private long nextCheckpoint;
+  private long nextRosterChange;
 
   // These offsets are sampled between executor loop iterations, so they never fall inside a
   // transaction (the fsynced offset can). This matters because they are compared with other nodes'
@@ -106,6 +114,7 @@ final class Leadership {
     if (host.end() != seenEnd) {
       lastWrite = host.end();
     }
+    inSync.countNodes(nodes().size());
     requestAcks(followers, now);
     seenEnd = host.end();
     inSync.refresh(followers, now);
@@ -165,8 +174,60 @@ final class Leadership {
         .toList();
   }
 
+  /** The nodes that count: those that the voters know, and those that are connected. */
+  Collection<NodeStatus> nodes() {
+    Map<String, NodeStatus> all = NodeStatus.of(group, NodeStatus.State.ABSENT);
+    for (Follower follower : followers()) {
+      if (!group.has(follower.node())) {
+        NodeStatus.State state =
+            inSync.isBarred(follower.node(), host.nanos())
+                ? NodeStatus.State.SLOW
+                : NodeStatus.State.CATCHING_UP;
+        all.put(follower.node(), new NodeStatus(follower.address(), follower.zone(), state));
+      }
+    }
+    return all.values();
+  }
+
+  /** How many nodes may fail, whichever they are, without stopping writes for good. */
+  long toleratedFailures() {
+    return Math.clamp((long) replicas() - host.minReplicas(), 0, inSync.electableMembers());
+  }
+
+  /** Returns the proposal for a member whose seat in the roster is missing or outdated, or null. */
+  private @Nullable Proposal rosterChange() {
+    Map<String, String> zones = new LinkedHashMap<>(Map.of(self.node(), host.profile().zone()));
+    followers().forEach(follower -> zones.put(follower.node(), follower.zone()));
+    return zones.entrySet().stream()
+        .filter(each -> group.has(each.getKey()) && !isSeated(each.getKey(), each.getValue()))
+        .findFirst()
+        .map(each ->
+            new Proposal.RosterChange(
+                name,
+                group.id(),
+                Roster.Event.JOINED,
+                each.getKey(),
+                each.getValue(),
+                host.wallMillis()))
+        .orElse(null);
+  }
+
+  private boolean isSeated(String node, String zone) {
+    return group
+        .roster()
+        .seatOf(node)
+        .filter(
+            seat -> seat.zone().equals(zone) && seat.address().equals(group.members().get(node)))
+        .isPresent();
+  }
+
   /** The next proposal for the voters, or null. */
   @Nullable Proposal proposal(long now) {
+    Proposal seating = now < nextRosterChange || inSync.hasLostPeer(now) ? null : rosterChange();
+    if (seating != null) {
+      nextRosterChange = now + ROSTER_RETRY_NANOS;
+      return seating;
+    }
     boolean isDue = committed > group.committed() && now >= nextCheckpoint;
     if (isDue && !inSync.hasLostPeer(now)) {
       nextCheckpoint = now + CHECKPOINT_NANOS;
@@ -196,6 +257,10 @@ final class Leadership {
       // node detects lost writes by asking the other members for their offsets (see RollCall). It
       // does not ask a removed replica, so the voters' offset may be the only evidence left.
       nextCheckpoint = 0;
+      host.tickSoon();
+    }
+    if (!reported.roster().equals(group.roster())) {
+      nextRosterChange = 0;
       host.tickSoon();
     }
     group = reported;

@@ -4,6 +4,7 @@ import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Leader;
 import dev.millrace.engine.consensus.group.Proposal;
+import dev.millrace.engine.consensus.group.Roster;
 import dev.millrace.engine.pipeline.CommitOffset;
 import java.util.Optional;
 import java.util.Set;
@@ -180,7 +181,7 @@ public class Member implements CommitOffset.Source {
 
   /** Starts leaving the group before a shutdown. Leaving takes at most one timeout. */
   public final void leave() {
-    departure = new Departure(this, host, host.nanos() + timeout);
+    departure = new Departure(this, self.node(), host, host.nanos() + timeout);
     host.tickSoon();
   }
 
@@ -315,6 +316,12 @@ public class Member implements CommitOffset.Source {
    */
   void askQuorum(Consumer<@Nullable Answer> then) {
     requests.propose(new Proposal.Stand(name, self.groupId(), 0, self.node(), host.end()), then);
+  }
+
+  /** Proposes a change of the {@link Roster}. */
+  public final void report(Roster.Event event, String node, Consumer<@Nullable Answer> then) {
+    requests.propose(
+        new Proposal.RosterChange(name, self.groupId(), event, node, "", host.wallMillis()), then);
   }
 
   private void onAnswer(Answer answer) {
@@ -560,7 +567,7 @@ public class Member implements CommitOffset.Source {
     Follower ready = current.readySuccessor();
     if (ready != null) {
       resign(current, ready, "Handing over to " + ready.address());
-    } else if (hasBadDisk() && current.inSync().hasElectableMember()) {
+    } else if (hasBadDisk() && current.inSync().electableMembers() > 0) {
       host.warn("The disk of this leader takes no writes");
       resign(
           current,
@@ -575,7 +582,7 @@ public class Member implements CommitOffset.Source {
     candidacy.begin(host.nanos() + withMargin(timeout));
     Optional<Departure> stop = Optional.ofNullable(departure);
     if (group != null && successor != null) {
-      send(successor.address(), Message.Kind.RESIGNED, group, _ -> stop.ifPresent(Departure::end));
+      send(successor.address(), Message.Kind.RESIGNED, group, _ -> stop.ifPresent(Departure::left));
     }
   }
 }

@@ -9,10 +9,11 @@ import java.util.TreeSet;
  * @param priority its {@code replica-priority}: the lowest is preferred, and 0 is not electable
  * @param clusterNode its cluster identity as one token; empty outside a cluster
  * @param abilities the write commands and value types that it can apply; empty if unknown
+ * @param zone its percent-encoded {@code availability-zone}; empty if it has none
  */
-public record Profile(int priority, String clusterNode, Set<String> abilities) {
+public record Profile(int priority, String clusterNode, Set<String> abilities, String zone) {
   /** The default profile, used before a node's handshake and for older releases that send none. */
-  public static final Profile UNKNOWN = new Profile(100, "", Set.of());
+  public static final Profile UNKNOWN = new Profile(100, "", Set.of(), "");
 
   public Profile {
     abilities = Set.copyOf(abilities);
@@ -27,9 +28,15 @@ public record Profile(int priority, String clusterNode, Set<String> abilities) {
     return isElectable() ? priority : Long.MAX_VALUE;
   }
 
-  /** Encodes this as three fields, of which the last two may be empty. */
+  /** Encodes this as four fields, of which the last three may be empty. */
   String text() {
-    return priority + " " + clusterNode + " " + String.join(",", new TreeSet<>(abilities));
+    return priority
+        + " "
+        + clusterNode
+        + " "
+        + String.join(",", new TreeSet<>(abilities))
+        + " "
+        + zone;
   }
 
   static Profile of(String[] tokens, int first) {
@@ -40,6 +47,7 @@ public record Profile(int priority, String clusterNode, Set<String> abilities) {
     return new Profile(
         Integer.parseInt(tokens[first]),
         tokens[first + 1],
-        names.isEmpty() ? Set.of() : Set.of(names.split(",", -1)));
+        names.isEmpty() ? Set.of() : Set.of(names.split(",", -1)),
+        tokens.length > first + 3 ? tokens[first + 3] : "");
   }
 }

@@ -42,7 +42,7 @@ final class LeaderChanges {
     world.advance(2_000);
     slow.fsyncNanos = 100 * MILLI;
     world.advance(20_000);
-    world.require(!first.leads() && world.count("much slower") == 2, "it is dismissed once more");
+    world.require(!first.leads() && world.count("is slow") == 2, "it is dismissed once more");
     return world;
   }
 

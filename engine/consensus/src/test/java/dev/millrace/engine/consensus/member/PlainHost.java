@@ -1,5 +1,8 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
+import java.util.concurrent.TimeUnit;
+
 /** A {@link Host} with defaults for tests: no cluster mode and no client connections. */
 interface PlainHost extends Host {
   @Override
@@ -24,4 +27,14 @@ interface PlainHost extends Host {
 
   @Override
   default void disconnectClients() {}
+
+  @Override
+  default long wallMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(nanos());
+  }
+
+  @Override
+  default DismissSlow dismissSlow() {
+    return DismissSlow.DEGRADED;
+  }
 }

@@ -580,7 +580,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
 
   @Override
   public Profile profile() {
-    return new Profile(priority, "", Set.of());
+    return new Profile(priority, "", Set.of(), "");
   }
 
   @Override
