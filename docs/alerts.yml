@@ -161,6 +161,24 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: 'The consensus node {{ $labels.instance }} has no leader.'
+      - alert: MillraceCopiesOutOfSync
+        expr: millrace_consensus_nodes - millrace_consensus_members > 0 and on (job, instance) millrace_consensus_state{state="leading"}
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $value }} of the nodes that {{ $labels.instance }} leads are not in sync. See its status page; MILLRACE CONSENSUS FORGET removes a node for good.'
+      - alert: MillraceNoNodeToSpare
+        expr: millrace_consensus_tolerated_node_failures < 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'One more node failure can stop the writes of the group that {{ $labels.instance }} leads.'
+      - alert: MillraceNoVoterToSpare
+        expr: millrace_consensus_tolerated_voter_failures < 1
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: 'The voters of {{ $labels.instance }} have no quorum, or lose it with one more failure. Elections need one.'
       - alert: MillraceVoterNotReady
         expr: millrace_voter_ready == 0
         for: 1m

@@ -146,3 +146,33 @@ tests:
       - expr: count by (instance) (ALERTS{alertstate="firing"})
         eval_time: 12m
         exp_samples: [{labels: '{instance="a"}', value: 1}, {labels: '{instance="b"}', value: 2}]
+
+  - name: a leader alerts for a missing copy (a), and for having no node and no voter to spare (b); a follower (c) and a whole group (d) do not
+    interval: 1m
+    input_series:
+      - {series: 'millrace_consensus_state{job="millrace",instance="a",state="leading"}', values: 1+0x15}
+      - {series: 'millrace_consensus_nodes{job="millrace",instance="a"}', values: 3+0x15}
+      - {series: 'millrace_consensus_members{job="millrace",instance="a"}', values: 2+0x15}
+      - {series: 'millrace_consensus_tolerated_node_failures{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_consensus_tolerated_voter_failures{job="millrace",instance="a"}', values: 1+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="b",state="leading"}', values: 1+0x15}
+      - {series: 'millrace_consensus_nodes{job="millrace",instance="b"}', values: 2+0x15}
+      - {series: 'millrace_consensus_members{job="millrace",instance="b"}', values: 2+0x15}
+      - {series: 'millrace_consensus_tolerated_node_failures{job="millrace",instance="b"}', values: 0+0x15}
+      - {series: 'millrace_consensus_tolerated_voter_failures{job="millrace",instance="b"}', values: 0+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="c",state="following"}', values: 1+0x15}
+      - {series: 'millrace_consensus_nodes{job="millrace",instance="c"}', values: 3+0x15}
+      - {series: 'millrace_consensus_members{job="millrace",instance="c"}', values: 2+0x15}
+      - {series: 'millrace_consensus_tolerated_voter_failures{job="millrace",instance="c"}', values: 1+0x15}
+      - {series: 'millrace_consensus_state{job="millrace",instance="d",state="leading"}', values: 1+0x15}
+      - {series: 'millrace_consensus_nodes{job="millrace",instance="d"}', values: 3+0x15}
+      - {series: 'millrace_consensus_members{job="millrace",instance="d"}', values: 3+0x15}
+      - {series: 'millrace_consensus_tolerated_node_failures{job="millrace",instance="d"}', values: 1+0x15}
+      - {series: 'millrace_consensus_tolerated_voter_failures{job="millrace",instance="d"}', values: 1+0x15}
+    promql_expr_test:
+      - expr: count by (instance, alertname) (ALERTS{alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - {labels: '{instance="a",alertname="MillraceCopiesOutOfSync"}', value: 1}
+          - {labels: '{instance="b",alertname="MillraceNoNodeToSpare"}', value: 1}
+          - {labels: '{instance="b",alertname="MillraceNoVoterToSpare"}', value: 1}

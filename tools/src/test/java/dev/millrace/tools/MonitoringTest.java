@@ -199,8 +199,20 @@ class MonitoringTest {
     check(node, "millrace_consensus_state{state=\"leading\"} 1", "millrace_writable 1");
     assertThat(get(voter, "/state").body()).contains("\"voter_state\":\"leader\"");
 
-    Node follower = start(new Node(), voters);
+    Node follower = start(new Node(), voters + "\navailability-zone west");
     check(follower, "millrace_consensus_in_sync 1", "millrace_ready 0");
+    check(
+        node,
+        "millrace_consensus_nodes 2",
+        "millrace_consensus_tolerated_node_failures 1",
+        "millrace_consensus_tolerated_voter_failures 0");
+    await()
+        .untilAsserted(() ->
+            assertThat(get(node, "/state").body())
+                .contains(
+                    follower.port() + "\",\"state\":\"in-sync\",\"zone\":\"west\"",
+                    voter.port() + "\",\"state\":\"leader\"",
+                    "Admitted in-sync replica"));
     for (Node member : List.of(voter, node, follower)) {
       await().until(() -> get(member, "/readyz?role=member").statusCode() == 200);
     }

@@ -96,7 +96,8 @@ final class Inspector {
         unreadyReason(Purpose.READS, info),
         mode().hasDataset() ? run("MILLRACE", "LOG") : Reply.NONE,
         mode().hasDataset() ? run("MILLRACE", "RESYNCS", "8") : Reply.NONE,
-        mode() == Mode.SENTINEL ? run("SENTINEL", "MASTERS") : Reply.NONE);
+        mode() == Mode.SENTINEL ? run("SENTINEL", "MASTERS") : Reply.NONE,
+        info.has("consensus_state") ? run("MILLRACE", "CONSENSUS", "CHANGES") : Reply.NONE);
   }
 
   private Mode mode() {

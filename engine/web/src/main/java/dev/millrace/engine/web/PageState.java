@@ -14,16 +14,24 @@ import java.util.function.Function;
  * @param log the reply to MILLRACE LOG
  * @param resyncs the reply to MILLRACE RESYNCS
  * @param masters the reply to SENTINEL MASTERS
+ * @param changes the reply to MILLRACE CONSENSUS CHANGES
  */
 record PageState(
-    InfoReply info, Optional<String> unreadyReason, Reply log, Reply resyncs, Reply masters) {
+    InfoReply info,
+    Optional<String> unreadyReason,
+    Reply log,
+    Reply resyncs,
+    Reply masters,
+    Reply changes) {
   private static final int ROWS_MAX = 100;
   private static final int COMMANDS_MAX = 10;
   private static final String SERVER_FIELDS =
       "role tcp_port uptime_in_seconds master_host master_port master_link_status"
           + " instantaneous_ops_per_sec connected_clients used_memory aof_enabled"
-          + " log_plain_bytes log_stored_bytes"
+          + " log_plain_bytes log_stored_bytes log_oldest_restorable_time"
           + " master_data_age_ms master_data_stale master_catch_up_seconds"
+          + " consensus_state consensus_epoch consensus_leader consensus_members consensus_nodes"
+          + " consensus_tolerated_node_failures consensus_tolerated_voter_failures"
           + " voter_state voter_count voter_raft_term voter_lag_entries";
 
   Response response(History history) {
@@ -33,6 +41,15 @@ record PageState(
     if (!log.entries().isEmpty()) {
       addData(state);
       state.put("history", history.points());
+    }
+    if (info.has("consensus_state")) {
+      state.put("nodes", rows(info.numbered("consensus_node"), "address state zone"));
+      state.put("voters", rows(info.numbered("consensus_voter"), "address state"));
+      state.put(
+          "changes",
+          changes.items().stream()
+              .map(each -> List.of(each.get("time-ms").text(), each.get("text").text()))
+              .toList());
     }
     if (info.has("sentinel_masters")) {
       state.put(
