@@ -164,7 +164,7 @@ public final class BaseDraft implements WritableByteChannel {
     int n = bytes.remaining();
     ByteBuffer duplicate = bytes.duplicate();
     long at = position;
-    requireSpace(log.store(), temporaryName, at, n);
+    requireSpace(log.store(), log, temporaryName, at, n);
     openFile().write(bytes, at);
     if (at < BaseIdentity.HEAD_BYTES) {
       headCrc.update(duplicate.slice().limit((int) Math.min(n, BaseIdentity.HEAD_BYTES - at)));
@@ -175,11 +175,18 @@ public final class BaseDraft implements WritableByteChannel {
     return n;
   }
 
-  /** Throws if adding {@code bytes} to a file at {@code position} would fill the volume. */
-  static void requireSpace(SegmentStore store, String name, long position, int bytes)
+  /**
+   * Throws if adding {@code bytes} to a file at {@code position} would fill the volume.
+   *
+   * @param log the AOF that first makes room, if the file is in the directory of one
+   */
+  static void requireSpace(
+      SegmentStore store, @Nullable SegmentedLog log, String name, long position, int bytes)
       throws IOException {
+    long neededBytes = bytes + 2 * CHECK_EVERY_BYTES;
     if ((position + bytes) / CHECK_EVERY_BYTES > position / CHECK_EVERY_BYTES
-        && store.usableBytes() < bytes + 2 * CHECK_EVERY_BYTES) {
+        && store.usableBytes() < neededBytes
+        && (log == null || !log.retention().makeRoom(neededBytes))) {
       // Fail the snapshot just before the disk is really full. AOF appends need the remaining
       // space, or client writes would be refused.
       throw new DiskFullException(

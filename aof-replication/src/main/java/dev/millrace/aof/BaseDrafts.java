@@ -57,6 +57,7 @@ public final class BaseDrafts {
     last = draft;
     try {
       log.retire();
+      log.retention().makeRoom(draft.reservedBytes());
     } catch (IOException e) {
       draft.close();
       throw e;

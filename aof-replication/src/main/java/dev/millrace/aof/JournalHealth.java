@@ -87,7 +87,9 @@ final class JournalHealth {
         }
         // Try to free space by running retention. It may delete more than last time, because the
         // free space or the settings may have changed.
-        quietRetries = freeSpace() ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
+        boolean hasFreed =
+            freeSpace() || (quietRetries <= 1 && log.retention().deleteSpareFile() > 0);
+        quietRetries = hasFreed ? RETRIES_AFTER_DELETION : Math.max(0, quietRetries - 1);
         if (!waiting && quietRetries == 0) {
           waiting = true;
           startWaiting(JournalState.DISK_FULL, e);

@@ -4,6 +4,7 @@ import dev.millrace.aof.retention.BaseClaims;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Headroom;
 import dev.millrace.aof.retention.RetentionLimit;
+import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,7 @@ public final class LogRetention {
   private final SegmentedLog log;
   private final HeldSegments segments;
   private final HeldBases bases;
+  private volatile SpareFiles spareFiles = SpareFiles.NONE;
 
   LogRetention(SegmentedLog log, HeldSegments segments, HeldBases bases) {
     this.log = log;
@@ -78,5 +80,39 @@ public final class LogRetention {
   /** The reservations that keep base snapshots on disk while replicas receive them. */
   public BaseClaims baseClaims() {
     return bases.claims();
+  }
+
+  /** Sets the files that are deleted for space once no optional history is left. */
+  public void spareFiles(SpareFiles files) {
+    spareFiles = files;
+  }
+
+  /** The free space on the AOF's volume. Does I/O. */
+  public long freeBytes() throws IOException {
+    return log.store().usableBytes();
+  }
+
+  /**
+   * Deletes optional history and then {@link SpareFiles}, until this much space is free. Does I/O.
+   *
+   * @return whether that succeeded
+   */
+  public boolean makeRoom(long bytes) throws IOException {
+    if (freeBytes() < bytes && !log.isInMemory()) {
+      log.runLocked(() -> {
+        segments.retire(log::writtenOffset, log::options, bytes);
+        // Count the deleted bytes, because some file systems report freed space with a delay.
+        long missing = bytes - segments.roomBytes();
+        while (missing > 0) {
+          long freed = deleteSpareFile();
+          missing = freed == 0 ? 0 : missing - freed;
+        }
+      });
+    }
+    return freeBytes() >= bytes;
+  }
+
+  long deleteSpareFile() {
+    return log.isInMemory() ? 0 : spareFiles.deleteOne(log.directory());
   }
 }

@@ -62,6 +62,9 @@ public final class PartialBase implements WritableByteChannel {
   // Null once the file is closed, deleted or handed over to a BaseDraft.
   private @Nullable SegmentFile file;
   private long position;
+
+  // The AOF whose directory holds the file, if any.
+  private @Nullable SegmentedLog log;
   // Differs from the identity in the name once a provisional one has been completed.
   private BaseIdentity whole;
   private @Nullable IOException writeFailure;
@@ -76,7 +79,9 @@ public final class PartialBase implements WritableByteChannel {
 
   /** Creates an empty partial base in the directory of an AOF. */
   public static PartialBase createIn(SegmentedLog log, BaseIdentity base) throws IOException {
-    return createIn(log.store(), base);
+    PartialBase partial = createIn(log.store(), base);
+    partial.log = log;
+    return partial;
   }
 
   /** Creates an empty partial base in a directory, and deletes any other partial base there. */
@@ -107,7 +112,11 @@ public final class PartialBase implements WritableByteChannel {
    * none.
    */
   public static @Nullable PartialBase findIn(SegmentedLog log) throws IOException {
-    return findIn(log.store());
+    PartialBase partial = findIn(log.store());
+    if (partial != null) {
+      partial.log = log;
+    }
+    return partial;
   }
 
   /**
@@ -175,7 +184,7 @@ public final class PartialBase implements WritableByteChannel {
   public int write(ByteBuffer bytes) throws IOException {
     int count = bytes.remaining();
     try {
-      BaseDraft.requireSpace(store, "the master's base", position, count);
+      BaseDraft.requireSpace(store, log, "the master's base", position, count);
       while (bytes.hasRemaining()) {
         appendUpToFsync(bytes);
       }

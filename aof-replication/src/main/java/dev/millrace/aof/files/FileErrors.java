@@ -13,6 +13,7 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -120,5 +121,11 @@ public final class FileErrors {
   private static String ownerOf(String name, Path path) throws IOException {
     int mode = (int) Files.getAttribute(path, "unix:mode") & PERMISSIONS;
     return name + " belongs to " + Files.getOwner(path) + ", mode " + Integer.toOctalString(mode);
+  }
+
+  /** Whether an error's text says that the volume or a quota is exhausted. */
+  public static boolean isLackOfSpace(@Nullable String message) {
+    String text = String.valueOf(message).toLowerCase(Locale.ROOT);
+    return text.contains("no space left") || text.contains("quota exceeded");
   }
 }

@@ -254,7 +254,7 @@ final class Interceptor {
       arguments.add(call.request().bytes(i));
     }
     PartContext context = Objects.requireNonNull(server);
-    if (context.role().link() == null && !context.role().mayBePromoted()) {
+    if (context.role().link() == null && !context.role().isComplete()) {
       throw new CommandError("TRYAGAIN " + displayName() + " is starting over in a new AOF");
     }
     Replication replication = context.replication();

@@ -9,14 +9,14 @@ import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import dev.millrace.engine.pubsub.Frame;
-import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.nio.charset.StandardCharsets;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Objects;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -71,36 +71,11 @@ final class ServerHost implements Host {
   }
 
   @Override
-  public long masterIdleMillis() {
-    LinkStatus link = server().role().link();
-    if (link == null) {
-      return 0;
-    }
-    if (link.isConnected()) {
-      return TimeUnit.SECONDS.toMillis(Math.max(0, link.silentSeconds()));
-    }
-    // If the link was never up, this replica has no data from this master. Treat the master as
-    // having been silent forever.
-    long since = link.downSinceMillis();
-    return since == 0 ? Long.MAX_VALUE / 2 : System.currentTimeMillis() - since;
-  }
-
-  @Override
-  public long ageOfData() {
-    return server().role().stalenessMillis();
-  }
-
-  @Override
-  public @Nullable String handoverObstacle() {
-    return server().role().handoverObstacle();
-  }
-
-  @Override
-  public boolean mayBePromoted() {
-    // Refuse promotion if there are keys outside database 0. A Valkey master can send such keys,
-    // but this node could not serve them.
+  public ReplicaFacts facts() {
+    // A Valkey master can send keys outside database 0, which this node could not serve.
     Keyspace keyspace = server().keyspace();
-    return server().role().mayBePromoted() && keyspace.size() == keyspace.database(0).size();
+    ReplicaFacts facts = server().role().facts();
+    return keyspace.size() == keyspace.database(0).size() ? facts : facts.with(Content.INCOMPLETE);
   }
 
   @Override

@@ -125,6 +125,10 @@ public final class Call {
     isOnReplica = value;
   }
 
+  boolean isOnReplica() {
+    return isOnReplica;
+  }
+
   /** The version that the server reports. */
   public RedisVersion version() {
     return version;

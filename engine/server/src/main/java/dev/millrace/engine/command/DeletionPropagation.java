@@ -27,9 +27,20 @@ public final class DeletionPropagation implements FieldExpiredListener {
     DeletionPropagation to = new DeletionPropagation(effects, call);
     keyspace.onExpired((database, key, length) ->
         to.deleted(KeyspaceEvents.EXPIRED, "expired", database, key, length));
-    keyspace.onEvicted((database, key, length) ->
-        to.deleted(KeyspaceEvents.EVICTED, "evicted", database, key, length));
+    keyspace.onEvicted(to::evicted);
     hashes.onFieldExpired(to);
+  }
+
+  private void evicted(Database database, long key, int length) {
+    if (isLocalEviction()) {
+      call.keyspace().localWrites(true);
+    }
+    deleted(KeyspaceEvents.EVICTED, "evicted", database, key, length);
+  }
+
+  /** A replica's own evictions never enter its replication stream, like its clients' writes. */
+  private boolean isLocalEviction() {
+    return call.isOnReplica();
   }
 
   private void deleted(int eventClass, String event, Database database, long key, int length) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.command;
 
 import dev.millrace.engine.protocol.Request;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -69,6 +70,9 @@ public final class Pauses {
     }
   }
 
+  private static final byte[] REPLCONF = "replconf".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] POSITION = "position".getBytes(StandardCharsets.US_ASCII);
+
   private final Clients clients;
   private final List<Client> waiting = new ArrayList<>();
   private final ArrayDeque<Runnable> afterPause = new ArrayDeque<>();
@@ -121,7 +125,7 @@ public final class Pauses {
     if (migratingKeys.any() && migratingKeys.delays(client, request, command)) {
       return Reason.MIGRATE;
     }
-    if (client.isReplica()) {
+    if (client.isReplica() || isProbe(request)) {
       return Reason.NONE;
     }
     if (ofReads(nowMillis) != Reason.NONE) {
@@ -145,6 +149,11 @@ public final class Pauses {
     return handoffs.any() && handoffs.mustWait(client, request, called)
         ? Reason.SLOT_HANDOFF
         : Reason.NONE;
+  }
+
+  /** A replica whose {@code REPLCONF position} had to wait would take its data for stale. */
+  private static boolean isProbe(Request request) {
+    return request.argc() == 3 && request.is(0, REPLCONF) && request.is(1, POSITION);
   }
 
   /** The reason why all writes are paused, or NONE. */

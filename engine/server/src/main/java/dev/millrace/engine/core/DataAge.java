@@ -3,6 +3,8 @@ package dev.millrace.engine.core;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.core.StreamTimes.Mark;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -22,13 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DataAge {
   /** Reported as the age when no upper bound is known. */
-  public static final long UNKNOWN = -1;
+  public static final long UNKNOWN = ReplicaFacts.UNKNOWN;
 
   /**
    * A huge age that means "the data may be arbitrarily old". A replica reports it while catching up
    * after a reconnect, if the real age is unknown.
    */
-  public static final long UNBOUNDED = Long.MAX_VALUE / 4;
+  public static final long UNBOUNDED = ReplicaFacts.UNBOUNDED;
 
   /** The error that a stale replica returns when {@code replica-serve-stale-data} is off. */
   public static final String STALE_ERROR =
@@ -52,7 +54,13 @@ public final class DataAge {
      * the data would seem to get older forever, even on a caught-up replica. So once the replica
      * reaches the last sampled offset, it drops all samples and reports its data age as unknown.
      */
-    FAILING
+    FAILING,
+
+    /**
+     * Sampling had failed, and now the link is silent too. The lag counts from {@code
+     * unreachableNanos}.
+     */
+    UNREACHABLE
   }
 
   /**
@@ -84,6 +92,7 @@ public final class DataAge {
   private Wait wait = Wait.SAMPLE;
   private long awaitedOffset = -1;
   private long awaitedNanos;
+  private long unreachableNanos;
 
   /**
    * Creates the tracker. The age of the replica's data is unknown at first.
@@ -167,6 +176,14 @@ public final class DataAge {
     sampling = Sampling.FAILING;
   }
 
+  /** Called when the master neither answers a query nor sends anything on the link. */
+  public void masterUnreachable() {
+    if (sampling == Sampling.FAILING) {
+      sampling = Sampling.UNREACHABLE;
+      unreachableNanos = nanoClock.getAsLong();
+    }
+  }
+
   private void add(Sample sample) {
     StreamPosition position = sample.position();
     masterEnd = position.end();
@@ -201,6 +218,7 @@ public final class DataAge {
     times.discardFrom(0);
     id = null;
     nextHistorySample = null;
+    sampling = Sampling.WORKING;
     masterEnd = 0;
     awaitedOffset = -1;
   }
@@ -228,8 +246,13 @@ public final class DataAge {
    * repl-apply-delay}.
    */
   public boolean isStale() {
+    return lagMillis() > lagLimitMillis();
+  }
+
+  /** The lag beyond which the replica is stale. */
+  public long lagLimitMillis() {
     long limit = limitSeconds.getAsLong();
-    return limit > 0 && lagMillis() > TimeUnit.SECONDS.toMillis(limit);
+    return limit == 0 ? PromotionRule.NO_LIMIT : TimeUnit.SECONDS.toMillis(limit);
   }
 
   /**
@@ -246,13 +269,20 @@ public final class DataAge {
       // dataset is. Treat it as arbitrarily old.
       return UNBOUNDED;
     }
-    if (bound != UNKNOWN || received >= awaitedOffset) {
+    if (bound != UNKNOWN) {
       return bound;
+    }
+    if (received >= awaitedOffset) {
+      return sampling == Sampling.UNREACHABLE ? millisSince(unreachableNanos) : UNKNOWN;
     }
     return switch (wait) {
       case RETURN -> UNBOUNDED;
-      case SAMPLE -> TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - awaitedNanos);
+      case SAMPLE -> millisSince(awaitedNanos);
     };
+  }
+
+  private long millisSince(long nanos) {
+    return TimeUnit.NANOSECONDS.toMillis(nanoClock.getAsLong() - nanos);
   }
 
   /** Bytes by which the replica is behind the master's last sampled offset. */
@@ -293,12 +323,5 @@ public final class DataAge {
     saved.marks().forEach(mark -> times.add(mark.offset(), mark.nanos()));
     masterEnd = times.lastOffset();
     await(Wait.RETURN, masterEnd);
-  }
-
-  /** Formats a data age for a message. The age must not be {@link #UNKNOWN}. */
-  public static String describe(long millis) {
-    return millis >= UNBOUNDED
-        ? "of unknown age"
-        : "up to " + Math.ceilDiv(millis, 1000) + " s old";
   }
 }

@@ -6,8 +6,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tracks whether a replica's dataset matches the replication stream (law L5). The answer decides
- * whether the replica may serve reads, save a snapshot or be promoted. The state is kept when the
- * master link closes, because reconnecting or switching masters does not restore a missing write.
+ * whether the replica may serve reads or save a snapshot, and is one of the facts for a promotion.
+ * The state is kept when the master link closes, because reconnecting or switching masters does not
+ * restore a missing write.
  *
  * <p>Owned by: executor thread. Any thread may call {@link #isStuck}, but may see a stale value.
  */
@@ -98,14 +99,13 @@ public final class ReplicaCondition {
   }
 
   /**
-   * Whether an automatic failover (by Sentinel, the cluster or the voters) may promote this
-   * replica. A failover compares replicas by their replication offsets, so the dataset must really
-   * contain every write up to its offset. An operator can always promote the replica manually.
+   * Whether the dataset contains every write up to its offset. A promotion requires that, because a
+   * failover compares replicas by their offsets.
    *
    * <p>Keys that are missing because of {@code repl-sync-less} do not prevent a promotion. Users of
    * that option accept the loss of those keys, and the option cannot be combined with voters.
    */
-  public boolean mayBePromoted() {
+  public boolean isComplete() {
     return match == Match.AT_OFFSET
         && stuckReason == null
         && !lacksWrite

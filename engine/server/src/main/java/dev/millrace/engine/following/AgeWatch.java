@@ -11,6 +11,7 @@ import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.promotion.ReplicaFacts;
 import dev.millrace.engine.replication.WriteRate;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -160,7 +161,7 @@ final class AgeWatch implements Periodic, AutoCloseable {
           "This replica is stale: its data is {}, which exceeds replica-max-staleness. Until it has"
               + " caught up it {}may be skipped by a failover. CONFIG SET replica-max-staleness 0"
               + " turns this off.",
-          DataAge.describe(age.lagMillis()),
+          ReplicaFacts.describeAge(age.lagMillis()),
           config.replication.replicaServeStaleData.value()
               ? ""
               : "refuses reads (replica-serve-stale-data is no) and ");
@@ -240,6 +241,11 @@ final class AgeWatch implements Periodic, AutoCloseable {
     @Override
     public void failed(String cause) {
       ifCurrent(() -> fail(cause));
+    }
+
+    @Override
+    public void unreachable() {
+      ifCurrent(age::masterUnreachable);
     }
 
     private void fail(String cause) {

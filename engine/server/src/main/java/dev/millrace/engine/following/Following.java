@@ -13,6 +13,7 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.ReplacedFiles;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
@@ -226,6 +227,7 @@ public final class Following implements AutoCloseable {
             disk,
             rollbackProgress,
             new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
+    SyncSpace space = new SyncSpace(disk, new ReplacedFiles(config.persistence::rdbFile));
     return new LinkFollower(
         config.replication,
         ownership,
@@ -244,7 +246,8 @@ public final class Following implements AutoCloseable {
         new Rejoin(executor, replication::history, rollback),
         new MasterVetting(
             ageWatch,
-            new FormerDataset(config, dataset.keyspace, storage, lostMaster, executor),
+            space,
+            new FormerDataset(config, dataset.keyspace, storage, space, lostMaster, executor),
             config,
             dataset.keyspace::sourceFacts,
             executor),
@@ -319,7 +322,7 @@ public final class Following implements AutoCloseable {
         role,
         failover,
         out -> {
-          facts.write(out);
+          facts.write(out, role);
           obstacles.write(out);
         });
   }

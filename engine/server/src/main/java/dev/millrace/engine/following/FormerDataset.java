@@ -1,5 +1,6 @@
 package dev.millrace.engine.following;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
@@ -17,8 +18,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * Protects this replica's dataset from a full sync by an unrelated master (decision 0053). A master
@@ -31,7 +30,7 @@ import org.slf4j.LoggerFactory;
  * <p>Runs on: the master link thread, which accesses server state through the executor.
  */
 final class FormerDataset {
-  private static final Logger LOG = LoggerFactory.getLogger(FormerDataset.class);
+
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
@@ -52,6 +51,7 @@ final class FormerDataset {
   private final DatasetPosition position;
   private final ReplicationStream stream;
   private final ReplacedDatasets files;
+  private final SyncSpace space;
   private final LostMaster lostMaster;
   private final ExecutorCalls executor;
 
@@ -64,6 +64,7 @@ final class FormerDataset {
       Config config,
       Keyspace keyspace,
       Storage storage,
+      SyncSpace space,
       LostMaster lostMaster,
       ExecutorCalls executor) {
     this.config = config;
@@ -71,6 +72,7 @@ final class FormerDataset {
     this.position = storage.store().position();
     this.stream = storage.store().stream();
     this.files = storage.replacedDatasets();
+    this.space = space;
     this.lostMaster = lostMaster;
     this.executor = executor;
   }
@@ -112,23 +114,18 @@ final class FormerDataset {
 
   /**
    * Saves the dataset to a file and waits for the result. Does nothing if the dataset is already
-   * saved, or if {@code repl-keep-replaced-datasets} is 0.
+   * saved, if {@code repl-keep-replaced-datasets} is 0, or if this server keeps no keys on disk.
    *
-   * @throws IOException if the save fails and persistence is enabled. Without persistence, the
-   *     failure is only logged
+   * @throws IOException if the save fails
    */
   void save(MasterLink link) throws IOException, InterruptedException {
     Optional<String> failure = executor.call(this::needsFile) ? attempt(link) : Optional.empty();
-    if (failure.isEmpty()) {
-      return;
-    }
-    if (executor.call(this::isPersistent)) {
+    if (failure.isPresent()) {
       throw new IOException(
           "the master's dataset is unrelated to this server's, which cannot be saved before it is replaced: "
               + failure.get()
               + ". Correct that, or discard it with CONFIG SET repl-keep-replaced-datasets 0");
     }
-    LOG.warn("Cannot save the dataset that an unrelated master replaces: {}", failure.get());
   }
 
   /** Tries to save the dataset. Returns the reason for a failure, or empty on success. */
@@ -143,6 +140,9 @@ final class FormerDataset {
       return Optional.of(last.cause);
     }
     Optional<String> failure = write(link);
+    if (failure.isPresent() && FileErrors.isLackOfSpace(failure.get())) {
+      failure = Optional.of(failure.get() + space.saveRanOut());
+    }
     long endNanos = executor.environment().nanoTime();
     long retryNanos = endNanos + Math.min(PAUSE_FACTOR * (endNanos - startNanos), PAUSE_NANOS_MAX);
     lastFailure = failure.map(cause -> new Failure(cause, retryNanos)).orElse(null);
@@ -150,7 +150,9 @@ final class FormerDataset {
   }
 
   private boolean needsFile() {
-    return config.replication.replKeepReplacedDatasets.value() > 0 && !version().equals(saved);
+    return config.replication.replKeepReplacedDatasets.value() > 0
+        && isPersistent()
+        && !version().equals(saved);
   }
 
   private boolean isPersistent() {

@@ -81,6 +81,11 @@ final class LinkFollower implements MasterLink.Follower, BaseResumer {
   }
 
   @Override
+  public IOException outOfSpace(MasterLink from, IOException cause) {
+    return vetting.outOfSpace(from, cause);
+  }
+
+  @Override
   public boolean mustVetAfterFailover(MasterConnection connection) throws IOException {
     return vetting.revealsFacts(connection);
   }

@@ -10,6 +10,11 @@ import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.PositionProbe;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.promotion.PromotionRequest;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
+import dev.millrace.engine.promotion.PromotionRequest.Mechanism;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.replication.Role;
 import java.util.function.LongSupplier;
 
 /**
@@ -52,7 +57,7 @@ final class MasterFacts {
   }
 
   /** Writes the fields that only a replica has. */
-  void write(InfoWriter out) {
+  void write(InfoWriter out, Role role) {
     MasterLink link = current.get();
     if (link == null) {
       return;
@@ -75,7 +80,10 @@ final class MasterFacts {
     }
     // Report priority 0 if this replica must not be promoted. Both Millrace and Redis Sentinels
     // skip replicas with that priority.
-    out.field("slave_priority", condition.mayBePromoted() ? settings.replicaPriority.value() : 0);
+    boolean isFit =
+        PromotionRule.consents(
+            role.facts(), PromotionRequest.ofAnyAge(Mechanism.SENTINEL, Kind.AUTOMATIC));
+    out.field("slave_priority", isFit ? settings.replicaPriority.value() : 0);
     out.field("slave_read_only", settings.replicaReadOnly.value() ? 1 : 0);
     out.field("replica_announced", settings.replicaAnnounced.value() ? 1 : 0);
     DelayedApply delayed = delay.delayedApply();
@@ -108,7 +116,8 @@ final class MasterFacts {
       out.field("master_sync_stream_ahead_bytes", link.streamAheadBytes());
       out.field("master_sync_last_io_seconds_ago", link.silentSeconds());
     }
-    long absentSeconds = Math.max(downSeconds(link), staleSeconds(link));
+    long staleSeconds = staleSeconds(link);
+    long absentSeconds = staleSeconds >= 0 ? staleSeconds : downSeconds(link);
     if (!current.isConnected() || absentSeconds >= 0) {
       out.field("master_link_down_since_seconds", absentSeconds);
     }

@@ -40,6 +40,7 @@ final class MasterVetting {
       @Nullable MasterHistory history) {}
 
   private final AgeWatch ageWatch;
+  private final SyncSpace space;
   private final FormerDataset former;
   private final Config config;
   private final Supplier<SourceFacts> datasetFacts;
@@ -49,11 +50,13 @@ final class MasterVetting {
 
   MasterVetting(
       AgeWatch ageWatch,
+      SyncSpace space,
       FormerDataset former,
       Config config,
       Supplier<SourceFacts> datasetFacts,
       ExecutorCalls executor) {
     this.ageWatch = ageWatch;
+    this.space = space;
     this.former = former;
     this.config = config;
     this.datasetFacts = datasetFacts;
@@ -69,6 +72,7 @@ final class MasterVetting {
    */
   void beforePsync(MasterLink link, long ownOffset, MasterConnection connection)
       throws IOException, InterruptedException {
+    space.require(link);
     PositionQuery query = new PositionQuery(connection, executor.environment());
     DataAge.Sample sample = query.sample(ownOffset);
     // The bases of a Millrace master already hold the facts of its stream.
@@ -121,6 +125,11 @@ final class MasterVetting {
       former.save(link);
     }
     accepted(link);
+  }
+
+  /** Makes {@link #beforePsync} wait for disk space. Returns the error to report. */
+  IOException outOfSpace(MasterLink link, IOException cause) {
+    return space.ranOut(link, cause);
   }
 
   /** The facts that a full sync adds to a stock master's RDB; null for a Millrace master. */

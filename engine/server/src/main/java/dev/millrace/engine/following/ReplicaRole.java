@@ -9,8 +9,11 @@ import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.core.ReplicaCondition.Origin;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import dev.millrace.engine.replication.Role;
 import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -171,8 +174,31 @@ final class ReplicaRole implements Role {
   }
 
   @Override
-  public boolean mayBePromoted() {
-    return condition.mayBePromoted();
+  public boolean isComplete() {
+    return condition.isComplete();
+  }
+
+  @Override
+  public ReplicaFacts facts() {
+    DataAge age = age();
+    return new ReplicaFacts(
+        isComplete() ? Content.COMPLETE : Content.INCOMPLETE,
+        age.stalenessMillis(),
+        linkDownMillis(),
+        age.lagMillis(),
+        age.lagLimitMillis(),
+        writeObstacle());
+  }
+
+  private long linkDownMillis() {
+    MasterLink open = link.get();
+    if (open == null) {
+      return 0;
+    }
+    if (open.isConnected()) {
+      return TimeUnit.NANOSECONDS.toMillis(open.silentNanos());
+    }
+    return open.downSinceMillis() == 0 ? ReplicaFacts.UNBOUNDED : open.outageMillis();
   }
 
   @Override

@@ -7,6 +7,7 @@ import dev.millrace.aof.FailureListener;
 import dev.millrace.aof.Journal;
 import dev.millrace.aof.JournalState;
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.SpareFiles;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Environment;
@@ -45,6 +46,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
   private volatile @Nullable ReplicationHistory historyOfNextJournal;
   private volatile long misread = Manifest.NOT_MISREAD;
   private volatile boolean writesAwaited;
+  private volatile SpareFiles spareFiles = SpareFiles.NONE;
   private volatile Runnable afterWrite = () -> {};
 
   // Journal thread only.
@@ -97,6 +99,11 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     }
   }
 
+  /** Sets the files that give way to every AOF. Call before {@link #open}. */
+  void spareFiles(SpareFiles files) {
+    spareFiles = files;
+  }
+
   /** Sets the listener for journal state changes. Call before {@link #open}. */
   public void reportFailuresTo(FailureListener listener) {
     failureListener = listener;
@@ -113,6 +120,7 @@ public final class DiskLog implements EventHandler<StreamEvent>, AutoCloseable {
     if (!state().isTerminal()) {
       throw new IllegalStateException("the journal is still running");
     }
+    opened.retention().spareFiles(spareFiles);
     Journal writer =
         new Journal(opened, backlog, durableListener, failureListener, environment::nanoTime);
     writer.afterWrite(afterWrite);

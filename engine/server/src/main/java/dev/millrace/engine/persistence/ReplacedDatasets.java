@@ -5,17 +5,8 @@ import dev.millrace.aof.files.WholeFile;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import dev.millrace.engine.snapshot.SnapshotStore;
-import java.io.IOException;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.FileTime;
-import java.util.ArrayList;
-import java.util.Collections;
-import java.util.Comparator;
-import java.util.List;
 import java.util.function.Consumer;
-import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,18 +15,12 @@ import org.slf4j.LoggerFactory;
  * Saves this server's dataset before a full sync from an unrelated master replaces it. The file is
  * {@code replaced-<replication ID>-<offset>-<dbfilename>} in {@code dir}.
  *
- * <p>At most {@code repl-keep-replaced-datasets} files are kept (law L7). The oldest file is
- * deleted once a new file is on disk. If the limit is above 1, the largest file is never deleted.
- * This rule matters when a master keeps restarting empty: the resulting small files must not
- * displace the file with the real data.
+ * <p>{@link ReplacedFiles} decides how long it is kept.
  *
  * <p>Owned by: executor thread; files are written and deleted by the snapshot thread.
  */
 public final class ReplacedDatasets {
   private static final Logger LOG = LoggerFactory.getLogger(ReplacedDatasets.class);
-  private static final String PREFIX = "replaced-";
-
-  private record SavedFile(Path file, FileTime written, long bytes) {}
 
   private final Config config;
   private final Snapshots snapshots;
@@ -64,7 +49,7 @@ public final class ReplacedDatasets {
     String suffix = "-" + rdb.getFileName();
     long offset = position.offset();
     String id = position.history().psyncId(offset).toString();
-    Path file = rdb.resolveSibling(PREFIX + id + "-" + offset + suffix);
+    Path file = rdb.resolveSibling(ReplacedFiles.PREFIX + id + "-" + offset + suffix);
     // Use the same temporary name as SAVE, so that startup deletes the file after a crash.
     Path temporary = rdb.resolveSibling("temp-" + ProcessHandle.current().pid() + suffix);
     long filesMax = config.replication.replKeepReplacedDatasets.value();
@@ -74,7 +59,7 @@ public final class ReplacedDatasets {
         headers.ofFile(offset),
         () -> {
           WholeFile.replace(file, temporary);
-          deleteOldest(file, suffix, filesMax);
+          new ReplacedFiles(() -> rdb).keep(file, filesMax);
         },
         outcome -> ended.accept(report(outcome, file)));
     return true;
@@ -91,29 +76,5 @@ public final class ReplacedDatasets {
         outcome.keys(),
         file);
     return null;
-  }
-
-  private static void deleteOldest(Path newest, String suffix, long filesMax) throws IOException {
-    Pattern name = Pattern.compile(PREFIX + "[0-9a-f]{40}-\\d+" + Pattern.quote(suffix));
-    List<SavedFile> older = new ArrayList<>();
-    try (Stream<Path> files = Files.list(WholeFile.directoryOf(newest))) {
-      for (Path file : files.toList()) {
-        String fileName = String.valueOf(file.getFileName());
-        if (name.matcher(fileName).matches() && !newest.endsWith(fileName)) {
-          older.add(new SavedFile(file, Files.getLastModifiedTime(file), Files.size(file)));
-        }
-      }
-    }
-    older.sort(Comparator.comparing(SavedFile::written));
-    if (filesMax > 1 && !older.isEmpty()) {
-      SavedFile largest = Collections.max(older, Comparator.comparingLong(SavedFile::bytes));
-      older.remove(largest);
-      older.addLast(largest);
-    }
-    while (!older.isEmpty() && older.size() >= filesMax) {
-      Path oldest = older.removeFirst().file();
-      Files.deleteIfExists(oldest);
-      LOG.warn("Deleted {}: repl-keep-replaced-datasets is {}", oldest, filesMax);
-    }
   }
 }

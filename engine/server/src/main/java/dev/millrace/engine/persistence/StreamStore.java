@@ -68,6 +68,7 @@ public final class StreamStore {
     config.replication.replBacklogSize.onChange(
         () -> backlog.retain(config.replication.replBacklogSize.value()));
     log = new DiskLog(environment, backlog, whenDurable);
+    log.spareFiles(new ReplacedFiles(config.persistence::rdbFile));
     ring =
         new StreamRing(
             environment,

@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -107,9 +108,9 @@ public final class Failover {
       if (replica.state() != Replica.State.ONLINE) {
         throw new CommandError("ERR FAILOVER target replica is not online.");
       }
-      rule.require(List.of(replica), force);
+      rule.require(List.of(replica), force ? Kind.FORCED : Kind.PLANNED);
     } else {
-      rule.require(replication.replicas().attached(), false);
+      rule.require(replication.replicas().attached(), Kind.PLANNED);
     }
     LOG.info("FAILOVER requested to {}", wanted == null ? "any replica" : name(wanted));
     target = wanted;
@@ -201,7 +202,7 @@ public final class Failover {
         replication.replicas().attached().stream()
             .filter(one -> one.isServer() && (target == null || target.equals(one.announced())))
             .toList();
-    return !candidates.isEmpty() && candidates.stream().noneMatch(Replica::isWritable);
+    return !candidates.isEmpty() && candidates.stream().noneMatch(rule::remainsCandidate);
   }
 
   private @Nullable ReplicaOf caughtUp() {
@@ -210,7 +211,7 @@ public final class Failover {
       ReplicaOf address = replica.announced();
       if (replica.state() == Replica.State.ONLINE
           && replica.isServer()
-          && replica.isWritable()
+          && rule.remainsCandidate(replica)
           && replica.ackOffset() == offset
           && (target == null || target.equals(address))) {
         return address;

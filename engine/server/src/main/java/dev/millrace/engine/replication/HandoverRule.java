@@ -1,7 +1,15 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.promotion.PromotionRefusal;
+import dev.millrace.engine.promotion.PromotionRequest;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
+import dev.millrace.engine.promotion.PromotionRequest.Mechanism;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -9,9 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Decides which replicas may be the target of a FAILOVER. A stale replica is refused, because
- * writes are paused while the target catches up, which could take hours. A replica that cannot
- * accept writes is refused too.
+ * Applies the {@link PromotionRule} to the targets of a FAILOVER, with the facts that a master has
+ * about its replicas.
  *
  * <p>Owned by: executor thread.
  *
@@ -22,21 +29,23 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
   private static final Logger LOG = LoggerFactory.getLogger(HandoverRule.class);
 
   /**
-   * Rejects a FAILOVER if every online candidate is stale or cannot accept writes. Does nothing if
-   * no candidate is online. Do not change the start of the error text, because Millrace's Sentinel
-   * relies on it.
-   *
-   * @param acceptsLag whether the operator accepts losing the writes that the target lacks
+   * Rejects a FAILOVER if the rule refuses every online candidate. Does nothing if no candidate is
+   * online. Do not change the start of the error text, because Millrace's Sentinel relies on it.
    */
-  void require(List<Replica> candidates, boolean acceptsLag) {
+  void require(List<Replica> candidates, Kind kind) {
     String refusal = null;
     for (Replica replica : candidates) {
       if (replica.isServer() && replica.state() == Replica.State.ONLINE) {
-        String unfitReason = unfitReason(replica, acceptsLag);
-        if (unfitReason == null) {
+        PromotionRefusal found = refusal(replica, kind);
+        if (found == null) {
           return;
         }
-        refusal = "FAILOVER target replica is not ready: " + replica.name() + " " + unfitReason;
+        String target = replica.address() + " " + replica.listeningPort();
+        refusal =
+            "FAILOVER target replica is not ready: "
+                + replica.name()
+                + ": "
+                + found.message().replace("<host> <port>", target);
       }
     }
     if (refusal != null) {
@@ -45,22 +54,22 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
     }
   }
 
-  private @Nullable String unfitReason(Replica replica, boolean acceptsLag) {
-    if (!replica.isWritable()) {
-      return "cannot accept writes; see replica_write_obstacle in its INFO. REPLICAOF NO ONE on"
-          + " it promotes it anyway.";
-    }
+  /** Whether a FAILOVER that has begun may still choose this replica, once it has caught up. */
+  boolean remainsCandidate(Replica replica) {
+    return refusal(replica, Kind.FORCED) == null;
+  }
+
+  private @Nullable PromotionRefusal refusal(Replica replica, Kind kind) {
+    long lag = lagMillis.applyAsLong(replica);
     long limit = limitSeconds.getAsLong();
-    long lagSeconds = lagMillis.applyAsLong(replica) / 1000;
-    if (acceptsLag || limit == 0 || lagSeconds <= limit) {
-      return null;
-    }
-    return "lacks the writes of the last "
-        + lagSeconds
-        + " s, which exceeds replica-max-staleness. FAILOVER TO "
-        + replica.address()
-        + " "
-        + replica.listeningPort()
-        + " FORCE TIMEOUT <ms> discards what it still lacks by then.";
+    return PromotionRule.refusal(
+        new ReplicaFacts(
+            Content.COMPLETE,
+            lag,
+            0,
+            lag,
+            limit == 0 ? PromotionRule.NO_LIMIT : TimeUnit.SECONDS.toMillis(limit),
+            replica.isWritable() ? null : ReplicaFacts.REMOTE_OBSTACLE),
+        PromotionRequest.ofAnyAge(Mechanism.FAILOVER, kind));
   }
 }

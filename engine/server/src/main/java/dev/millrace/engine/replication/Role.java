@@ -3,6 +3,11 @@ package dev.millrace.engine.replication;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.DataAge;
+import dev.millrace.engine.promotion.PromotionRequest;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
+import dev.millrace.engine.promotion.PromotionRequest.Mechanism;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -43,7 +48,7 @@ public interface Role {
 
   /**
    * Starts a new, unrelated replication history from this master's dataset, in a new AOF. Until the
-   * new AOF is ready, writes wait and {@link #mayBePromoted} is false.
+   * new AOF is ready, writes wait and {@link #isComplete} is false.
    */
   void startNewHistory();
 
@@ -62,34 +67,23 @@ public interface Role {
    */
   boolean isStuck();
 
-  /** Whether a failover may choose this server: see {@code ReplicaCondition}. */
-  boolean mayBePromoted();
+  /** Whether the dataset contains every write up to its offset. */
+  boolean isComplete();
+
+  /** What this server knows about its own fitness for a promotion. */
+  ReplicaFacts facts();
+
+  /**
+   * Whether the voters may elect this server. They elect only in-sync replicas, so they set no
+   * limit on the age.
+   */
+  default boolean mayBePromoted() {
+    return PromotionRule.consents(
+        facts(), PromotionRequest.ofAnyAge(Mechanism.VOTERS, Kind.AUTOMATIC));
+  }
 
   /** How old this replica's data is. */
   DataAge age();
-
-  /**
-   * How stale this replica's data is, for the purpose of failover decisions. Negative if unknown or
-   * not applicable.
-   */
-  default long stalenessMillis() {
-    return age().stalenessMillis();
-  }
-
-  /** Formats a non-negative staleness for a message. */
-  static String describeAge(long millis) {
-    return DataAge.describe(millis);
-  }
-
-  /**
-   * Returns the reason why a planned failover should not promote this replica now, or null if there
-   * is none.
-   */
-  default @Nullable String handoverObstacle() {
-    return age().isStale()
-        ? "its data is " + describeAge(age().lagMillis()) + ", which exceeds replica-max-staleness"
-        : writeObstacle();
-  }
 
   /** Why this replica could not accept writes if it were promoted; null if it could. */
   @Nullable String writeObstacle();

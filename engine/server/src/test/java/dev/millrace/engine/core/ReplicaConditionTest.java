@@ -14,7 +14,7 @@ class ReplicaConditionTest {
   private String allowed() {
     return (condition.mayServe() ? "serve" : "")
         + (condition.mayBeSaved() ? " save" : "")
-        + (condition.mayBePromoted() ? " promote" : "");
+        + (condition.isComplete() ? " promote" : "");
   }
 
   @Test

@@ -8,6 +8,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicationSettings;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
 import dev.millrace.engine.protocol.DroppedReplies;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -65,21 +66,22 @@ class StaleReplicaRulesTest {
     Replica replica = attach(3_600_000);
 
     assertThat(minimum.refusal(0)).isNull();
-    assertThatCode(() -> handover.require(List.of(replica), false)).doesNotThrowAnyException();
+    assertThatCode(() -> handover.require(List.of(replica), Kind.PLANNED))
+        .doesNotThrowAnyException();
   }
 
   @Test
   void aFailoverToAStaleReplicaRequiresForce() {
     List<Replica> stale = List.of(attach(53_000));
 
-    assertThatThrownBy(() -> handover.require(stale, false))
+    assertThatThrownBy(() -> handover.require(stale, Kind.PLANNED))
         .isInstanceOfSatisfying(
             CommandError.class,
             error ->
                 assertThat(error.reply())
                     .startsWith("ERR FAILOVER target replica is not ready")
                     .contains("53 s", "FAILOVER TO 10.0.0.7 6379 FORCE"));
-    assertThatCode(() -> handover.require(stale, true)).doesNotThrowAnyException();
+    assertThatCode(() -> handover.require(stale, Kind.FORCED)).doesNotThrowAnyException();
   }
 
   @Test
@@ -87,7 +89,7 @@ class StaleReplicaRulesTest {
     Replica full = attach(0);
     full.writable(false);
 
-    assertThatThrownBy(() -> handover.require(List.of(full), true))
+    assertThatThrownBy(() -> handover.require(List.of(full), Kind.FORCED))
         .isInstanceOf(CommandError.class);
   }
 
@@ -96,6 +98,7 @@ class StaleReplicaRulesTest {
     attach(53_000);
     attach(0);
 
-    assertThatCode(() -> handover.require(replicas.attached(), false)).doesNotThrowAnyException();
+    assertThatCode(() -> handover.require(replicas.attached(), Kind.PLANNED))
+        .doesNotThrowAnyException();
   }
 }

@@ -1,7 +1,12 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.backlog.Cooldown;
-import dev.millrace.engine.replication.Role;
+import dev.millrace.engine.promotion.PromotionRefusal;
+import dev.millrace.engine.promotion.PromotionRequest;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
+import dev.millrace.engine.promotion.PromotionRequest.Mechanism;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
 import java.util.HashSet;
 import java.util.Set;
 import org.slf4j.Logger;
@@ -39,6 +44,7 @@ final class Candidacy {
   private final DurableState durable;
   private final Handover handover;
   private final Roles roles;
+  private final Failures failures;
   private final Set<Node> voters = new HashSet<>();
   private final Cooldown refusalLog = new Cooldown(LOG_AGAIN_MILLIS);
   private Stage stage = Stage.WAITING;
@@ -57,7 +63,8 @@ final class Candidacy {
       Sender sender,
       DurableState durable,
       Handover handover,
-      Roles roles) {
+      Roles roles,
+      Failures failures) {
     this.world = world;
     this.host = host;
     this.settings = settings;
@@ -66,6 +73,7 @@ final class Candidacy {
     this.durable = durable;
     this.handover = handover;
     this.roles = roles;
+    this.failures = failures;
   }
 
   /** Counts a master's vote. */
@@ -90,8 +98,7 @@ final class Candidacy {
     }
     if (master == null
         || !master.hasSlots()
-        || !(handover.isReady() || mayReplace(master))
-        || !host.mayBePromoted()
+        || !(handover.isReady() ? isFitAtAnyAge(Kind.FORCED) : mayReplace(master))
         || known.masterData.hasOrphanedKeys()) {
       return;
     }
@@ -124,7 +131,7 @@ final class Candidacy {
    */
   private void resumeIfNewest() {
     OwnPromotion.Role role = known.ownPromotion.toResume(host.offset(), world.now());
-    if (role != null && !settings.replicaNoFailover() && host.mayBePromoted()) {
+    if (role != null && !settings.replicaNoFailover() && isFitAtAnyAge(Kind.AUTOMATIC)) {
       roles.resume(role);
     }
   }
@@ -144,24 +151,35 @@ final class Candidacy {
 
   private boolean mayReplace(Node master) {
     return !settings.replicaNoFailover()
-        && (known.masterData.mustReplaceMaster() || (master.hasFailed() && isFreshEnough()));
+        && (known.masterData.mustReplaceMaster()
+            ? isFitAtAnyAge(Kind.AUTOMATIC)
+            : master.hasFailed() && isFitToSucceed(master));
   }
 
-  private boolean isFreshEnough() {
+  private boolean isFitToSucceed(Node failed) {
     long factor = settings.replicaValidityFactor();
-    // A replica may fail over only if its data is recent enough. Subtract one node timeout from the
-    // data's age, because detecting the master's failure takes that long.
-    long age = Math.max(host.masterIdleMillis(), host.ageOfData());
+    if (factor == 0) {
+      return isFitAtAnyAge(Kind.AUTOMATIC);
+    }
     long limit = settings.replicaPingPeriod() + settings.nodeTimeout() * factor;
-    if (factor == 0 || age - settings.nodeTimeout() <= limit) {
-      return true;
-    }
-    if (refusalLog.restartIfOver(world.now())) {
+    return isFit(
+        known.masterData.relateToMaster(host.facts(), world.now()),
+        new PromotionRequest(
+            Mechanism.CLUSTER, Kind.AUTOMATIC, failures.deadMillis(failed), limit));
+  }
+
+  private boolean isFitAtAnyAge(Kind kind) {
+    return isFit(host.facts(), PromotionRequest.ofAnyAge(Mechanism.CLUSTER, kind));
+  }
+
+  private boolean isFit(ReplicaFacts facts, PromotionRequest request) {
+    PromotionRefusal refusal = PromotionRule.refusal(facts, request);
+    if (refusal != null && refusalLog.restartIfOver(world.now())) {
       LOG.warn(
-          "Currently unable to failover: this replica has been disconnected or behind for longer than cluster-replica-validity-factor allows, or not connected since its start. Its data is {}. CLUSTER FAILOVER FORCE promotes it anyway, and discards the writes that it lacks.",
-          Role.describeAge(host.ageOfData() >= 0 ? host.ageOfData() : age));
+          "Currently unable to failover: this replica is not eligible, because {}. The limit on the age is set by cluster-replica-validity-factor.",
+          refusal.message());
     }
-    return false;
+    return refusal == null;
   }
 
   private void begin() {

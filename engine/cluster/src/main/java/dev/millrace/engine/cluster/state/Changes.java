@@ -3,6 +3,11 @@ package dev.millrace.engine.cluster.state;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.promotion.PromotionRefusal;
+import dev.millrace.engine.promotion.PromotionRequest;
+import dev.millrace.engine.promotion.PromotionRequest.Kind;
+import dev.millrace.engine.promotion.PromotionRequest.Mechanism;
+import dev.millrace.engine.promotion.PromotionRule;
 import java.util.EnumSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -143,21 +148,12 @@ public final class Changes {
     if (mode == Failover.AGREED && (master.hasFailed() || master.outbound() == null)) {
       throw refused("Master is down or failed, please use CLUSTER FAILOVER FORCE");
     }
-    if (mode != Failover.TAKEN && !host.mayBePromoted()) {
-      throw refused(
-          "This replica cannot serve all of its master's data: replication is stuck (see INFO replication), a full sync is incomplete, or there are keys outside database 0. CLUSTER FAILOVER TAKEOVER promotes it anyway");
-    }
+
     if (mode != Failover.TAKEN && known.masterData.hasOrphanedKeys()) {
       throw refused(known.masterData.fault());
     }
-    String obstacle = mode == Failover.AGREED ? host.handoverObstacle() : null;
-    if (obstacle != null) {
-      String refusal =
-          "This replica is not ready to replace its master: "
-              + obstacle
-              + ". CLUSTER FAILOVER FORCE promotes it anyway";
-      LOG.warn("Manual failover refused. {}", refusal);
-      throw refused(refusal);
+    if (mode != Failover.TAKEN) {
+      requireFit(mode == Failover.AGREED ? Kind.PLANNED : Kind.FORCED);
     }
     LOG.info("Manual failover user request accepted: {}", mode);
     candidacy.clearRetryDelay();
@@ -170,6 +166,16 @@ public final class Changes {
       }
     }
     candidacy.advance();
+  }
+
+  private void requireFit(Kind kind) {
+    PromotionRefusal refusal =
+        PromotionRule.refusal(host.facts(), PromotionRequest.ofAnyAge(Mechanism.CLUSTER, kind));
+    if (refusal != null) {
+      String text = "This replica is not ready to replace its master: " + refusal.message();
+      LOG.warn("Manual failover refused. {}", text);
+      throw refused(text);
+    }
   }
 
   /**

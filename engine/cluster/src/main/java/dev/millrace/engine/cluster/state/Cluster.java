@@ -56,7 +56,7 @@ public final class Cluster {
     claims = new Claims(host, settings, known, roles, sender, durable);
     Votes votes = new Votes(world, settings, known, sender, durable);
     Candidacy candidacy =
-        new Candidacy(world, host, settings, known, sender, durable, handover, roles);
+        new Candidacy(world, host, settings, known, sender, durable, handover, roles, failures);
     SlotChanges slotChanges = new SlotChanges(host, settings, known, roles, sender, durable);
     changes =
         new Changes(world, host, settings, known, roles, handover, candidacy, durable, slotChanges);

@@ -18,6 +18,13 @@ final class Failures {
    */
   private static final long DISPLACED_MILLIS = 1_000;
 
+  /**
+   * A master's report that a node is failing. Both times are by this node's clock.
+   *
+   * @param aliveMillis when that master last heard from the node, at the latest
+   */
+  record Report(long receivedMillis, long aliveMillis) {}
+
   private final World world;
   private final Settings settings;
   private final ClusterView known;
@@ -67,9 +74,12 @@ final class Failures {
     }
   }
 
-  /** Records a master's failure report about a node. */
-  void addReport(Node node, Node by) {
-    if (node.failureReports.put(by, world.now()) == null) {
+  /**
+   * Records a master's failure report about a node, from which it has not heard for at least {@code
+   * silentMillis}.
+   */
+  void addReport(Node node, Node by, long silentMillis) {
+    if (node.failureReports.put(by, new Report(world.now(), world.now() - silentMillis)) == null) {
       LOG.debug("Node {} reported node {} as not reachable", by, node);
     }
     markFailedIfQuorum(node);
@@ -83,8 +93,24 @@ final class Failures {
   /** The number of unexpired failure reports about a node. */
   int failureReports(Node node) {
     long since = world.now() - VALID_TIMEOUTS * settings.nodeTimeout();
-    node.failureReports.values().removeIf(when -> when < since);
+    node.failureReports.values().removeIf(report -> report.receivedMillis < since);
     return node.failureReports.size();
+  }
+
+  /**
+   * The time since a failed node was last alive. This node may have been partitioned, so its own
+   * view counts only together with that of a majority. Without one, only the node timeout is
+   * certain.
+   */
+  long deadMillis(Node failed) {
+    if (failureReports(failed) < known.majority()) {
+      return settings.nodeTimeout();
+    }
+    long aliveMillis = failed.dataReceivedMillis;
+    for (Report report : failed.failureReports.values()) {
+      aliveMillis = Math.max(aliveMillis, report.aliveMillis);
+    }
+    return Math.max(settings.nodeTimeout(), world.now() - aliveMillis);
   }
 
   private void markFailedIfQuorum(Node node) {

@@ -2,7 +2,7 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
-import org.jspecify.annotations.Nullable;
+import dev.millrace.engine.promotion.ReplicaFacts;
 
 /** The cluster state machine's interface to the server that it runs in. */
 public interface Host {
@@ -12,20 +12,8 @@ public interface Host {
   /** How many replicas have acknowledged this offset of the replication stream. */
   long replicasAt(long offset);
 
-  /** Milliseconds since this replica last received data from its master. */
-  long masterIdleMillis();
-
-  /** The age of this replica's data in milliseconds; negative if unknown or to be ignored. */
-  long ageOfData();
-
-  /** The reason why this replica is not ready for a planned failover, or null if it is ready. */
-  @Nullable String handoverObstacle();
-
-  /**
-   * Whether this replica's data is fit for a promotion: the dataset is complete and matches the
-   * replication offset.
-   */
-  boolean mayBePromoted();
+  /** What the server knows about its own fitness for a promotion. */
+  ReplicaFacts facts();
 
   /** Whether this replica is connected to its current master and applies its stream. */
   boolean isLinkUp();

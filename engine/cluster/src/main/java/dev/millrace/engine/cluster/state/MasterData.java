@@ -1,5 +1,7 @@
 package dev.millrace.engine.cluster.state;
 
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.slf4j.Logger;
@@ -57,6 +59,10 @@ public final class MasterData {
   private final Host host;
   private OptionalLong syncedEpoch = OptionalLong.empty();
   private Finding finding = Finding.INTACT;
+
+  /** The shard whose master this replica has followed since its start; empty if there is none. */
+  private String syncedShard = "";
+
   private boolean pauseRequested;
   private Promotion promotion = Promotion.REMEMBERED;
   private long doubtedSinceMillis;
@@ -68,7 +74,10 @@ public final class MasterData {
   }
 
   /** Called when this node is assigned a master, whose dataset will replace the local one. */
-  void reset() {
+  void reset(Node master) {
+    if (nodes.self().master() == null || !master.shardId().equals(syncedShard)) {
+      syncedShard = "";
+    }
     begin(OptionalLong.empty());
     promotion = Promotion.REMEMBERED;
   }
@@ -84,6 +93,29 @@ public final class MasterData {
    */
   public boolean awaitsSync() {
     return nodes.self().isReplica() && syncedEpoch.isEmpty() && !host.isLinkUp();
+  }
+
+  /** Records that this replica's link to the given master is up. */
+  void linkedTo(Node master) {
+    synced(master.configEpoch);
+    if (master.isMaster()) {
+      syncedShard = master.shardId();
+    }
+  }
+
+  /**
+   * Adds what the cluster knows about the origin of the data. Until the first sync with the current
+   * master, the server measures the age against an earlier master. That age counts only if the
+   * current master succeeded that one, and the data then lacks every write since that promotion.
+   */
+  ReplicaFacts relateToMaster(ReplicaFacts facts, long nowMillis) {
+    if (syncedEpoch.isPresent() || facts.linkDownMillis() != ReplicaFacts.UNBOUNDED) {
+      return facts;
+    }
+    Node master = nodes.self().shard();
+    return master.shardId().equals(syncedShard)
+        ? facts.withAgeAtLeast(nowMillis - master.seenAsReplicaMillis)
+        : facts.with(Content.NEVER_SYNCED);
   }
 
   private void begin(OptionalLong epoch) {

@@ -24,8 +24,8 @@ public final class Node {
   /** The slots of a master, maintained by {@link SlotTable}. */
   final BitSet slots = new BitSet();
 
-  /** Failure reports: the time of each master's latest report about this node. */
-  final Map<Node, Long> failureReports = new HashMap<>();
+  /** Failure reports: each master's latest report about this node. */
+  final Map<Node, Failures.Report> failureReports = new HashMap<>();
 
   final long createdMillis;
   long configEpoch;
@@ -37,6 +37,9 @@ public final class Node {
 
   /** When the last packet of any type arrived from the node. */
   long dataReceivedMillis;
+
+  /** When the node last described itself as a replica. Any promotion came later. */
+  long seenAsReplicaMillis;
 
   long failedMillis;
 

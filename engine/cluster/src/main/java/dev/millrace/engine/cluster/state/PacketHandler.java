@@ -9,6 +9,7 @@ import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.cluster.wire.PacketType;
 import java.util.EnumSet;
+import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -82,6 +83,9 @@ final class PacketHandler {
     Node from = identifySender(link, header);
     if (from != null) {
       from.dataReceivedMillis = world.now();
+      if (!header.master().isEmpty()) {
+        from.seenAsReplicaMillis = world.now();
+      }
       if (from.isKnown()) {
         if (isFirst && packet.body() instanceof Body.Nodes) {
           RestoredPeers.check(from, header);
@@ -246,7 +250,7 @@ final class PacketHandler {
         }
         updateSlots(from, header);
       }
-      nodes.gossip().forEach(one -> handleGossip(from, one));
+      nodes.gossip().forEach(one -> handleGossip(from, one, nodes.gossip()));
       handleExtensions(from, nodes.extensions());
     }
   }
@@ -353,7 +357,7 @@ final class PacketHandler {
     }
   }
 
-  private void handleGossip(Node from, Gossip gossip) {
+  private void handleGossip(Node from, Gossip gossip, List<Gossip> all) {
     Node subject = known.nodes.find(gossip.node());
     Set<NodeFlag> flags = gossip.flags();
     boolean reached = !flags.contains(NodeFlag.FAILED) && !flags.contains(NodeFlag.SUSPECTED);
@@ -368,7 +372,7 @@ final class PacketHandler {
       if (reached) {
         handlers.failures.removeReport(subject, from);
       } else {
-        handlers.failures.addReport(subject, from);
+        handlers.failures.addReport(subject, from, gossip.silentMillis(all));
       }
     }
     if (!reached) {

@@ -78,7 +78,7 @@ final class Roles {
     if (self.shard() != master) {
       self.shard().slots.stream().forEach(host::leftShard);
     }
-    known.masterData.reset();
+    known.masterData.reset(master);
     known.ownPromotion.clear();
     known.firstSync.reset();
     known.masterImports.clear();
@@ -102,7 +102,7 @@ final class Roles {
       if (!known.masterData.syncedEpoch().equals(OptionalLong.of(master.configEpoch))) {
         durable.changed();
       }
-      known.masterData.synced(master.configEpoch);
+      known.masterData.linkedTo(master);
       known.firstSync.check(master, host.offset());
     }
     Node upstream = master.master();

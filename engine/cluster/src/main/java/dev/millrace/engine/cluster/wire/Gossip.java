@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.wire;
 
+import java.util.List;
 import java.util.Set;
 
 /**
@@ -14,4 +15,18 @@ public record Gossip(
     long pingSentSeconds,
     long pongReceivedSeconds,
     Address address,
-    Set<NodeFlag> flags) {}
+    Set<NodeFlag> flags) {
+  /**
+   * A lower bound of how long the sender has not heard from this node. It compares only the
+   * sender's own timestamps, so clocks need not be synchronised.
+   *
+   * @param packet all entries of the packet that carried this one
+   */
+  public long silentMillis(List<Gossip> packet) {
+    long newest = pongReceivedSeconds;
+    for (Gossip entry : packet) {
+      newest = Math.max(newest, Math.max(entry.pingSentSeconds, entry.pongReceivedSeconds));
+    }
+    return pongReceivedSeconds == 0 ? 0 : (newest - pongReceivedSeconds) * 1000;
+  }
+}

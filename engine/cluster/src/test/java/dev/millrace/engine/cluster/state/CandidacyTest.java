@@ -5,8 +5,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.cluster.wire.PacketType;
+import dev.millrace.engine.promotion.ReplicaFacts;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests the election of a replica whose master has failed. Two other masters vote. */
 class CandidacyTest {
@@ -118,5 +121,35 @@ class CandidacyTest {
 
     assertThatThrownBy(() -> member.changes.failover(Changes.Failover.AGREED))
         .hasMessageContaining("its disk is full. CLUSTER FAILOVER FORCE");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3600, true", "5, false"})
+  void theMastersOfAMajorityShouldTellWhenTheMasterDied(long silentSeconds, boolean isPromoted) {
+    member.host.ageMillis = 3_600_000;
+    member.failures.addReport(master, voter, 3_600_000);
+    member.failures.addReport(master, other, silentSeconds * 1000);
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(other, 4);
+    assertThat(member.self.isMaster()).isEqualTo(isPromoted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"true, 5000, true", "true, 3600000, false", "false, 5000, false"})
+  void aReplicaThatNeverReachedItsMasterShouldReplaceOnlyARecentlyPromotedSibling(
+      boolean isSibling, long reignMillis, boolean isPromoted) {
+    member.roles.checkMaster();
+    Node next = member.replica("f", isSibling ? master : other);
+    next.seenAsReplicaMillis = member.world.now() - reignMillis;
+    member.roles.markMaster(next);
+    member.assign(next, 1, 1);
+    member.roles.follow(next);
+    next.set(NodeFlag.FAILED, true);
+    member.host.linkUp = false;
+    member.host.silenceMillis = ReplicaFacts.UNBOUNDED;
+    member.host.ageMillis = 5_000;
+    member.candidacy.onVote(voter, 4);
+    member.candidacy.onVote(other, 4);
+    assertThat(member.self.isMaster()).isEqualTo(isPromoted);
   }
 }

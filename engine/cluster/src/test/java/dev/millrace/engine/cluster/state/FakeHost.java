@@ -1,6 +1,9 @@
 package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
@@ -32,23 +35,14 @@ final class FakeHost extends QuietHost {
   }
 
   @Override
-  public boolean mayBePromoted() {
-    return !stuck;
-  }
-
-  @Override
-  public long masterIdleMillis() {
-    return silenceMillis;
-  }
-
-  @Override
-  public long ageOfData() {
-    return ageMillis;
-  }
-
-  @Override
-  public @Nullable String handoverObstacle() {
-    return obstacle;
+  public ReplicaFacts facts() {
+    return new ReplicaFacts(
+        stuck ? Content.INCOMPLETE : Content.COMPLETE,
+        ageMillis,
+        silenceMillis,
+        0,
+        PromotionRule.NO_LIMIT,
+        obstacle);
   }
 
   @Override

@@ -38,7 +38,7 @@ final class Member implements Settings {
   final Claims claims = new Claims(host, this, known, roles, sender, durable);
   final Votes votes = new Votes(world, this, known, sender, durable);
   final Candidacy candidacy =
-      new Candidacy(world, host, this, known, sender, durable, handover, roles);
+      new Candidacy(world, host, this, known, sender, durable, handover, roles, failures);
   final DeliveryReceipts echoes = new DeliveryReceipts(known, sender);
   final EpochCollision collision = new EpochCollision(world, this, known, sender, durable);
   final SlotChanges slotChanges = new SlotChanges(host, this, known, roles, sender, durable);

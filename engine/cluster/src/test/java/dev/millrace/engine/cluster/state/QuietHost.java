@@ -2,7 +2,9 @@ package dev.millrace.engine.cluster.state;
 
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
-import org.jspecify.annotations.Nullable;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 
 /** A stub server with no keys, clients or subscribers. */
 class QuietHost implements Host {
@@ -19,23 +21,9 @@ class QuietHost implements Host {
   }
 
   @Override
-  public long ageOfData() {
-    return -1;
-  }
-
-  @Override
-  public @Nullable String handoverObstacle() {
-    return null;
-  }
-
-  @Override
-  public boolean mayBePromoted() {
-    return true;
-  }
-
-  @Override
-  public long masterIdleMillis() {
-    return 0;
+  public ReplicaFacts facts() {
+    return new ReplicaFacts(
+        Content.COMPLETE, ReplicaFacts.UNKNOWN, 0, 0, PromotionRule.NO_LIMIT, null);
   }
 
   @Override

@@ -10,6 +10,7 @@ import java.util.Map;
  * @param isAnnounced whether clients may be given the replica's address
  * @param isStuck whether the replica has stopped at a command that it cannot execute
  * @param age whether the replica knows how old its data is
+ * @param ageMillis the age of its data; -1 if unknown
  * @param isWritable whether the replica would accept writes if promoted
  * @param wasNeverLinked true if the replica has never connected to its current master
  */
@@ -22,6 +23,7 @@ record Following(
     boolean isAnnounced,
     boolean isStuck,
     Age age,
+    long ageMillis,
     boolean isWritable,
     boolean wasNeverLinked) {
   /** Whether a replica knows the age of its data. */
@@ -42,7 +44,7 @@ record Following(
 
   /** The defaults until a replica's first report. */
   static final Following UNKNOWN =
-      new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, true, false);
+      new Following("", 0, false, 100, 0, true, false, Age.UNKNOWN, -1, true, false);
 
   /** Parses the fields of INFO; missing fields keep their previous values. */
   static Following read(Map<String, String> fields, Following before) {
@@ -55,6 +57,7 @@ record Following(
         number(fields, "replica_announced", before.isAnnounced ? 1 : 0) != 0,
         fields.containsKey("repl_stuck"),
         age(fields),
+        number(fields, "master_data_age_ms", -1),
         !fields.containsKey("replica_write_obstacle"),
         "0".equals(fields.get("master_link_was_up")));
   }

@@ -39,9 +39,41 @@ final class Inquiry {
       boolean isReachable = !peer.link.isBroken() && peer.link.hasRoom();
       if (master.isDown && isReachable && (isDue || isUrgent)) {
         peer.voteRequestEpoch = seeksVotes ? self.epoch : peer.voteRequestEpoch;
+        if (seeksVotes && master.restart == null) {
+          askWhenAlive(peer);
+        }
         ask(peer, seeksVotes ? self.id : "*");
       }
     }
+  }
+
+  /**
+   * Asks when the peer last heard from the master, which may have outlived its link to this
+   * Sentinel. The reply precedes the peer's vote, so a leader has heard a majority.
+   */
+  private void askWhenAlive(Peer peer) {
+    Master master = peer.master();
+    peer.link.send(
+        Orders.command(peer, "SENTINEL", "master", master.name()),
+        reply -> {
+          // Without a run ID, the peer has never reached the master and counts from its own start.
+          if (!field(reply, "runid").isEmpty()
+              && field(reply, "config-epoch").equals(Long.toString(master.configEpoch))) {
+            long silence = Numbers.leading(field(reply, "last-ok-ping-reply"));
+            master.aliveAt = Math.max(master.aliveAt, clock.now() - silence);
+          }
+        });
+  }
+
+  private static String field(Reply reply, String name) {
+    List<Reply> pairs = reply instanceof Reply.Items(List<Reply> all) ? all : List.of();
+    for (int i = 0; i + 1 < pairs.size(); i += 2) {
+      if (pairs.get(i).equals(new Reply.Text(name))
+          && pairs.get(i + 1) instanceof Reply.Text(String value)) {
+        return value;
+      }
+    }
+    return "";
   }
 
   private void ask(Peer peer, String candidate) {

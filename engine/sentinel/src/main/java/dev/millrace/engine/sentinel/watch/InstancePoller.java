@@ -129,6 +129,11 @@ final class InstancePoller {
       link.pendingPingAt = Clock.NEVER;
       if (isReady && instance instanceof Master master) {
         master.rebootingSince = Clock.NEVER;
+        // A restarted master may have lost its data, and is then not the one that the replicas
+        // followed.
+        if (master.restart == null) {
+          master.aliveAt = clock.now();
+        }
       }
     } else if (text.startsWith("BUSY")
         && instance.isDown

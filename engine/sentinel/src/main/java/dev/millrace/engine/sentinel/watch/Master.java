@@ -49,6 +49,9 @@ final class Master extends Server {
 
   long delayLoggedFor = Clock.NEVER;
 
+  /** When a Sentinel last saw the master ready for writes; at first, when monitoring began. */
+  long aliveAt;
+
   /** When the master began loading after a restart. */
   long rebootingSince = Clock.NEVER;
 
@@ -69,6 +72,7 @@ final class Master extends Server {
   Master(String name, Address address, Link link, Settings settings, long now) {
     super(address, link, Role.MASTER, now);
     this.name = name;
+    this.aliveAt = now;
     this.settings = settings;
   }
 

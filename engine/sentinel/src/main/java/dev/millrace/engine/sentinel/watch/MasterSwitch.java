@@ -84,6 +84,7 @@ final class MasterSwitch {
     roster.removeReplicas(master);
     master.link.close();
     master.link.restart();
+    master.aliveAt = now;
     master.isDown = false;
     master.downSince = Clock.NEVER;
     master.isObjectivelyDown = false;

@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.promotion.PromotionRefusal;
 import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.World.Level;
@@ -49,9 +50,9 @@ final class Promotion {
   /** Logs why each reachable replica was rejected for promotion. */
   void explainRefusal(Master master) {
     for (Replica replica : master.replicas) {
-      String objection = choice.rejectionReason(replica);
-      if (objection != null) {
-        events.emit(Level.WARNING, "-stale-slave", replica, "#" + objection);
+      PromotionRefusal refusal = choice.refusal(replica);
+      if (refusal != null) {
+        events.emit(Level.WARNING, "-stale-slave", replica, "#" + refusal.message());
       }
     }
   }

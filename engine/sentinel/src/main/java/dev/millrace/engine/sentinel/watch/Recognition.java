@@ -36,7 +36,8 @@ final class Recognition {
         && !replicatesElsewhere(server)) {
       // This server started empty at the old master's address. Its keys were probably written by
       // clients that missed the failover. Accept it, so that it becomes a replica. If this guess is
-      // wrong, no data is lost, because the server backs up its keys before it syncs. Do not record
+      // wrong, a server with persistence loses no data: it saves its keys before it syncs. Do not
+      // record
       // its replication IDs, which are unrelated to the master's.
       server.membership = Membership.OURS;
     } else {

@@ -3,6 +3,8 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.sentinel.watch.Failover.State;
 import dev.millrace.engine.sentinel.watch.Replica.Reconf;
 import dev.millrace.engine.sentinel.watch.World.Level;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * Repoints the other replicas to a new master, a few at a time, because they may be unavailable
@@ -25,9 +27,10 @@ final class Turns {
     long busy = 0;
     for (Replica replica : master.replicas) {
       skipIfTimedOut(replica);
-      busy += replica.reconf == Reconf.SENT || replica.reconf == Reconf.IN_PROGRESS ? 1 : 0;
+      boolean isSwitching = replica.reconf == Reconf.SENT || replica.reconf == Reconf.IN_PROGRESS;
+      busy += isSwitching && !replica.isDown ? 1 : 0;
     }
-    for (Replica replica : master.replicas) {
+    for (Replica replica : mostCurrentFirst(master, failover.chosen())) {
       if (busy < master.settings.parallelSyncs
           && replica.reconf == Reconf.NOT_YET
           && !replica.isPromoted()
@@ -39,6 +42,20 @@ final class Turns {
       }
     }
     endIfDone(master, failover);
+  }
+
+  /**
+   * The new master may need a current replica before it accepts writes, and those switch fastest.
+   */
+  private static List<Replica> mostCurrentFirst(Master master, Replica promoted) {
+    History history = promoted.report.history();
+    return master.replicas.stream()
+        .sorted(Comparator.comparingLong(replica -> -sharedOffset(replica, history)))
+        .toList();
+  }
+
+  private static long sharedOffset(Replica replica, History history) {
+    return replica.report.history().commonWith(history);
   }
 
   /** Skips a replica that does not switch in time. {@link Corrections} reconfigures it later. */
@@ -102,13 +119,17 @@ final class Turns {
       replica.reconf = Reconf.IN_PROGRESS;
       events.emit(Level.NOTICE, "+slave-reconf-inprog", replica);
     }
-    // Also count a replica as done if it is stuck at a command that it cannot execute. Its link
-    // will never come up, and clients should not wait for it.
-    if (replica.reconf == Reconf.IN_PROGRESS
-        && ((following.isLinkUp() && following.age() != Following.Age.STALE)
-            || following.isStuck())) {
+    if (replica.reconf == Reconf.IN_PROGRESS && hasSwitched(following)) {
       replica.reconf = Reconf.DONE;
       events.emit(Level.NOTICE, "+slave-reconf-done", replica);
     }
+  }
+
+  /**
+   * A replica that is catching up has switched: that may take hours, for which neither the other
+   * replicas nor clients should wait. So has a stuck one, whose link will never come up.
+   */
+  private static boolean hasSwitched(Following following) {
+    return following.isLinkUp() || following.isStuck();
   }
 }

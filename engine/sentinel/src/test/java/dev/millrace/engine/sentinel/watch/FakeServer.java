@@ -29,6 +29,10 @@ final class FakeServer {
   long offset = 1_000;
   String replicationId = "a".repeat(40);
   String extraInfo = "";
+
+  /** The names and values in the reply of a Sentinel to SENTINEL MASTER. */
+  List<String> masterFields = List.of();
+
   final List<FakeServer> replicas = new ArrayList<>();
 
   FakeServer(String ip, int port) {
@@ -100,6 +104,9 @@ final class FakeServer {
     String name = arguments.getFirst();
     if (!isUp || isSilent) {
       return null;
+    }
+    if (command.startsWith("SENTINEL master ")) {
+      return new Reply.Items(masterFields.stream().<Reply>map(Reply.Text::new).toList());
     }
     if (!name.equals("PING") && !name.equals("INFO")) {
       received.add(command);

@@ -3,7 +3,10 @@ package dev.millrace.engine.sentinel.watch;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.client.Reply;
+import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests that Sentinel does not promote a replica with stale data, even if its replication link is
@@ -75,8 +78,7 @@ class StaleReplicasTest {
   void shouldNotPromoteALaggingStockReplica() {
     masterReports("slave0:ip=10.0.0.2,port=6379,state=online,offset=1000,lag=0,lag_seconds=53");
     loseMaster();
-
-    assertOnlyManualFailoverPromotes("53 s old");
+    assertOnlyManualFailoverPromotes("56 s old");
   }
 
   @Test
@@ -84,7 +86,7 @@ class StaleReplicasTest {
     masterReports("absent_replica0:ip=10.0.0.2,port=6379,offset=1000,absent_seconds=47");
     loseMaster();
 
-    assertOnlyManualFailoverPromotes("47 s old");
+    assertOnlyManualFailoverPromotes("50 s old");
   }
 
   @Test
@@ -125,5 +127,77 @@ class StaleReplicasTest {
 
     assertThat(replica.received).doesNotContain(PROMOTION);
     assertThat(world.takeEvents("-failover-abort-no-handover")).hasSize(1);
+  }
+
+  @Test
+  void theTimeSinceTheMastersDeathShouldNotCountBeforeItIsDeclaredDown() {
+    world.call("set", "m", "down-after-milliseconds", "60000");
+    world.advance(12_000);
+    master.stop();
+    world.advance(20_000);
+    reportAge(20);
+    world.advance(11_000);
+    assertThat(world.call("failover", "m")).isEqualTo(Answers.OK);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"62000, true", "4000, false"})
+  void aPartitionedSentinelShouldLearnFromItsPeersWhenTheMasterDied(
+      String silence, boolean isPromoted) {
+    world.call("set", "m", "quorum", "2");
+    FakeServer peer = world.peer("10.0.0.9", "m").actAsSentinel(false);
+    world.advance(12_000);
+    master.stop();
+    world.advance(60_000);
+    reportAge(60);
+    world.advance(2_000);
+    peer.actAsSentinel(true).masterFields =
+        List.of("runid", master.runId, "config-epoch", "0", "last-ok-ping-reply", silence);
+    world.advance(5_000);
+    assertThat(replica.received.contains(PROMOTION)).isEqualTo(isPromoted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"3600, 0, true", "3600, 40000, false", "2, 0, false"})
+  void aReplicaThatNeverReachedTheNewMasterShouldBeJudgedByItsAgeUnlessItRestarted(
+      int uptimeSeconds, int reignMillis, boolean isPromoted) {
+    master.replicationId = "b".repeat(40);
+    master.extraInfo = fields("master_replid2:" + replica.replicationId);
+    replica.isLinkUp = false;
+    replica.extraInfo =
+        fields(
+            "master_link_was_up:0 master_data_age_ms:9000 master_link_down_since_seconds:8 uptime_in_seconds:"
+                + uptimeSeconds);
+    world.advance(reignMillis);
+    loseMaster();
+    assertThat(replica.received.contains(PROMOTION)).isEqualTo(isPromoted);
+  }
+
+  @Test
+  void aCatchUpShouldDelayNeitherCurrentReplicasNorTheSwitch() {
+    FakeServer best = world.server("10.0.0.3", 6379).follow(master);
+    FakeServer current = world.server("10.0.0.4", 6379).follow(master);
+    replica.offset = 10;
+    reportAge(53);
+    loseMaster();
+    best.promote();
+    world.advance(2_000);
+    assertThat(current.received).contains("SLAVEOF 10.0.0.3 6379");
+    assertThat(replica.received).doesNotContain("SLAVEOF 10.0.0.3 6379");
+    current.follow(best);
+    replica.follow(best);
+    world.advance(4_000);
+    assertThat(world.takeEvents("+switch-master")).hasSize(1);
+  }
+
+  @Test
+  void shouldNotPromoteAWipedReplicaEvenIfTheMasterLastReportedNoKeys() {
+    world.advance(12_000);
+    replica.replicationId = "c".repeat(40);
+    replica.offset = 0;
+    replica.isLinkUp = false;
+    replica.extraInfo = "master_link_down_since_seconds:-1\r\n# Keyspace\r\n";
+    loseMaster();
+    assertOnlyManualFailoverPromotes("never synced");
   }
 }

@@ -1,5 +1,7 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.aof.files.DiskFullException;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BaseInput;
 import dev.millrace.aof.resync.BaseMismatchException;
 import dev.millrace.aof.resync.BasePart;
@@ -56,7 +58,7 @@ final class DatasetReceiver {
 
   /**
    * Returns how long to wait before reconnecting. The delay grows exponentially while RDBs keep
-   * failing to load, because each attempt costs the master a snapshot.
+   * failing to load or to fit on the disk, because each attempt costs the master a snapshot.
    */
   long retryMillis(long usualMillis) {
     return usualMillis << Math.clamp(unloadableInARow - 1, 0, DOUBLINGS_MAX);
@@ -92,6 +94,12 @@ final class DatasetReceiver {
       unloadableInARow = 0;
     } catch (UnloadableRdbException | UndecodableException | BaseMismatchException e) {
       unloadableInARow++;
+      throw e;
+    } catch (IOException e) {
+      if (e instanceof DiskFullException || FileErrors.isLackOfSpace(e.getMessage())) {
+        unloadableInARow++;
+        throw follower.outOfSpace(link, e);
+      }
       throw e;
     }
     LOG.info("MASTER <-> REPLICA sync: Finished with success ({} bytes)", bytesRead);

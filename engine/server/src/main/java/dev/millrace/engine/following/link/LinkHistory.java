@@ -38,7 +38,8 @@ public final class LinkHistory {
     return lastLossMillis;
   }
 
-  private long outageMillis(long nowMillis) {
+  /** For how long the link has been down; 0 if it is up or never was. */
+  synchronized long outageMillis(long nowMillis) {
     return upSinceMillis == 0 && lastLossMillis != 0 ? Math.max(0, nowMillis - lastLossMillis) : 0;
   }
 

@@ -47,6 +47,7 @@ public final class MasterConnection implements AutoCloseable {
   private final ReplyReader replies;
   private final ReplicationCounters counters;
   private boolean hasOfferedZstd;
+  private boolean hasReplied;
   private String lastError = "";
   private volatile boolean closed;
 
@@ -73,7 +74,7 @@ public final class MasterConnection implements AutoCloseable {
         new Endpoint(
             new InetSocketAddress(master.host(), master.port()),
             from,
-            timeoutSeconds.getAsInt() * 1000);
+            Math.clamp(timeoutSeconds.getAsInt() * 1000L, 0, Integer.MAX_VALUE));
     Transport transport =
         Transport.over(layer, BUFFER_BYTES)
             .on(machine)
@@ -270,7 +271,13 @@ public final class MasterConnection implements AutoCloseable {
     while (line.isEmpty()) {
       line = replies.line();
     }
+    hasReplied = true;
     return line;
+  }
+
+  /** Whether the peer has replied on this connection, if only with an error. */
+  boolean hasReplied() {
+    return hasReplied;
   }
 
   /** Blocks until data arrives, reads up to {@code length} bytes, and returns their number. */

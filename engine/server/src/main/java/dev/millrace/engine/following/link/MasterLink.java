@@ -120,6 +120,11 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
     Copy startFullSync(MasterLink link, ReplicationId id, long offset, long bytes)
         throws IOException, InterruptedException;
 
+    /** Called when a full sync has failed for lack of disk space. Returns the error to report. */
+    default IOException outOfSpace(MasterLink link, IOException cause) {
+      return cause;
+    }
+
     /** The callbacks for resuming an interrupted full sync, or null if that is not supported. */
     default @Nullable BaseResumer resumer() {
       return null;
@@ -243,6 +248,10 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   @Override
   public long downSinceMillis() {
     return history.lastLossMillis();
+  }
+
+  public long outageMillis() {
+    return history.outageMillis(environment.currentTimeMillis());
   }
 
   public LinkHistory history() {

@@ -6,8 +6,6 @@ import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
-import java.net.NoRouteToHostException;
-import java.net.SocketTimeoutException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -24,6 +22,9 @@ public final class PositionProbe implements AutoCloseable {
 
   private static final Logger LOG = LoggerFactory.getLogger(PositionProbe.class);
   private static final int TIMEOUT_SECONDS = 5;
+
+  /** Data that arrives this soon after a sample may have been sent before the master was lost. */
+  private static final long IN_FLIGHT_NANOS = TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS);
 
   /**
    * How many queries in a row may fail before the listener is notified. A single failure is normal,
@@ -43,6 +44,9 @@ public final class PositionProbe implements AutoCloseable {
 
     /** Called when the master seems to be alive, but the queries for its offset keep failing. */
     void failed(String cause);
+
+    /** Called when a query has failed, and nothing shows that the master is within reach. */
+    void unreachable();
   }
 
   private final Environment environment;
@@ -55,7 +59,9 @@ public final class PositionProbe implements AutoCloseable {
   private volatile long receivedOffset;
   private volatile @Nullable MasterConnection connection;
   private int failuresInARow;
-  private long sampledNanos;
+
+  /** Data that arrives on the link after this time shows that only the probe is failing. */
+  private long doubtedNanos;
 
   /** Creates a probe for the master of {@code link}. Call {@link #start} to begin polling. */
   public PositionProbe(
@@ -78,7 +84,7 @@ public final class PositionProbe implements AutoCloseable {
   }
 
   private void run() {
-    sampledNanos = environment.nanoTime();
+    doubtedNanos = environment.nanoTime() + IN_FLIGHT_NANOS;
     try {
       while (!closed) {
         boolean _ = closing.await(probeUntilFailure());
@@ -93,6 +99,7 @@ public final class PositionProbe implements AutoCloseable {
    */
   private long probeUntilFailure() throws InterruptedException {
 
+    connection = null;
     try (MasterConnection conn = connect()) {
       connection = conn;
       conn.authenticate(settings.user(), settings.password());
@@ -103,21 +110,12 @@ public final class PositionProbe implements AutoCloseable {
           return refused(conn.lastError());
         }
         failuresInARow = 0;
-        sampledNanos = environment.nanoTime();
+        doubtedNanos = environment.nanoTime() + IN_FLIGHT_NANOS;
         listener.sampled(sample);
         boolean _ = closing.await(PERIOD_MILLIS);
       }
     } catch (IOException | RuntimeException e) {
-      boolean isTimeout =
-          e instanceof SocketTimeoutException || e instanceof NoRouteToHostException;
-      // If the query timed out and the master link is silent too, the master may be down. Do not
-      // report that as a probe failure. A failure sets the age of our data to "unknown", but the
-      // age must keep growing while the master is down.
-      if (!isTimeout
-          || link.lastReceivedNanos() - sampledNanos
-              > TimeUnit.MILLISECONDS.toNanos(2 * PERIOD_MILLIS)) {
-        failed(e.toString());
-      }
+      failed(e.toString());
     }
     return PERIOD_MILLIS;
   }
@@ -133,9 +131,20 @@ public final class PositionProbe implements AutoCloseable {
     return PERIOD_MILLIS;
   }
 
+  /**
+   * A reported failure makes the age unknown, so it needs proof that the master is within reach.
+   * Without that proof the age must keep growing, whatever the error was.
+   */
   private void failed(String cause) {
-    if (!closed && ++failuresInARow > FAILURES_TOLERATED) {
+    if (closed || ++failuresInARow <= FAILURES_TOLERATED) {
+      return;
+    }
+    MasterConnection last = connection;
+    if ((last != null && last.hasReplied()) || link.lastReceivedNanos() - doubtedNanos > 0) {
+      doubtedNanos = environment.nanoTime();
       listener.failed(cause);
+    } else {
+      listener.unreachable();
     }
   }
 

@@ -7,6 +7,9 @@ import dev.millrace.engine.cluster.state.Node;
 import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
+import dev.millrace.engine.promotion.PromotionRule;
+import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Writes;
 import java.util.BitSet;
@@ -250,22 +253,17 @@ final class SimulatedServer implements Host {
   }
 
   @Override
-  public long ageOfData() {
-    return -1;
+  public ReplicaFacts facts() {
+    return new ReplicaFacts(
+        Content.COMPLETE,
+        ReplicaFacts.UNKNOWN,
+        masterIdleMillis(),
+        0,
+        PromotionRule.NO_LIMIT,
+        null);
   }
 
-  @Override
-  public @Nullable String handoverObstacle() {
-    return null;
-  }
-
-  @Override
-  public boolean mayBePromoted() {
-    return true;
-  }
-
-  @Override
-  public long masterIdleMillis() {
+  private long masterIdleMillis() {
     if (isMaster()) {
       return 0;
     }
