@@ -11,7 +11,6 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
-import java.util.stream.Stream;
 
 /**
  * The base snapshots of an open AOF, newest first, at most one per offset. A base is added only
@@ -29,13 +28,14 @@ final class HeldBases {
   // Immutable and replaced whole, so that readers need no lock.
   private volatile List<Base> files = List.of();
   private volatile List<BaseInfo> bases = List.of();
+  private volatile boolean beganEmpty;
 
   HeldBases(
       SegmentStore store,
       Ledger ledger,
       LongSupplier clockMillis,
       ManifestFile manifest,
-      List<Base> found) {
+      RecoveredLog found) {
     this.store = store;
     this.ledger = ledger;
     this.clockMillis = clockMillis;
@@ -56,8 +56,18 @@ final class HeldBases {
     return files;
   }
 
-  /** Replaces the list of bases, for example after the AOF was replaced on disk. */
-  void replace(List<Base> found) {
+  /** Whether the dataset is known to have been empty at offset 0. Thread-safe. */
+  boolean beganEmpty() {
+    return beganEmpty;
+  }
+
+  /** Takes the bases of an AOF that was replaced on disk. */
+  void replace(RecoveredLog found) {
+    beganEmpty = found.beganEmpty();
+    replace(found.bases());
+  }
+
+  private void replace(List<Base> found) {
     found.forEach(base -> base.readHead(store));
     files = List.copyOf(found);
     bases = found.stream().map(Base::info).toList();
@@ -67,7 +77,8 @@ final class HeldBases {
    * Installs a finished, fsynced {@link BaseDraft} as the current base snapshot:
    *
    * <pre>
-   * 1. If an old base has the same offset, invalidate its ledger record.
+   * 1. If an old base has the same offset, invalidate its ledger record. If there is
+   *    no old base and the dataset began empty, record that.
    * 2. Give the draft's file its final name, and fsync the directory.
    * 3. Replace the manifest.
    * 4. Record the new base in the ledger.
@@ -89,6 +100,12 @@ final class HeldBases {
       ledger.append(new LedgerRecord.BaseRetired(offset, clockMillis.getAsLong()));
       ledger.sync();
     }
+    // A base at offset 0 may hold data that no command has written, such as a migrated dump.rdb.
+    beganEmpty &= offset > 0;
+    if (beganEmpty && bases.isEmpty()) {
+      ledger.append(new LedgerRecord.BeganEmpty(clockMillis.getAsLong()));
+      ledger.syncUnlessDiskFull();
+    }
     store.rename(draft.temporaryName(), name.fileName());
     store.syncDirectory();
     manifest.setBase(name, segments);
@@ -108,44 +125,33 @@ final class HeldBases {
     replace(all);
   }
 
-  /**
-   * Deletes each missing or corrupt base, together with all older bases. Never deletes the newest
-   * base. Returns the bytes freed.
-   */
+  /** Deletes the missing and corrupt bases, except the newest. Returns the bytes freed. */
   long deleteBadOldBases() throws IOException {
-    long bytes = 0;
-    while (files.stream().skip(1).anyMatch(Base::isBad)) {
-      bytes += deleteOldest();
-    }
-    return bytes;
+    return deleteAll(files.stream().skip(1).filter(Base::isBad).map(Base::info).toList());
   }
 
-  /** Deletes the bases that are not {@link #kept}; returns the bytes that this frees. */
-  long keepNewest(int count, Set<Long> claimed) throws IOException {
-    List<Long> kept = kept(bases.stream().map(BaseInfo::offset).toList(), count, claimed);
+  /** Deletes these bases, and returns the bytes that this frees. */
+  long deleteAll(List<BaseInfo> unwanted) throws IOException {
     long bytes = 0;
-    for (BaseInfo base : bases.reversed()) {
-      if (!kept.contains(base.offset())) {
-        bytes += delete(base);
-      }
+    for (BaseInfo base : unwanted) {
+      bytes += delete(base);
     }
     return bytes;
   }
 
   /**
-   * Returns the offsets of the bases to keep. These are the newest {@code count} bases, plus a few
-   * that replicas have reserved for a full sync. If too many are reserved, older bases take
-   * priority, so that a new full sync never displaces a running one.
+   * Returns the bases that replication does not need, oldest first. It needs the newest {@code
+   * count}, and a few that replicas have reserved for a full sync. If too many are reserved, older
+   * bases take priority, so that a new full sync never displaces a running one.
    */
-  static List<Long> kept(List<Long> newestFirst, int count, Set<Long> claimed) {
-    return Stream.concat(
-            newestFirst.stream().limit(count),
-            newestFirst.stream()
-                .skip(count)
-                .filter(claimed::contains)
-                .sorted()
-                .limit(BaseClaims.RESERVED_MAX))
-        .toList();
+  List<BaseInfo> spare(int count, Set<Long> claimed) {
+    List<BaseInfo> older = new ArrayList<>(bases.stream().skip(count).toList().reversed());
+    older.removeAll(
+        older.stream()
+            .filter(base -> claimed.contains(base.offset()))
+            .limit(BaseClaims.RESERVED_MAX)
+            .toList());
+    return older;
   }
 
   /**
@@ -161,12 +167,8 @@ final class HeldBases {
             .orElse(bases.getLast()));
   }
 
-  /** Deletes the oldest base; returns the bytes that this frees. */
-  long deleteOldest() throws IOException {
-    return delete(bases.getLast());
-  }
-
-  private long delete(BaseInfo base) throws IOException {
+  /** Deletes a base, and returns the bytes that this frees. */
+  long delete(BaseInfo base) throws IOException {
     replace(files.stream().filter(file -> file.start() != base.offset()).toList());
     store.delete(new BaseName(base.offset()).fileName());
     ledger.append(new LedgerRecord.BaseRetired(base.offset(), clockMillis.getAsLong()));

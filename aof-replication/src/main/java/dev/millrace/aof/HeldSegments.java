@@ -103,6 +103,25 @@ final class HeldSegments {
     return new OffsetRange(Math.min(start, end), end);
   }
 
+  /** See {@link SegmentedLog#startsEmpty}. */
+  boolean startsEmpty() {
+    return bases.beganEmpty() && segments[0].start() == 0;
+  }
+
+  /** See {@link SegmentedLog#oldestRestorableOffset}. */
+  long oldestRestorableOffset() {
+    if (startsEmpty()) {
+      return 0;
+    }
+    List<BaseInfo> all = bases.all();
+    for (int i = all.size() - 1; i >= 0 && !store.isInMemory(); i--) {
+      if (all.get(i).offset() >= segments[0].start()) {
+        return all.get(i).offset();
+      }
+    }
+    return -1;
+  }
+
   /** See {@link LogRetention#roomBytes}. */
   long roomBytes() {
     return roomBytes;
@@ -246,7 +265,7 @@ final class HeldSegments {
     // Read the free space once, and add the size of each deleted file ourselves, because some file
     // systems report freed space with a delay. Cap the value, so that the sum cannot overflow.
     long initialFree = Math.min(store.usableBytes(), Long.MAX_VALUE >> 1);
-    long free = initialFree + bases.deleteBadOldBases();
+    long free = initialFree + deleteFor(RetentionLimit.BAD_SEGMENT, bases::deleteBadOldBases);
     if (store.isInMemory()) {
       bases.deleteBefore(pins.leastOffset());
     } else {
@@ -259,16 +278,20 @@ final class HeldSegments {
       long end = oldest.end(now);
       LogOptions limits = options.get();
       long neededFrom = neededFrom(now, limits);
-      Retention.Reason reason = reason(now, neededFrom, free < reservedBytes ? 0 : free, limits);
+      List<BaseInfo> spare = spareBases(now, limits);
+      Retention.Reason reason =
+          reason(spare, now, neededFrom, free < reservedBytes ? 0 : free, limits);
       if (reason == null) {
         break;
       }
-      // If a reader still needs this segment, delete an old base snapshot instead. Old bases are
-      // useful only for a rollback or a resumed full sync.
-      if (!store.isInMemory()
+      if (reason.limit() == RetentionLimit.VOLUME && !spare.isEmpty()) {
+        // The oldest goes last, because the restorable period begins there.
+        free += deleteFor(reason.limit(), () -> bases.delete(spare.getLast()));
+      } else if (!store.isInMemory()
           && (Retention.isBaseFirst(reason, end, bases.all(), now, limits)
               || (end > neededFrom && bases.all().size() > 1))) {
-        free += bases.deleteLeastNeeded(claimedBases(now, limits));
+        // A segment that a reader still needs is worth more than an old base.
+        free += deleteFor(reason.limit(), () -> bases.deleteLeastNeeded(claimedBases(now, limits)));
       } else if (release(oldest, end, now, reason.limit())) {
         if (oldest.start() <= neededFrom && neededFrom < end && !store.isInMemory()) {
           LOG.warn(
@@ -276,8 +299,7 @@ final class HeldSegments {
               neededFrom,
               reason.text());
         }
-        delete(oldest, end, reason);
-        free += oldest.storedBytes();
+        free += deleteFor(reason.limit(), () -> delete(oldest, end, reason));
       } else {
         break;
       }
@@ -286,11 +308,39 @@ final class HeldSegments {
     return free > initialFree;
   }
 
-  /**
-   * Deletes the old bases that no replica has reserved for a full sync. Returns the bytes freed.
-   */
+  /** Deletes the bases that serve neither replication nor a restore. Returns the bytes freed. */
   long retireBases(long written, LogOptions options) throws IOException {
-    return bases.keepNewest(options.basesKept(), claimedBases(written, options));
+    List<BaseInfo> spare = spareBases(written, options);
+    long budgetBytes = RestoreBases.budgetBytes(segments, basesWithout(spare), written, options);
+    List<BaseInfo> surplus =
+        options.basesKept() == 1
+            ? spare
+            : RestoreBases.surplus(spare, segments, written, budgetBytes);
+    return deleteFor(RetentionLimit.SIZE, () -> bases.deleteAll(surplus));
+  }
+
+  private List<BaseInfo> spareBases(long written, LogOptions options) {
+    return bases.spare(options.basesKept(), claimedBases(written, options));
+  }
+
+  private List<BaseInfo> basesWithout(List<BaseInfo> spare) {
+    return bases.all().stream().filter(base -> !spare.contains(base)).toList();
+  }
+
+  /** Deletes files, and returns the bytes freed. */
+  private interface Deletion {
+    long run() throws IOException;
+  }
+
+  /** Runs a deletion. If that shortens the restorable period, records the cause for the tools. */
+  private long deleteFor(RetentionLimit limit, Deletion deletion) throws IOException {
+    long before = oldestRestorableOffset();
+    long bytes = deletion.run();
+    long after = oldestRestorableOffset();
+    if (after != before) {
+      ledger.append(new LedgerRecord.Shortened(after, clockMillis.getAsLong(), limit));
+    }
+    return bytes;
   }
 
   /**
@@ -317,12 +367,20 @@ final class HeldSegments {
   }
 
   private Retention.@Nullable Reason reason(
-      long written, long neededFrom, long freeBytes, LogOptions options) {
+      List<BaseInfo> spare, long written, long neededFrom, long freeBytes, LogOptions options) {
     long nowMillis = clockMillis.getAsLong();
+    // Spare bases count towards the free-space limit, but not towards the retention size.
+    long spareBytes = spare.stream().mapToLong(BaseInfo::bytes).sum();
     return store.isInMemory()
         ? Retention.reasonToRetireInMemory(segments, written, nowMillis)
         : Retention.reasonToRetire(
-            segments, bases.all(), written, neededFrom, freeBytes, options, nowMillis);
+            segments,
+            basesWithout(spare),
+            written,
+            neededFrom,
+            freeBytes - spareBytes,
+            options,
+            nowMillis);
   }
 
   /**
@@ -348,11 +406,12 @@ final class HeldSegments {
    * Deletes the oldest segment. A crash may bring the file back, which is harmless because the
    * manifest does not list it.
    */
-  private void delete(Segment oldest, long end, Retention.Reason reason) throws IOException {
+  private long delete(Segment oldest, long end, Retention.Reason reason) throws IOException {
     dropOldest();
     lastLimit = reason.limit();
     ledger.append(
         new LedgerRecord.Retired(oldest.start(), end, clockMillis.getAsLong(), reason.text()));
     SegmentFiles.delete(store, oldest.name());
+    return oldest.storedBytes();
   }
 }

@@ -2,6 +2,7 @@ package dev.millrace.aof;
 
 import com.lmax.disruptor.EventHandler;
 import dev.millrace.aof.files.DiskStep;
+import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.Backlog;
@@ -377,6 +378,8 @@ public final class Journal implements EventHandler<StreamEvent> {
       // release() waits for the sync thread, which may itself be waiting for disk space. Abort the
       // wait for disk space first.
       health.abortWaits();
+      // After an I/O error, the kernel may drop pages that it has not written.
+      log.ledger().append(new LedgerRecord.PageCache(log.nowMillis(), ""));
       release(JournalState.FAILED, reason);
     }
   }

@@ -95,7 +95,8 @@ public final class LogCut implements AutoCloseable {
       begin();
       Manifest manifest =
           LogRollback.finish(log.options(), store, log.ledger(), now, step, shorter);
-      return LogRollback.truncatedLog(manifest, before, log.baseFiles(), step.fork(), shorter, now);
+      return LogRollback.truncatedLog(
+          manifest, before, log.baseFiles(), log.startsEmpty(), step.fork(), shorter, now);
     });
   }
 

@@ -17,9 +17,7 @@ import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.zstd.CorruptFrameException;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
-import java.lang.foreign.Arena;
-import java.lang.foreign.MemorySegment;
-import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
@@ -30,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Read-only access to an AOF directory, even while a server is using it. Implements {@code millrace
- * aof inspect}, {@code verify} and {@code dump}. Owned by: one thread.
+ * aof inspect}, {@code verify} and {@code dump}. Files that the server deletes meanwhile are left
+ * out. Owned by: one thread.
  */
 public final class LogInspector {
   private final SegmentStore store;
@@ -80,6 +79,8 @@ public final class LogInspector {
     for (BaseName name : LogFiles.list(store).bases()) {
       try (SegmentFile file = store.openToRead(name.fileName())) {
         bases.add(LogFiles.baseInfo(store, name, file.size()));
+      } catch (NoSuchFileException deleted) {
+        // A newer base has replaced it.
       }
     }
     return bases;
@@ -111,7 +112,14 @@ public final class LogInspector {
     List<SegmentReport> reports = new ArrayList<>();
     for (int i = 0; i < names.size(); i++) {
       SegmentName name = names.get(i);
-      Extent extent = extentOf(names, i);
+      Extent extent;
+      try {
+        extent = extentOf(names, i);
+      } catch (NoSuchFileException deleted) {
+        // Retention deletes the oldest first, so those before it are gone too.
+        reports.clear();
+        continue;
+      }
       long end = extent.end();
       LedgerRecord.Sealed seal = state.sealed(name.startOffset());
       Segment segment = new Segment(name);
@@ -186,7 +194,7 @@ public final class LogInspector {
   public List<Finding> verify() throws IOException {
     List<Finding> findings = new ArrayList<>();
     LogFiles files = LogFiles.list(store);
-    Manifest manifest = verifyManifest(files, findings);
+    Manifest manifest = verifyManifest(findings);
     LedgerState state = LedgerState.of(records);
     List<SegmentName> torn =
         ProvisionalSegments.of(files, manifest).afterTorn(store, scanner, state);
@@ -201,8 +209,12 @@ public final class LogInspector {
         long at = Math.min(before.end(), name.startOffset());
         findings.add(new Finding(before.fileName(), at, gap, false));
       }
-      before = extentOf(segments, i);
-      verifySegment(name, before, i + 1 == segments.size(), state, findings);
+      try {
+        before = extentOf(segments, i);
+        verifySegment(name, before, i + 1 == segments.size(), state, findings);
+      } catch (NoSuchFileException deleted) {
+        before = null;
+      }
     }
     for (SegmentName name : torn) {
       findings.add(
@@ -227,8 +239,7 @@ public final class LogInspector {
   }
 
   /** Returns the manifest, or null if it is missing or cannot be read. */
-  private @Nullable Manifest verifyManifest(LogFiles files, List<Finding> findings)
-      throws IOException {
+  private @Nullable Manifest verifyManifest(List<Finding> findings) throws IOException {
     String name = Manifest.fileName(options.name());
     Manifest manifest;
     try {
@@ -241,16 +252,22 @@ public final class LogInspector {
       findings.add(new Finding(name, -1, "is missing", true));
       return null;
     }
+    List<Finding> missing = new ArrayList<>();
     BaseName base = manifest.base();
-    if (base != null && !files.bases().contains(base)) {
-      findings.add(new Finding(base.fileName(), base.offset(), "is missing", false));
+    if (base != null && !store.exists(base.fileName())) {
+      missing.add(new Finding(base.fileName(), base.offset(), "is missing", false));
     }
     for (Manifest.Entry entry : manifest.segments()) {
-      if (!files.segments().contains(entry.segment())) {
-        long start = entry.segment().startOffset();
-        findings.add(new Finding(entry.segment().fileName(), start, "is missing", false));
+      SegmentName segment = entry.segment();
+      if (!store.exists(segment.fileName())) {
+        missing.add(new Finding(segment.fileName(), segment.startOffset(), "is missing", false));
       }
     }
+    if (!missing.isEmpty() && !manifest.equals(manifest())) {
+      // A running server has a new base, and has deleted the files that it replaces.
+      return verifyManifest(findings);
+    }
+    findings.addAll(missing);
     return manifest;
   }
 
@@ -291,17 +308,6 @@ public final class LogInspector {
         .min();
   }
 
-  /** Passes each segment's raw bytes to {@code target}, mapped for the duration of the call. */
-  public void dump(ReplayTarget target) throws IOException {
-    for (SegmentName name : LogFiles.list(store).allSegments()) {
-      try (SegmentFile file = SegmentFiles.open(store, name);
-          Arena arena = Arena.ofShared()) {
-        MemorySegment bytes = file.map(arena, file.size());
-        target.replay(name.startOffset(), bytes);
-      }
-    }
-  }
-
   /** Returns the checksums recorded in the ledger, keyed by each segment's start offset. */
   public Map<Long, List<Checksum>> checksums() throws IOException {
     LedgerState state = LedgerState.of(records);
@@ -331,11 +337,14 @@ public final class LogInspector {
   /** The files that the manifest lists and the directory lacks. */
   public List<Finding> missingFiles() throws IOException {
     List<Finding> findings = new ArrayList<>();
-    verifyManifest(LogFiles.list(store), findings);
-    // Confirm that each file is still missing. A running server may have created the file, and
-    // added it to the manifest, after we listed the directory.
-    return findings.stream()
-        .filter(f -> f.offset() >= 0 && !Files.exists(store.directory().resolve(f.file())))
-        .toList();
+    verifyManifest(findings);
+    return findings.stream().filter(finding -> finding.offset() >= 0).toList();
+  }
+
+  /** Whether a full sync or a rollback has begun to change the files, and has not finished. */
+  public boolean isBeingReplaced() throws IOException {
+    return store.list().stream()
+        .anyMatch(name ->
+            LogStart.Replacement.parse(name) != null || LogRollback.Step.parse(name) != null);
   }
 }

@@ -13,7 +13,8 @@ import dev.millrace.backlog.Environment;
  * @param retentionMillis how long a segment is kept after it was sealed; {@link Long#MAX_VALUE}
  *     means unlimited
  * @param fsync the fsync policy
- * @param basesKept number of bases retained, including the newest; at least 1
+ * @param basesKept how many of the newest bases are retained; at least 1. With more than 1, {@link
+ *     RestoreBases} are retained too
  * @param environment the clocks and threads of the AOF
  */
 public record LogOptions(

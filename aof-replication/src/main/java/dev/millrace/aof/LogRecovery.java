@@ -11,8 +11,6 @@ import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
-import dev.millrace.aof.retention.BaseClaim;
-import dev.millrace.aof.retention.BaseClaims;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
@@ -22,7 +20,6 @@ import java.util.List;
 import java.util.SortedMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
-import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
@@ -86,6 +83,7 @@ final class LogRecovery {
         SegmentedLog.LOGGER.warn("{}: {}", store.directory(), line);
       }
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
+      late.add(log::recordPageCache);
       log.retention().baseClaims().restore();
       log.checks().readDoubts();
       // Delete old segments now only if disk space is low. We do not know yet which segments the
@@ -199,7 +197,8 @@ final class LogRecovery {
     Segment open = new Segment(first);
     Recovery recovery =
         new Recovery(null, List.of(open.info(0)), 0, 0, history, true, false, 0, false, report);
-    return new RecoveredLog(manifest, true, List.of(open), List.of(), new CRC32C(), recovery, late);
+    return new RecoveredLog(
+        manifest, true, List.of(open), List.of(), true, new CRC32C(), recovery, late);
   }
 
   private static @Nullable BaseName baseOf(LogFiles files, @Nullable Manifest listed) {
@@ -270,7 +269,8 @@ final class LogRecovery {
     SuspectCommands.removeFrom(store, end);
     List<Long> found = new ArrayList<>();
     for (SegmentCheck check : checks) {
-      if (check.equals(checks.getLast()) || provisional.unsealed().contains(check.name())) {
+      if ((check.equals(checks.getLast()) || provisional.unsealed().contains(check.name()))
+          && state.mayHaveLostPages(store)) {
         found.addAll(check.doubtfulCommands(state, scanner, end));
       }
     }
@@ -466,7 +466,7 @@ final class LogRecovery {
         check.fsyncIfPossible();
       }
     }
-    List<Base> bases = basesKept(files, base, now);
+    List<Base> bases = adoptedBases(files, base, now);
     ReplicationHistory history = history(bases.isEmpty(), end, clean, now);
     List<SegmentInfo> infos =
         segments.stream()
@@ -486,7 +486,15 @@ final class LogRecovery {
             cutBytes,
             tailLost || ledgerLost,
             report);
-    return new RecoveredLog(manifest, true, segments, bases, openCrc, recovery, late);
+    return new RecoveredLog(
+        manifest,
+        true,
+        segments,
+        bases,
+        base == null || state.beganEmpty(),
+        openCrc,
+        recovery,
+        late);
   }
 
   private Segment older(SegmentChain.Link link, long now) throws IOException {
@@ -521,25 +529,13 @@ final class LogRecovery {
     return segment;
   }
 
-  private List<Base> basesKept(LogFiles files, @Nullable BaseName base, long now)
+  private List<Base> adoptedBases(LogFiles files, @Nullable BaseName base, long now)
       throws IOException {
-    List<Long> wanted =
-        HeldBases.kept(
-            files.bases().reversed().stream()
-                .map(BaseName::offset)
-                .filter(offset -> base != null && offset <= base.offset())
-                .toList(),
-            options.basesKept(),
-            BaseClaims.markedIn(store).stream().map(BaseClaim::offset).collect(Collectors.toSet()));
     List<Base> kept = new ArrayList<>();
     for (BaseName name : files.bases().reversed()) {
-      boolean newer = base == null || name.offset() > base.offset();
-      if (!wanted.contains(name.offset())) {
+      if (base == null || name.offset() > base.offset()) {
         store.delete(name.fileName());
-        report.add(
-            "removed "
-                + name
-                + (newer ? ", which had not been adopted yet" : ", which had been replaced"));
+        report.add("removed " + name + ", which had not been adopted yet");
         continue;
       }
       try (SegmentFile file = store.openToRead(name.fileName())) {

@@ -183,6 +183,7 @@ final class LogRollback {
       Manifest manifest,
       Segment[] before,
       List<Base> bases,
+      boolean beganEmpty,
       DivergencePoint fork,
       ReplicationHistory history,
       long now) {
@@ -215,7 +216,8 @@ final class LogRollback {
             0,
             false,
             List.of());
-    return new RecoveredLog(manifest, true, kept, left, new CRC32C(), recovery, new LateSteps());
+    return new RecoveredLog(
+        manifest, true, kept, left, beganEmpty, new CRC32C(), recovery, new LateSteps());
   }
 
   /**

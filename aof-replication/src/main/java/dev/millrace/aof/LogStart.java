@@ -100,10 +100,13 @@ final class LogStart {
             false,
             List.of(new Segment(first)),
             List.of(),
+            false,
             new CRC32C(),
             recovery,
             new LateSteps());
-    return new SegmentedLog(options, store, ledger, scanner, clockMillis, created);
+    SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, created);
+    log.recordPageCache();
+    return log;
   }
 
   static RecoveredLog replaceAll(
@@ -146,7 +149,14 @@ final class LogStart {
     Manifest manifest = new Manifest(new BaseName(base.offset()), 1, List.of()).plus(first);
     Base file = Base.trusted(base, draft.crc32c(), draft.stamp(), clockMillis.getAsLong());
     return new RecoveredLog(
-        manifest, true, List.of(open), List.of(file), new CRC32C(), recovery, new LateSteps());
+        manifest,
+        true,
+        List.of(open),
+        List.of(file),
+        false,
+        new CRC32C(),
+        recovery,
+        new LateSteps());
   }
 
   /**

@@ -12,12 +12,14 @@ import java.util.zip.CRC32C;
  * @param bases newest first
  * @param openCrc checksum of the open segment's content
  * @param late the disk operations that were deferred because the disk was full
+ * @param beganEmpty whether the dataset is known to have been empty at offset 0
  */
 record RecoveredLog(
     Manifest manifest,
     boolean listed,
     List<Segment> segments,
     List<Base> bases,
+    boolean beganEmpty,
     CRC32C openCrc,
     Recovery recovery,
     LateSteps late) {}

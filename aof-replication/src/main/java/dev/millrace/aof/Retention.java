@@ -66,7 +66,7 @@ final class Retention {
   }
 
   /** The disk usage of the range {@code [from, to)}; partial segments are prorated. */
-  private static long storedBytes(Segment[] segments, long from, long to) {
+  static long storedBytes(Segment[] segments, long from, long to) {
     long bytes = Math.max(0, to - from);
     for (Segment segment : segments) {
       long overlap = Math.min(to, segment.end(to)) - Math.max(from, segment.start());
@@ -103,6 +103,13 @@ final class Retention {
 
   private static long newestBytes(List<BaseInfo> bases) {
     return bases.isEmpty() ? 0 : bases.getFirst().bytes();
+  }
+
+  /** The bytes that count towards the retention size. */
+  static long countedBytes(
+      Segment[] segments, List<BaseInfo> bases, long written, LogOptions options) {
+    return storedBytes(segments, segments[0].start(), written)
+        + (options.isRetentionAuto() ? 0 : oldBaseBytes(bases));
   }
 
   /** Total size of all bases except the newest. */
@@ -150,9 +157,7 @@ final class Retention {
       }
     }
     boolean isNeeded = oldest.end(written) > neededFrom;
-    long heldBytes =
-        storedBytes(segments, oldest.start(), written)
-            + (options.isRetentionAuto() ? 0 : oldBaseBytes(bases));
+    long heldBytes = countedBytes(segments, bases, written, options);
     if (!isNeeded && heldBytes > sizeLimit(bases, options)) {
       return new Reason(RetentionLimit.SIZE, "the log holds " + heldBytes + " bytes");
     }

@@ -95,7 +95,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.clockMillis = clockMillis;
     this.notes = new LogNotes(ledger, clockMillis, found.recovery().end());
     this.manifest = new ManifestFile(store, options.name(), found);
-    this.bases = new HeldBases(store, ledger, clockMillis, manifest, found.bases());
+    this.bases = new HeldBases(store, ledger, clockMillis, manifest, found);
     this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());
     this.drafts = new BaseDrafts(this, segments);
     this.retention = new LogRetention(this, segments, bases);
@@ -202,6 +202,16 @@ public final class SegmentedLog implements AutoCloseable {
    */
   public boolean isRecoverable() {
     return manifest.isListed();
+  }
+
+  /** Whether the AOF reaches back to a dataset that is known to have been empty. Any thread. */
+  public boolean startsEmpty() {
+    return segments.startsEmpty();
+  }
+
+  /** The oldest offset that the files can restore, or -1. Does not allocate. Any thread. */
+  public long oldestRestorableOffset() {
+    return segments.oldestRestorableOffset();
   }
 
   /** The checker for missing and corrupt files. Any thread. */
@@ -312,7 +322,8 @@ public final class SegmentedLog implements AutoCloseable {
       RecoveredLog found = next.of(segments.all());
       manifest.replace(found);
       segments.replace(found.segments());
-      bases.replace(found.bases());
+      bases.replace(found);
+      recordPageCache();
       history = found.recovery().history();
       openCrc = (int) found.openCrc().getValue();
       written = found.recovery().end();
@@ -412,6 +423,14 @@ public final class SegmentedLog implements AutoCloseable {
       structure.unlock();
     }
     retire();
+  }
+
+  /** Lets the next start tell a crash of the process from one of the machine. */
+  void recordPageCache() {
+    String id = store.pageCacheId();
+    if (!id.isEmpty()) {
+      ledger.append(new LedgerRecord.PageCache(nowMillis(), id));
+    }
   }
 
   /** Runs the startup steps that were deferred because the disk was full. */

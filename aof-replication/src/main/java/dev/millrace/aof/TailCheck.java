@@ -9,6 +9,7 @@ import dev.millrace.aof.integrity.Proof;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalInt;
@@ -80,6 +81,9 @@ public record TailCheck(OptionalLong torn, List<Long> doubtful) {
       if (size > 0) {
         try (SegmentFile file = store.openToRead(earlier.fileName())) {
           boolean _ = file.readFully(bytes, Math.max(0, size - Proof.BYTES));
+        } catch (NoSuchFileException deleted) {
+          // A tool reads beside a running server. The command then counts as one without a
+          // checksum.
         }
         break;
       }

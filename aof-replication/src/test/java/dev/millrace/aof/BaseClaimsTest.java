@@ -52,6 +52,8 @@ class BaseClaimsTest {
 
   @Test
   void l7_atMostTwoExtraSnapshotsAreKeptForSyncingReplicas() throws IOException {
+    // The size has no room for a base that only a restore needs.
+    fixture.log.configure(OPTIONS.withRetention(3 * BASE_BYTES / 2, Long.MAX_VALUE));
     long first = rewriteAndClaim();
     long second = rewriteAndClaim();
     rewriteAndClaim();

@@ -11,6 +11,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests recovery when a disk sector near the end of the AOF reads as zeros. The ledger has no
@@ -134,6 +136,24 @@ class LostSectorTest {
     assertThat(SuspectCommands.in(store)).containsExactly(first, second);
     SuspectCommands.removeFrom(store, second);
     assertThat(SuspectCommands.in(store)).containsExactly(first);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "first boot, first boot, 0",
+    "first boot, second boot, 1",
+    "first boot, '', 1",
+    "'', '', 1"
+  })
+  void zerosShouldBeDoubtedUnlessThePageCacheHasSurvived(String before, String after, int doubts)
+      throws IOException {
+    MemoryStore store = new MemoryStore();
+    store.pageCacheId = before;
+    LogFixture fixture = new LogFixture(store, new MemoryLedger(List.of()), LogFixture.OPTIONS);
+    fixture.write(stream.add(ZEROS_SET));
+    store.pageCacheId = after;
+
+    assertThat(reopen(store, fixture.ledger.reopened()).checks().doubts()).isEqualTo(doubts);
   }
 
   @Test

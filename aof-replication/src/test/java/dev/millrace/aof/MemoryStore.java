@@ -37,6 +37,9 @@ import org.jspecify.annotations.Nullable;
 final class MemoryStore implements SegmentStore {
   private static final int PAGE = 512;
 
+  /** A copy does not inherit it. */
+  String pageCacheId = "";
+
   /** Called before each modifying operation. A test throws from here to simulate a crash. */
   interface Observer {
     void before(String operation) throws IOException;
@@ -261,6 +264,11 @@ final class MemoryStore implements SegmentStore {
     syncedNames.clear();
     syncedNames.putAll(names);
     unsyncedLinks.clear();
+  }
+
+  @Override
+  public String pageCacheId() {
+    return pageCacheId;
   }
 
   @Override

@@ -38,7 +38,11 @@ public final class FileSegmentFile implements SegmentFile {
   private boolean closed;
 
   public FileSegmentFile(Path path, OpenOption... options) throws IOException {
-    this.name = String.valueOf(path.getFileName());
+    this(String.valueOf(path.getFileName()), path, options);
+  }
+
+  FileSegmentFile(String name, Path path, OpenOption... options) throws IOException {
+    this.name = name;
     this.path = path;
     this.options = Arrays.copyOf(options, options.length);
     this.channel = openChannel(path, options);

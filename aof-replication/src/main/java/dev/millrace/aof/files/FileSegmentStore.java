@@ -1,5 +1,6 @@
 package dev.millrace.aof.files;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
@@ -12,6 +13,8 @@ import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** A segment store backed by a real directory. Owned by: no thread; thread-safe. */
@@ -20,6 +23,7 @@ public final class FileSegmentStore implements SegmentStore {
 
   private final Path directory;
   private final boolean mayCreate;
+  private final Map<String, Path> held = new ConcurrentHashMap<>();
 
   /** True from the directory's creation until its parent has been fsynced. Guarded by this. */
   private boolean parentNeedsFsync;
@@ -100,7 +104,7 @@ public final class FileSegmentStore implements SegmentStore {
 
   @Override
   public boolean exists(String name) {
-    return Files.exists(directory.resolve(name));
+    return Files.exists(path(name));
   }
 
   @Override
@@ -135,7 +139,32 @@ public final class FileSegmentStore implements SegmentStore {
   }
 
   private SegmentFile open(String name, OpenOption... options) throws IOException {
-    return new FileSegmentFile(directory.resolve(name), options);
+    return new FileSegmentFile(name, path(name), options);
+  }
+
+  @Override
+  public Path path(String name) {
+    return held.getOrDefault(name, directory.resolve(name));
+  }
+
+  /**
+   * Keeps a file readable through this store until the result is closed, even if another process
+   * deletes it. For the command-line tools.
+   */
+  public Closeable hold(String name) throws IOException {
+    if (held.containsKey(name)) {
+      return () -> {};
+    }
+    try {
+      int descriptor = Descriptors.openToRead(path(name));
+      held.put(name, Descriptors.path(descriptor));
+      return () -> {
+        held.remove(name);
+        Descriptors.close(descriptor);
+      };
+    } catch (IOException e) {
+      throw exists(name) ? e : new NoSuchFileException(path(name).toString());
+    }
   }
 
   @Override
@@ -182,6 +211,11 @@ public final class FileSegmentStore implements SegmentStore {
 
   static long usableBytes(Path path) {
     return Volume.of(path).usableBytes(path);
+  }
+
+  @Override
+  public String pageCacheId() {
+    return Volume.of(directory).pageCacheId(directory);
   }
 
   @Override

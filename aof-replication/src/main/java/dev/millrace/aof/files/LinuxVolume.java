@@ -2,6 +2,7 @@ package dev.millrace.aof.files;
 
 import java.io.File;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 
 /** The {@link Volume} implementation for real Linux file systems. */
@@ -31,6 +32,29 @@ enum LinuxVolume implements Volume {
     File file = path.toFile();
     long usable = file.getUsableSpace();
     return usable == 0 && file.getTotalSpace() == 0 ? Long.MAX_VALUE : usable;
+  }
+
+  /**
+   * Ext4 and XFS have a directory in sysfs while they are mounted, with a new inode number each
+   * time. Unlike a mount ID, that number is not reused, and is the same in every container.
+   */
+  @Override
+  public String pageCacheId(Path directory) {
+    try {
+      long device = (Long) Files.getAttribute(directory, "unix:dev");
+      long major = (device >> 8) & 0xfff;
+      long minor = (device & 0xff) | ((device >> 12) & 0xfff00);
+      Path disk = Files.readSymbolicLink(Path.of("/sys/dev/block", major + ":" + minor));
+      Path ext4 = Path.of("/sys/fs/ext4/" + disk.getFileName());
+      Path mounted = Files.exists(ext4) ? ext4 : Path.of("/sys/fs/xfs/" + disk.getFileName());
+      return Files.readAllLines(Path.of("/proc/sys/kernel/random/boot_id")).getFirst()
+          + " "
+          + Files.getAttribute(mounted, "unix:ino")
+          + " "
+          + Files.getAttribute(directory, "unix:ino");
+    } catch (IOException otherFileSystem) {
+      return "";
+    }
   }
 
   @Override

@@ -48,6 +48,11 @@ public interface SegmentStore {
   /** Free space on the volume, in bytes. */
   long usableBytes() throws IOException;
 
+  /** See {@link Volume#pageCacheId}. */
+  default String pageCacheId() {
+    return "";
+  }
+
   /** The directory's path on the real file system; the ledger is in a subdirectory. */
   Path directory();
 

@@ -20,6 +20,14 @@ public interface Volume {
   /** The free space at a path that exists; {@link Long#MAX_VALUE} if it is not known. */
   long usableBytes(Path path);
 
+  /**
+   * Identifies the cached pages of a directory's files. The ID changes with a reboot, a new mount
+   * of the volume, or a copy of the directory. It is empty if those cannot be detected.
+   */
+  default String pageCacheId(Path directory) {
+    return "";
+  }
+
   /** Opens a file for locking, and creates it if it is missing. */
   LockFile createLockFile(Path path) throws IOException;
 

@@ -2,6 +2,7 @@ package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
@@ -90,6 +91,10 @@ public final class LedgerCodec {
               .putLong(r.millis());
       case LedgerRecord.Restarted r -> kind(to, 11).putLong(r.offset()).putLong(r.millis());
       case LedgerRecord.StoppedCleanly r -> kind(to, 12).putLong(r.offset()).putLong(r.millis());
+      case LedgerRecord.BeganEmpty r -> kind(to, 15).putLong(r.millis());
+      case LedgerRecord.Shortened r ->
+          text(kind(to, 16).putLong(r.offset()).putLong(r.millis()), r.limit().name());
+      case LedgerRecord.PageCache r -> text(kind(to, 17).putLong(r.millis()), r.id());
     }
     to.flip();
     to.putInt(0, checksum(to));
@@ -170,6 +175,10 @@ public final class LedgerCodec {
       case 10 -> new LedgerRecord.Cut(in.getLong(), in.getLong(), in.getLong(), in.getLong());
       case 11 -> new LedgerRecord.Restarted(in.getLong(), in.getLong());
       case 12 -> new LedgerRecord.StoppedCleanly(in.getLong(), in.getLong());
+      case 15 -> new LedgerRecord.BeganEmpty(in.getLong());
+      case 16 ->
+          new LedgerRecord.Shortened(in.getLong(), in.getLong(), RetentionLimit.valueOf(text(in)));
+      case 17 -> new LedgerRecord.PageCache(in.getLong(), text(in));
       default -> throw new IllegalArgumentException("kind " + kind);
     };
   }

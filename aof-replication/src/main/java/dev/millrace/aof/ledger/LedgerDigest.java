@@ -44,10 +44,11 @@ final class LedgerDigest {
     List<LedgerRecord> kept = new ArrayList<>();
     for (LedgerRecord record : records) {
       switch (record) {
-        case LedgerRecord.Restarted r -> kept.removeIf(k -> !k.isResyncRecord());
+        case LedgerRecord.Restarted r ->
+            kept.removeIf(k -> !k.isResyncRecord() && !(k instanceof LedgerRecord.PageCache));
         case LedgerRecord.Cut cut -> kept.removeIf(k -> isPast(k, cut.offset()));
-        case LedgerRecord.HistoryChanged h ->
-            kept.removeIf(LedgerRecord.HistoryChanged.class::isInstance);
+        case LedgerRecord.HistoryChanged _, LedgerRecord.Shortened _, LedgerRecord.PageCache _ ->
+            kept.removeIf(record.getClass()::isInstance);
         // After a startup, drop the records of earlier startups, shutdowns and AOF truncations
         // (Cut). Recovery has completed those truncations by the time it records the startup.
         case LedgerRecord.Started s ->

@@ -2,6 +2,7 @@ package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationHistory;
 
 /**
@@ -121,4 +122,23 @@ public sealed interface LedgerRecord {
    * @param offset the end of the AOF
    */
   record StoppedCleanly(long offset, long millis) implements LedgerRecord {}
+
+  /**
+   * The dataset was empty at offset 0. Until the first base, the manifest says so by listing none.
+   */
+  record BeganEmpty(long millis) implements LedgerRecord {}
+
+  /**
+   * Retention has moved the oldest restorable offset.
+   *
+   * @param offset the oldest offset that can still be restored
+   */
+  record Shortened(long offset, long millis, RetentionLimit limit) implements LedgerRecord {}
+
+  /**
+   * The server writes the AOF through this page cache. The record outlives {@link Restarted}.
+   *
+   * @param id see {@code Volume.pageCacheId}; empty if pages may have been lost
+   */
+  record PageCache(long millis, String id) implements LedgerRecord {}
 }

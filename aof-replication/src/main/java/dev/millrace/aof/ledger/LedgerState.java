@@ -1,5 +1,7 @@
 package dev.millrace.aof.ledger;
 
+import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationHistory;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,6 +24,9 @@ public final class LedgerState {
   private long durable;
   private long cleanStop = -1;
   private boolean empty = true;
+  private boolean beganEmpty;
+  private LedgerRecord.@Nullable Shortened shortened;
+  private String pageCacheId = "";
 
   public static LedgerState of(List<LedgerRecord> records) {
     LedgerState state = new LedgerState();
@@ -47,7 +52,10 @@ public final class LedgerState {
         sealed.remove(r.segment());
         checkpoints.remove(r.segment());
       }
-      case LedgerRecord.BaseAdopted b -> bases.put(b.offset(), b);
+      case LedgerRecord.BaseAdopted b -> {
+        bases.put(b.offset(), b);
+        beganEmpty &= b.offset() > 0;
+      }
       case LedgerRecord.BaseRetired b -> bases.remove(b.offset());
       case LedgerRecord.HistoryChanged h -> history = h.history();
       case LedgerRecord.Cut cut -> cutAt(cut.offset());
@@ -57,11 +65,16 @@ public final class LedgerState {
         bases.clear();
         history = null;
         durable = 0;
+        beganEmpty = false;
+        shortened = null;
       }
       case LedgerRecord.StoppedCleanly stop -> {
         cleanStop = stop.offset();
         durable = Math.max(durable, stop.offset());
       }
+      case LedgerRecord.BeganEmpty _ -> beganEmpty = true;
+      case LedgerRecord.Shortened s -> shortened = s;
+      case LedgerRecord.PageCache cache -> pageCacheId = cache.id();
       case LedgerRecord.Rolled r -> {}
       case LedgerRecord.Started s -> {}
       case LedgerRecord.Resync r -> {}
@@ -106,6 +119,24 @@ public final class LedgerState {
 
   public @Nullable ReplicationHistory history() {
     return history;
+  }
+
+  /** Whether the dataset is known to have been empty at offset 0. */
+  public boolean beganEmpty() {
+    return beganEmpty;
+  }
+
+  /** The retention limit that made {@code offset} the oldest restorable one, or null. */
+  public @Nullable RetentionLimit limitAt(long offset) {
+    return shortened != null && shortened.offset() == offset ? shortened.limit() : null;
+  }
+
+  /**
+   * Whether written bytes that were not fsynced may have been lost. The end of a process loses
+   * none.
+   */
+  public boolean mayHaveLostPages(SegmentStore store) {
+    return pageCacheId.isEmpty() || !pageCacheId.equals(store.pageCacheId());
   }
 
   /** Offset up to which bytes are known to be fsynced. */

@@ -134,6 +134,9 @@ class LedgerTest {
                         0,
                         0)))));
     records.add(new LedgerRecord.ResyncEnded(9, new ResyncEnd("[::1]:6379", 80, 1234, true)));
+    records.add(new LedgerRecord.BeganEmpty(10));
+    records.add(new LedgerRecord.Shortened(80, 11, RetentionLimit.TIME));
+    records.add(new LedgerRecord.PageCache(12, "boot and mount"));
     for (LedgerRecord record : records) {
       assertThat(decode(LedgerCodec.encode(record))).isEqualTo(record);
     }

@@ -88,8 +88,10 @@ final class Snapshots implements AutoCloseable {
     List<BaseInfo> bases = log.bases();
     if (log.held().start() > 0) {
       origin = Origin.UNKNOWN;
-    } else if (bases.isEmpty()) {
+    } else if (log.startsEmpty()) {
       origin = Origin.EMPTY;
+    } else if (bases.isEmpty()) {
+      origin = Origin.UNKNOWN;
     } else if (bases.getLast().offset() == 0 && !bases.getLast().equals(inspected)) {
       origin = isEmpty(bases.getLast()) ? Origin.EMPTY : Origin.UNKNOWN;
       inspected = bases.getLast();

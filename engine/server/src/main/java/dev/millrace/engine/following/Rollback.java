@@ -182,7 +182,7 @@ final class Rollback {
         return base;
       }
     }
-    if (log.bases().isEmpty() && log.held().start() == 0) {
+    if (log.bases().isEmpty() && log.startsEmpty()) {
       return null;
     }
     throw new IOException("no base from before the divergence point is retained");

@@ -13,6 +13,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,10 @@ public final class WriteTimes {
   private final WriteBursts bursts;
   private final ExecutorService files;
   private long restartsSeen;
+  private long restorableSeen = -1;
+
+  // Written by the file thread, read by the executor.
+  private volatile @Nullable TimeMark oldestRestorable;
 
   // Owned by the file thread. Ensures that a failure is logged once, not every second.
   private String lastFailure = "";
@@ -57,9 +62,20 @@ public final class WriteTimes {
 
   /** Records the current replication offset. Called at the end of every executor loop iteration. */
   public void observe() {
+    SegmentedLog log = disk.log();
+    long restorable = log == null ? -1 : log.oldestRestorableOffset();
     if (restartsSeen != stream.restarts()) {
       restartsSeen = stream.restarts();
       bursts.restartAt(stream.restartOffset());
+      if (stream.isFollowing() && restorable == stream.restartOffset()) {
+        // A full sync has replaced the AOF. The former dataset's times would date the new one.
+        update((file, _) -> file.delete());
+      }
+      restorableSeen = -1;
+    }
+    if (restorableSeen != restorable) {
+      restorableSeen = restorable;
+      update(this::findOldestRestorable);
     }
     bursts.observe(
         stream.offset(), stream.isFollowing() ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
@@ -91,13 +107,38 @@ public final class WriteTimes {
     }
   }
 
+  /** The oldest Unix time in seconds that can be restored, or -1 if no write has a known time. */
+  public long oldestRestorableSeconds() {
+    TimeMark oldest = oldestRestorable;
+    return oldest == null || restorableSeen < 0 ? -1 : oldest.millis() / 1000;
+  }
+
+  private void findOldestRestorable(WriteTimesFile file, SegmentedLog log) throws IOException {
+    List<TimeMark> first = file.read(log.oldestRestorableOffset(), 1);
+    oldestRestorable = first.isEmpty() ? null : first.getFirst();
+  }
+
   private void store(TimeMark mark) {
+    update((file, log) -> {
+      file.append(mark, log.held().start());
+      TimeMark oldest = oldestRestorable;
+      if (oldest == null || oldest.offset() < log.oldestRestorableOffset()) {
+        findOldestRestorable(file, log);
+      }
+    });
+  }
+
+  private interface Update {
+    void run(WriteTimesFile file, SegmentedLog log) throws IOException;
+  }
+
+  private void update(Update update) {
     SegmentedLog log = disk.log();
     if (log != null && !log.isInMemory()) {
       // The queue is bounded (law L7). During a long disk stall, timestamps are dropped.
       offer(() -> {
         try {
-          new WriteTimesFile(log.directory()).append(mark, log.held().start());
+          update.run(new WriteTimesFile(log.directory()), log);
         } catch (IOException e) {
           report(e);
         }

@@ -111,6 +111,10 @@ public final class WriteTimesFile {
     }
   }
 
+  void delete() throws IOException {
+    Files.deleteIfExists(path);
+  }
+
   private void keepFrom(FileChannel file, long position) throws IOException {
     Path shorter = path.resolveSibling("times.new");
     try (FileChannel copy =

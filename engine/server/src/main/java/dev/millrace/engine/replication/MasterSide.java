@@ -213,7 +213,15 @@ public final class MasterSide implements AutoCloseable {
   public InfoSection infoSection(Role role, Failover failover, InfoSection.Fields replicaFields) {
     ReplicationFacts facts =
         new ReplicationFacts(
-            replication, absences, lags, minReplicas, failover, role, replicaFields, core.clock());
+            replication,
+            absences,
+            lags,
+            minReplicas,
+            failover,
+            role,
+            replicaFields,
+            storage.writeTimes(),
+            core.clock());
     return new ReplicationInfo(facts, core.config().replication).section();
   }
 

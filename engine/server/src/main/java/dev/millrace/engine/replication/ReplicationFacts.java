@@ -8,6 +8,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.admin.info.ReplicationStatus;
+import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.replication.transfer.LinkCompression;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.util.ArrayList;
@@ -29,6 +30,7 @@ final class ReplicationFacts implements ReplicationStatus {
   private final MinReplicas minReplicas;
   private final Role role;
   private final InfoSection.Fields master;
+  private final WriteTimes times;
   private final LongSupplier clockMillis;
 
   ReplicationFacts(
@@ -39,7 +41,9 @@ final class ReplicationFacts implements ReplicationStatus {
       Failover failover,
       Role role,
       InfoSection.Fields master,
+      WriteTimes times,
       LongSupplier clockMillis) {
+    this.times = times;
     this.replication = replication;
     this.absences = absences;
     this.lags = lags;
@@ -152,6 +156,8 @@ final class ReplicationFacts implements ReplicationStatus {
       out.field("log_durable_offset", open.durableOffset());
       writeSegments(out, open.segments());
       out.field("log_retention_bytes", open.isInMemory() ? 0 : open.retention().retentionBytes());
+      out.field("log_oldest_restorable_offset", open.oldestRestorableOffset());
+      out.field("log_oldest_restorable_time", times.oldestRestorableSeconds());
     }
     out.field("repl_bytes_from_backlog", sent.backlogBytes());
     out.field("repl_bytes_from_log", sent.logBytes());

@@ -54,6 +54,11 @@ class ResumedFullSyncTest {
     return own(InProcessServer.start(Files.createDirectory(root.resolve(name)), arguments));
   }
 
+  /** Such a master keeps a third base only for a replica, not for a restore. */
+  private InProcessServer startWithRoomForOneOldBase() throws IOException {
+    return start("master", "--aof-retention-size", Long.toString(2L * BASE_BYTES));
+  }
+
   private static String[] args(String text) {
     return text.isEmpty() ? new String[0] : text.split(" ", -1);
   }
@@ -178,7 +183,7 @@ class ResumedFullSyncTest {
 
   @Test
   void aFullSyncResumesAfterAofRewritesAndRestarts() throws IOException {
-    InProcessServer master = start("master");
+    InProcessServer master = startWithRoomForOneOldBase();
     InProcessServer replica = start("replica");
     SlowLink link = fill(master);
     beginAndBreak(link, BASE_BYTES / 2, replica);
@@ -317,7 +322,7 @@ class ResumedFullSyncTest {
   @Test
   @Tag("long")
   void theSnapshotOfAnAbandonedSyncIsDeletedAfterTheGracePeriod() throws IOException {
-    InProcessServer master = start("master");
+    InProcessServer master = startWithRoomForOneOldBase();
     beginAndBreak(fill(master), BASE_BYTES / 2, start("replica"));
     writePeak(master);
     assertThat(BrokenSync.files(master.logDirectory(), "base-")).hasSize(3);

@@ -1,0 +1,102 @@
+package dev.millrace.aof;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.ledger.LedgerState;
+import dev.millrace.aof.retention.RetentionLimit;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how far back an AOF can be restored after many rewrites. */
+class RestoreBasesTest {
+  private static final int SEGMENT_BYTES = 1000;
+  private static final int RETENTION_BYTES = 64 * SEGMENT_BYTES;
+  private static final LogOptions OPTIONS =
+      LogOptions.DEFAULTS.withBasesKept(2).withRetention(RETENTION_BYTES, Long.MAX_VALUE);
+
+  private final LogFixture fixture =
+      new LogFixture(new MemoryStore(), new MemoryLedger(List.of()), OPTIONS);
+  private final SegmentedLog log = fixture.log;
+
+  RestoreBasesTest() throws IOException {}
+
+  private void rewrite(int times, int baseBytes) throws IOException {
+    for (int i = 0; i < times; i++) {
+      fixture.write(TestStream.command("SET", "k", "v".repeat(SEGMENT_BYTES - 28)));
+      fixture.writer.roll(0);
+      BaseDraft draft = log.drafts().newBase(log.writtenOffset(), 0);
+      draft.write(ByteBuffer.allocate(baseBytes));
+      draft.adopt();
+    }
+  }
+
+  private SegmentedLog restarted(MemoryLedger ledger) throws IOException {
+    return LogFixture.open(fixture.store.copy(), ledger, OPTIONS);
+  }
+
+  private @Nullable RetentionLimit recordedLimit() {
+    return LedgerState.of(fixture.ledger.all()).limitAt(log.oldestRestorableOffset());
+  }
+
+  @Test
+  void aMigratedBaseShouldSurviveAPeakAndARestart() throws IOException {
+    RetentionTest.adoptBase(fixture, 0);
+    rewrite(50, 100);
+
+    SegmentedLog again = restarted(fixture.ledger.reopened());
+    assertThat(again.oldestRestorableOffset()).isZero();
+    assertThat(again.startsEmpty()).isFalse();
+  }
+
+  @Test
+  void onlyTheLedgerShouldEstablishAnEmptyStartOnceThereIsABase() throws IOException {
+    rewrite(3, 100);
+
+    assertThat(restarted(fixture.ledger.reopened()).oldestRestorableOffset()).isZero();
+    assertThat(restarted(new MemoryLedger(List.of())).oldestRestorableOffset())
+        .isEqualTo(SEGMENT_BYTES);
+  }
+
+  @Test
+  void l7_aFewBasesShouldKeepMostOfTheSegmentsRestorable() throws IOException {
+    for (int i = 0; i < 300; i++) {
+      rewrite(1, 100);
+      assertThat(log.bases()).hasSizeLessThanOrEqualTo(10);
+      assertThat(log.oldestRestorableOffset() - log.held().start())
+          .isBetween(0L, RETENTION_BYTES / 4L + SEGMENT_BYTES);
+    }
+    assertThat(recordedLimit()).isEqualTo(RetentionLimit.SIZE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1000, 3000, 20_000})
+  void theseBasesShouldNeitherDisplaceSegmentsNorExceedTheSizeByMoreThanATenth(int baseBytes)
+      throws IOException {
+    for (int i = 0; i < 150; i++) {
+      rewrite(1, baseBytes);
+      long heldBytes = log.held().lengthBytes();
+      assertThat(heldBytes).isEqualTo(Math.min(log.writtenOffset(), RETENTION_BYTES - baseBytes));
+      assertThat(heldBytes + (log.bases().size() - 1L) * baseBytes)
+          .isLessThanOrEqualTo(RETENTION_BYTES * 11L / 10);
+    }
+  }
+
+  @Test
+  void theseBasesShouldGoBeforeAnySegmentAtTheFreeSpaceLimit() throws IOException {
+    RetentionTest.adoptBase(fixture, 0);
+    rewrite(5, 2000);
+    long spareBytes = 10 + 3 * 2000;
+    fixture.store.setCapacity(fixture.store.used() - spareBytes + 5 * SEGMENT_BYTES + 2000);
+
+    log.retire();
+
+    assertThat(log.bases()).hasSize(2);
+    assertThat(log.held().start()).isZero();
+    assertThat(recordedLimit()).isEqualTo(RetentionLimit.VOLUME);
+  }
+}
