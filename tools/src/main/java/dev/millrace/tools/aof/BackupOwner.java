@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sinceMillis when this deployment became the backup's owner
  * @param name the value of {@code --deployment}; empty if the addresses identify the deployment
- * @param addresses the server addresses given to the backup processes, oldest first
+ * @param addresses the server addresses given to the backup processes; those of the last one are at
+ *     the end
  * @param formerIds the previous owner's replication or node IDs, which let it reclaim the backup.
  *     They are recorded when a server with apparently unrelated data takes the backup over
  */
@@ -90,7 +91,11 @@ public record BackupOwner(
   /** Returns a copy that has the other record's name and the addresses of both records. */
   public BackupOwner alsoKnownAs(BackupOwner other) {
     List<String> all =
-        Stream.concat(addresses.stream(), other.addresses.stream()).distinct().toList();
+        Stream.concat(
+                addresses.stream().filter(old -> !other.addresses.contains(old)),
+                other.addresses.stream())
+            .distinct()
+            .toList();
     return new BackupOwner(
         sinceMillis,
         other.name,

@@ -138,20 +138,43 @@ public final class BackupCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
+  private Topology topologyOf(List<Address> given, String name, Destination destination) {
+    return new Topology(
+        sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile),
+        given,
+        name,
+        !singleNode,
+        destination);
+  }
+
+  private @Nullable Lineage lineageAt(String recorded, Address own, Destination destination)
+      throws IOException {
+    DeploymentOptions.Contact contact = DeploymentOptions.contactOf(recorded, own);
+    if (contact == null) {
+      return null;
+    }
+    List<Address> given = List.of(contact.address());
+    try {
+      return topologyOf(given, contact.masterName(), destination).lineageOfGroup(login);
+    } catch (IOException e) {
+      if (sentinelPasswordFile == null) {
+        throw e;
+      }
+      // The earlier writer may have been given the server instead of its Sentinels.
+      return new Topology(login, given, contact.masterName(), !singleNode, destination)
+          .lineageOfGroup(login);
+    }
+  }
+
   private void backUp(List<Address> given, BackupOwner owner, Destination destination)
       throws IOException, InterruptedException {
-    Topology topology =
-        new Topology(
-            sentinelPasswordFile == null ? login : login.withPasswordFile(sentinelPasswordFile),
-            given,
-            masterName,
-            !singleNode,
-            destination);
+    Topology topology = topologyOf(given, masterName, destination);
     new Ownership(
             destination,
             owner,
             deployment.replaced(),
-            () -> awaitMaster(() -> topology.lineage(login)))
+            () -> awaitMaster(() -> topology.lineage(login)),
+            recorded -> lineageAt(recorded, given.getFirst(), destination))
         .acquire(!once, this::printLine);
     awaitMaster(() -> {
       topology.refresh();

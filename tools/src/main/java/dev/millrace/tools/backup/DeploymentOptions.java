@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
 /** The options of {@code backup} that identify the deployment being backed up. */
@@ -42,6 +43,21 @@ final class DeploymentOptions {
         name.strip(),
         given.stream().map(address -> qualified(address) + suffix).toList(),
         List.of());
+  }
+
+  /** What an earlier writer was given. */
+  record Contact(Address address, String masterName) {}
+
+  /**
+   * Parses an address that {@link #at} has recorded, and gives it the credentials of {@code own}.
+   * Returns null for a loopback address of another machine.
+   */
+  static @Nullable Contact contactOf(String recorded, Address own) throws IOException {
+    String[] parts = recorded.split("/", 2);
+    Address address = own.peer(parts[0].replaceFirst("@.*", ""));
+    return qualified(address).equals(parts[0])
+        ? new Contact(address, parts.length > 1 ? parts[1] : "")
+        : null;
   }
 
   /**

@@ -22,8 +22,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ids the cluster's node IDs; empty outside a cluster
  * @param history the master's replication history; null for a cluster
+ * @param group what the members of a replication group share, and a copy of their volumes does not:
+ *     the current replication ID, or each cluster node's ID with its address
  */
-record Lineage(Set<String> ids, @Nullable ServerHistory history) {
+record Lineage(Set<String> ids, @Nullable ServerHistory history, Set<String> group) {
   /**
    * We assume that a failover loses at most the last 60 seconds of writes. A server that lacks more
    * of the backed-up writes is treated as a separate copy of the dataset, not as the new master.
@@ -38,7 +40,7 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
       // the replica has every write under its current replication ID.
       validUpTo.put(info.text("master_replid"), Long.MAX_VALUE);
     }
-    return new Lineage(Set.of(), new ServerHistory(validUpTo));
+    return new Lineage(Set.of(), new ServerHistory(validUpTo), Set.of(info.text("master_replid")));
   }
 
   /**
@@ -74,6 +76,10 @@ record Lineage(Set<String> ids, @Nullable ServerHistory history) {
       }
     }
     return false;
+  }
+
+  boolean isInGroupOf(Lineage other) {
+    return !Collections.disjoint(group, other.group);
   }
 
   private static boolean isNearEnd(long shared, Branch branch) throws IOException {

@@ -4,10 +4,12 @@ import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.backup.Destination.Contention;
 import dev.millrace.tools.bucket.FatalBackupException;
+import dev.millrace.tools.resp.ErrorReply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides whether a deployment (the servers being backed up) may write to a backup, and records it
@@ -26,6 +28,15 @@ final class Ownership {
     Lineage lineage() throws IOException;
   }
 
+  /** Asks the servers of an earlier writer; null if this machine cannot address them. */
+  @FunctionalInterface
+  interface EarlierServers {
+    @Nullable Lineage lineageAt(String address) throws IOException;
+  }
+
+  /** A writer may have been given several addresses, and each dead one costs a timeout. */
+  private static final int ASKED_ADDRESSES_MAX = 3;
+
   /**
    * The result of the ownership check.
    *
@@ -39,6 +50,7 @@ final class Ownership {
   private final BackupOwner own;
   private final String replaceableOwner;
   private final Servers servers;
+  private final EarlierServers earlier;
 
   /**
    * Creates the ownership check.
@@ -46,7 +58,13 @@ final class Ownership {
    * @param replaceableOwner the value of {@code --replace-deployment}, or empty. It names the owner
    *     that this deployment may replace
    */
-  Ownership(Destination destination, BackupOwner own, String replaceableOwner, Servers servers) {
+  Ownership(
+      Destination destination,
+      BackupOwner own,
+      String replaceableOwner,
+      Servers servers,
+      EarlierServers earlier) {
+    this.earlier = earlier;
     this.destination = destination;
     this.own = own;
     this.replaceableOwner = replaceableOwner;
@@ -77,6 +95,12 @@ final class Ownership {
     Location stored = destination.stored();
     BackupOwner recorded = BackupOwner.of(stored);
     BackupOwner merged = recorded == null ? own : recorded.alsoKnownAs(own);
+    if (recorded != null && isKeptByLastWriter(recorded, stored)) {
+      if (recorded.label().equals(replaceableOwner)) {
+        return takeOver(recorded);
+      }
+      throw refusal(recorded);
+    }
     if (recorded != null && recorded.isSameAs(own)) {
       return new Claim(merged, Contention.STAND_BY, "");
     }
@@ -105,9 +129,48 @@ final class Ownership {
       // mistyped server address would lock us out.
       return new Claim(own, Contention.STAND_BY, "");
     }
-    throw new FatalBackupException(
+    throw refusal(Objects.requireNonNull(recorded));
+  }
+
+  private FatalBackupException refusal(BackupOwner recorded) {
+    return new FatalBackupException(
         "%s is the backup of the deployment %s, not of %s. Use another directory or prefix. To continue this backup with the data of %3$s instead, add --replace-deployment %2$s"
-            .formatted(destination, Objects.requireNonNull(recorded).label(), own.label()));
+            .formatted(destination, recorded.label(), own.label()));
+  }
+
+  /**
+   * Whether the servers that last wrote an unnamed backup still run, in another replication group
+   * than ours. Only that tells a clone of their volume from a server that has moved.
+   */
+  private boolean isKeptByLastWriter(BackupOwner recorded, Location stored) throws IOException {
+    if (!recorded.name().isEmpty()
+        || own.addresses().contains(recorded.label())
+        || !stored.holdsBackup()) {
+      return false;
+    }
+    if (!recorded.formerIds().isEmpty()
+        && servers.lineage().continues(stored, recorded.formerIds())) {
+      return false;
+    }
+    for (String address :
+        recorded.addresses().reversed().stream().limit(ASKED_ADDRESSES_MAX).toList()) {
+      Lineage theirs;
+      try {
+        theirs = earlier.lineageAt(address);
+      } catch (IOException e) {
+        // A member of our group would have accepted our login.
+        if (e.getCause() instanceof ErrorReply reply
+            && reply.text().matches("(NOAUTH|WRONGPASS).*")) {
+          return true;
+        }
+        continue;
+      }
+      // An unrelated server may have taken the address.
+      if (theirs != null && theirs.continues(stored, Lineage.idsOf(stored))) {
+        return !theirs.isInGroupOf(servers.lineage());
+      }
+    }
+    return false;
   }
 
   private Claim takeOver(BackupOwner recorded) throws IOException {

@@ -109,13 +109,32 @@ final class Topology {
     return askAny((contact, server) -> {
       requireSameKind(destination.stored().shards());
       if (kind == Kind.CLUSTER) {
+        List<ClusterShards.Node> nodes = ClusterShards.parse(server.call("CLUSTER", "NODES"));
         return new Lineage(
-            ClusterShards.parse(server.call("CLUSTER", "NODES")).stream()
-                .map(ClusterShards.Node::id)
-                .collect(Collectors.toSet()),
-            null);
+            nodes.stream().map(ClusterShards.Node::id).collect(Collectors.toSet()),
+            null,
+            nodes.stream()
+                .map(node -> node.id() + " " + node.address())
+                .collect(Collectors.toSet()));
       }
       Address address = kind == Kind.SENTINEL ? askSentinel(contact, server) : contact;
+      try (RespConnection master = ofMaster.connect(address, REPLY_SECONDS_MAX)) {
+        return Lineage.of(master);
+      }
+    });
+  }
+
+  /**
+   * Like {@link #lineage}, but a replica without a link is represented by its master. Its own
+   * replication ID may be outdated, as after a failover.
+   */
+  Lineage lineageOfGroup(Login ofMaster) throws IOException {
+    return askAny((contact, server) -> {
+      InfoText info = server.info("replication");
+      if (kind != Kind.SERVER || !info.text("master_link_status").equals("down")) {
+        return lineage(ofMaster);
+      }
+      Address address = contact.peer(info.text("master_host") + ":" + info.text("master_port"));
       try (RespConnection master = ofMaster.connect(address, REPLY_SECONDS_MAX)) {
         return Lineage.of(master);
       }

@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
@@ -13,6 +14,7 @@ import dev.millrace.tools.store.ObjectStore;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
@@ -128,6 +130,31 @@ class OwnershipTest {
       accepted(restored, "--deployment", "prod");
     }
     assertThat(restoredKeys()).contains("db 0  moving", "db 0  restored");
+  }
+
+  @Test
+  void aRunningServerShouldKeepItsBackupFromACloneOfItsVolume() throws Exception {
+    try (LiveServer original = start("production")) {
+      accepted(original);
+    }
+    copy(root.resolve("production"), root.resolve("staging"));
+    try (LiveServer production = start("production");
+        LiveServer staging = start("staging")) {
+      accepted(production);
+      String owner = "the deployment 127.0.0.1:" + production.port();
+      assertThat(backUp(staging).err()).contains(owner);
+      production.client().configSet("requirepass", "another");
+      assertThat(backUp(staging, "--deployment", "test").err()).contains(owner);
+      production.client().configSet("requirepass", "");
+      assertThat(restoredKeys()).doesNotContain("db 0  staging");
+
+      staging.client().replicaof("127.0.0.1", production.port());
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> staging.client().info("replication").contains("master_link_status:up"));
+      accepted(staging);
+      accepted(production);
+    }
   }
 
   @Test
