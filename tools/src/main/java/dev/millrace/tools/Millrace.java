@@ -56,12 +56,13 @@ public final class Millrace {
     System.setProperty("jdk.httpserver.maxConnections", "64");
     System.setProperty("sun.net.httpserver.maxReqTime", "10");
     boolean terminal = Optional.ofNullable(System.console()).map(Console::isTerminal).orElse(false);
+    StandardOutput output = new StandardOutput(new FileOutputStream(FileDescriptor.out));
     // Output is buffered because dumps are long. Commands that print progress flush explicitly.
-    PrintWriter out =
-        new PrintWriter(new FileOutputStream(FileDescriptor.out), false, StandardCharsets.UTF_8);
+    PrintWriter out = new PrintWriter(output, false, StandardCharsets.UTF_8);
     PrintWriter err = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
     int status = commandLine(out, err, terminal).execute(arguments);
     out.flush();
+    status = output.exitCode(status, err);
     if (status != 0) {
       System.exit(status);
     }

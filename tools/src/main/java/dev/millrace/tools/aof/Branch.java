@@ -4,6 +4,7 @@ import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -144,12 +145,43 @@ public abstract class Branch {
     return List.of();
   }
 
-  /**
-   * Whether the replication stream starts from an empty dataset, so that no base snapshot is
-   * needed.
-   */
+  /** Whether the stream is known to start from an empty dataset, so that no base is needed. */
   boolean startsEmpty() {
     return false;
+  }
+
+  /** Takes the operator's word that the dataset was empty at offset 0. */
+  void assumeEmptyStart() {}
+
+  /** Whether a restore has a base or an empty dataset to begin with. */
+  boolean isRestorable() {
+    return startsEmpty() || !bases().isEmpty();
+  }
+
+  /** Explains why nothing before {@link #start} can be restored, and names the setting. */
+  String startCause() {
+    return "The backup began there, or --keep-for or --keep-size has pruned what was older";
+  }
+
+  /** The oldest restorable time and offset, for a message. */
+  String describeStart() throws IOException {
+    TimeMark first = times().first();
+    return "offset "
+        + start()
+        + " ("
+        + (first == null ? "time unknown" : Moment.of(first.millis()))
+        + ")";
+  }
+
+  /** The error for a time or an offset before {@link #start}. */
+  IOException tooEarly(String wanted) throws IOException {
+    return new IOException(
+        isRestorable()
+            ? "%s is before the oldest restorable point of %s, %s. %s"
+                .formatted(wanted, address(), describeStart(), startCause())
+            : address()
+                + " is incomplete: its base is missing"
+                + (kind() == Kind.AOF ? ". " + startCause() : ""));
   }
 
   /** The first offset that can be restored. */
@@ -165,7 +197,7 @@ public abstract class Branch {
   /** Describes missing or incomplete files, using only metadata. */
   public List<String> problems() {
     List<String> problems = new ArrayList<>();
-    if (bases().isEmpty() && !startsEmpty()) {
+    if (!isRestorable()) {
       problems.add("the base (base-*.rdb) or its first segment is missing");
     }
     List<Segment> segments = segments();

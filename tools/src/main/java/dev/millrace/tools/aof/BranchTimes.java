@@ -162,7 +162,7 @@ public final class BranchTimes {
     TimeMark next = neighbors.next;
     if (next != null) {
       if (before == null) {
-        throw new IOException("the AOF has no timestamp before " + Moment.of(next.millis()));
+        throw branch.tooEarly(Moment.of(millis));
       }
       requireKnown(millis, before, next);
       return before.offset() == next.offset()

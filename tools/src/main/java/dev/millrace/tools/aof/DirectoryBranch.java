@@ -9,11 +9,14 @@ import dev.millrace.aof.TailCheck;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.aof.integrity.Checksum;
 import dev.millrace.aof.integrity.SuspectCommands;
+import dev.millrace.aof.ledger.LedgerState;
+import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -41,6 +44,7 @@ public final class DirectoryBranch extends Branch {
   private final LogDirectory log;
   private final LogInspector inspector;
   private final Kind kind;
+  private final LedgerState state;
   private final List<Segment> segments = new ArrayList<>();
   private final List<Base> bases = new ArrayList<>();
   private final NavigableMap<Long, ReplicationId> ids = new TreeMap<>();
@@ -48,6 +52,7 @@ public final class DirectoryBranch extends Branch {
   private final List<String> warnings = new ArrayList<>();
   private final SortedSet<Long> suspectOffsets = new TreeSet<>();
   private Map<Long, List<Checksum>> ledgerChecksums = Map.of();
+  private boolean beganEmpty;
   private long identity;
   private long divergenceOffset;
   private String missingEnd = "";
@@ -61,9 +66,14 @@ public final class DirectoryBranch extends Branch {
         names.stream().anyMatch(name -> name.endsWith(BackupIndex.SUFFIX))
             && !Files.exists(log.path().resolve("ledger"));
     kind = indexed ? Kind.BACKUP : Kind.AOF;
+    // Read the manifest first: a server records an empty start in the ledger before it lists a
+    // base.
+    Manifest manifest = log.manifest();
     LogDirectory.LedgerContents ledger =
         indexed ? new LogDirectory.LedgerContents(List.of(), "") : log.readLedger();
     inspector = log.inspector(ledger);
+    state = LedgerState.of(ledger.records());
+    beganEmpty = state.beganEmpty() || (manifest != null && manifest.base() == null);
     if (indexed) {
       readIndexes(names);
     } else {
@@ -77,10 +87,20 @@ public final class DirectoryBranch extends Branch {
       warnings.add(ledger.error() + ", so the segments have no checksums to verify");
     }
     ledgerChecksums = inspector.checksums();
-    inspector.bases().forEach(this::addBase);
+    for (BaseInfo base : inspector.bases()) {
+      addBase(base);
+    }
     for (LogInspector.SegmentReport report : inspector.segments()) {
       segments.add(
           new Segment(report.segment().range().start(), report.segment().range().end(), ""));
+    }
+    if (segments.isEmpty()) {
+      missingEnd = "it has no segment";
+    }
+    while (bases.size() > 1
+        && !segments.isEmpty()
+        && bases.getFirst().offset() < segments.getFirst().start()) {
+      bases.removeFirst();
     }
     for (LogInspector.Finding finding : inspector.missingFiles()) {
       missingEnd = finding.file() + " " + finding.problem();
@@ -89,7 +109,11 @@ public final class DirectoryBranch extends Branch {
         && checksums(segments.getLast()).stream().anyMatch(sum -> sum.to() > end())) {
       missingEnd = segments.getLast().fileName() + " is shorter than the ledger says";
     }
-    ReplicationHistory history = inspector.history();
+    if (inspector.isBeingReplaced()) {
+      missingEnd =
+          "a full sync or a rollback has not finished; a server that starts there finishes it";
+    }
+    ReplicationHistory history = state.history();
     if (history != null) {
       ids.put(start(), history.psyncId(end()));
     }
@@ -115,10 +139,17 @@ public final class DirectoryBranch extends Branch {
         addBase(base);
       }
     }
+    // A running backup may be pruning the segments before its oldest base.
+    while (!bases.isEmpty()
+        && segments.getFirst().start() < start()
+        && !segments.getFirst().problem().isEmpty()) {
+      segments.removeFirst();
+    }
   }
 
-  private void addBase(BaseInfo base) {
-    bases.add(new Base(base.offset(), base.bytes(), base.path().toFile().lastModified()));
+  private void addBase(BaseInfo base) throws IOException {
+    bases.add(
+        new Base(base.offset(), base.bytes(), Files.getLastModifiedTime(base.path()).toMillis()));
   }
 
   private void readIndex(long start) {
@@ -139,8 +170,7 @@ public final class DirectoryBranch extends Branch {
       ids.putAll(index.ids());
       TimeSpan span = TimeSpan.of(index.marks());
       if (span != null) {
-        indexedTimes.add(
-            new BranchTimes.Page(span, () -> BackupIndex.read(log.store(), name).marks()));
+        indexedTimes.add(new BranchTimes.Page(span, () -> marksOf(name)));
       }
       long fileEnd = start + (log.store().exists(name) ? Files.size(path().resolve(name)) : 0);
       long end =
@@ -166,6 +196,13 @@ public final class DirectoryBranch extends Branch {
       missingEnd = FileErrors.of(e);
       segments.add(new Segment(start, start, missingEnd));
     }
+  }
+
+  /** The timestamps of a segment; none if a running backup has pruned it. */
+  private List<TimeMark> marksOf(String segment) throws IOException {
+    return log.store().exists(segment + BackupIndex.SUFFIX)
+        ? BackupIndex.read(log.store(), segment).marks()
+        : List.of();
   }
 
   /** The directory that holds the segments. */
@@ -205,6 +242,42 @@ public final class DirectoryBranch extends Branch {
 
   @Override
   boolean startsEmpty() {
+    return beganEmpty() && lacksBaseAtZero();
+  }
+
+  /** An absent base proves nothing: retention may have deleted it, and kept its segments. */
+  private boolean beganEmpty() {
+    return beganEmpty;
+  }
+
+  @Override
+  void assumeEmptyStart() {
+    beganEmpty = true;
+  }
+
+  @Override
+  String startCause() {
+    if (kind == Kind.BACKUP) {
+      return super.startCause();
+    }
+    RetentionLimit limit = state.limitAt(start());
+    if (limit != null) {
+      return "The server has deleted the older files "
+          + switch (limit) {
+            case SIZE, TIME, MEMORY -> "because of " + limit.setting();
+            case VOLUME -> "for lack of free space on the volume";
+            case BAD_SEGMENT -> "because one of them was missing or corrupt";
+          };
+    }
+    if (!beganEmpty && lacksBaseAtZero()) {
+      return "Nothing records what the dataset held at offset 0. If this server began empty, not from an RDB file, an AOF of Redis or a full sync, add --assume-empty-start";
+    }
+    return !segments.isEmpty() && segments.getFirst().start() < start()
+        ? "The older segments have no base; Millrace 0.3.0 and earlier kept only the newest two"
+        : "The AOF begins there, or has no times for earlier writes";
+  }
+
+  private boolean lacksBaseAtZero() {
     return kind == Kind.AOF
         && !segments.isEmpty()
         && segments.getFirst().start() == 0
@@ -310,22 +383,23 @@ public final class DirectoryBranch extends Branch {
 
   @Override
   public Path fileOf(Base base) {
-    return path().resolve(base.fileName());
+    return log.store().path(base.fileName());
   }
 
   @Override
   public void verify(Base base) throws IOException {
-    Path path = fileOf(base);
+    Path path = path().resolve(base.fileName());
     if (kind == Kind.AOF) {
       Optional<LogInspector.Finding> finding =
-          BaseCheck.of(new BaseInfo(base.offset(), path, base.bytes()), inspector.records());
+          BaseCheck.of(
+              new BaseInfo(base.offset(), fileOf(base), base.bytes()), inspector.records());
       if (finding.isPresent()) {
         throw new IOException(path + " is corrupt: " + finding.get().problem());
       }
       return;
     }
-    BackupIndex index = BackupIndex.read(log.store(), base.fileName());
-    try (FileChannel file = FileChannel.open(path)) {
+    try (FileChannel file = FileChannel.open(fileOf(base))) {
+      BackupIndex index = BackupIndex.read(log.store(), base.fileName());
       if (index.branch() != identity
           || !index.checksums().equals(List.of(Checksum.of(file, 0, 0, file.size())))) {
         throw new IOException(path + " is corrupt or incomplete: checksum mismatch");
@@ -381,7 +455,7 @@ public final class DirectoryBranch extends Branch {
                 .formatted(
                     path().resolve(file.name()), tail.torn().getAsLong(), tail.torn().getAsLong()));
       }
-      if (segment.start() == segments.getLast().start()) {
+      if (segment.start() == segments.getLast().start() && state.mayHaveLostPages(log.store())) {
         suspectOffsets.addAll(tail.doubtful());
       }
     }

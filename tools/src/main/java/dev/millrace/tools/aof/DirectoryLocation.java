@@ -76,6 +76,10 @@ public record DirectoryLocation(Path path) implements Location {
 
   @Override
   public Timeline timeline() throws IOException {
+    return LiveFiles.retrying(this::readTimeline);
+  }
+
+  private Timeline readTimeline() throws IOException {
     List<DirectoryBranch> found = Files.isDirectory(path) && !isBranch() ? branches() : List.of();
     return new Timeline(
         name(),

@@ -2,9 +2,7 @@ package dev.millrace.tools.aof;
 
 import static java.nio.channels.FileChannel.MapMode.READ_ONLY;
 
-import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.format.CutName;
-import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.Arena;
@@ -13,7 +11,6 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
-import java.util.List;
 import java.util.concurrent.Callable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
@@ -78,7 +75,7 @@ final class DumpCommand implements Callable<Integer> {
       } else if (Files.isRegularFile(path)) {
         dumpCut(path, text);
       } else {
-        dumpLog(path, text);
+        dumpBranch(LiveFiles.retrying(() -> new DirectoryBranch(LogDirectory.find(path))), text);
       }
     }
     out.flush();
@@ -97,34 +94,38 @@ final class DumpCommand implements Callable<Integer> {
     }
   }
 
-  /** Dumps a backup in a bucket, downloading only the segments between --from and --to. */
+  /** Reads only the segments between --from and --to. */
   private void dumpBranch(Branch branch, CommandText text) throws IOException {
-    lastSegment = -1;
+    lastSegment =
+        branch.kind() == Branch.Kind.AOF && !branch.segments().isEmpty()
+            ? branch.segments().getLast().start()
+            : -1;
     for (Branch.Segment segment : branch.segments()) {
       if (segment.start() >= to || corrupt) {
         return;
       }
       if (segment.end() > from) {
-        branch.read(
-            segment.start(),
-            segment.end(),
-            (start, bytes) -> dump(segment.fileName(), start, bytes, text));
+        try (LiveFiles files = new LiveFiles()) {
+          if (files.tryHold(branch, segment)) {
+            branch.read(
+                segment.start(),
+                segment.end(),
+                (start, bytes) -> dump(segment.fileName(), start, bytes, text));
+          } else {
+            out.println("# " + LiveFiles.skipped(segment.start(), segment.end()));
+            previousEnd = segment.end();
+          }
+        }
       }
-      if (!segment.problem().isEmpty() && segment.end() >= from && segment.end() < to) {
+      if (!segment.problem().isEmpty()
+          && segment.end() >= from
+          && segment.end() < Math.min(to, branch.end())) {
         throw new IOException(segment.problem());
       }
     }
     if (!branch.missingEnd().isEmpty() && branch.end() < to) {
       throw new IOException(branch.missingEnd());
     }
-  }
-
-  private void dumpLog(Path directory, CommandText text) throws IOException {
-    LogDirectory log = LogDirectory.find(directory);
-    LogInspector inspector = log.inspector(log.readLedger());
-    List<LogInspector.SegmentReport> segments = inspector.segments();
-    lastSegment = segments.isEmpty() ? 0 : segments.getLast().segment().range().start();
-    inspector.dump((start, bytes) -> dump(new SegmentName(start).fileName(), start, bytes, text));
   }
 
   private void dump(String file, long segmentStart, MemorySegment bytes, CommandText text) {

@@ -1,15 +1,18 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.engine.command.MigrationLabel;
 import dev.millrace.engine.offline.StreamKeys;
+import dev.millrace.engine.offline.StreamWrites;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.HexFormat;
 import java.util.Iterator;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
@@ -53,6 +56,8 @@ public final class HistoryCommand implements Callable<Integer> {
       description = "The exact key name, with \\xHH for any byte.")
   private String key = "";
 
+  @Mixin private final Period period = new Period();
+
   @Option(names = "--full", description = "Print values in full, without truncation.")
   private boolean full;
 
@@ -63,11 +68,12 @@ public final class HistoryCommand implements Callable<Integer> {
   private @Nullable TimeMark before;
   private @Nullable TimeMark after;
 
-  /** The currently selected database; initially unknown unless the stream starts at offset 0. */
-  private String database = "?";
+  /** The currently selected database; null if no SELECT has been read yet. */
+  private @Nullable String database;
 
   private String migration = "";
   private long commands;
+  private final Set<String> problems = new LinkedHashSet<>();
 
   /** Creates the command, which prints to {@code out}. */
   public HistoryCommand(PrintWriter out) {
@@ -79,25 +85,33 @@ public final class HistoryCommand implements Callable<Integer> {
     names = hex ? List.of(HexFormat.of().parseHex(key)) : KeyText.candidates(key);
     try (Location location = locations.open(where);
         StreamKeys keys = new StreamKeys()) {
-      List<Timeline> timelines = location.timelines();
-      for (Timeline timeline : timelines) {
-        for (Branch branch : timeline.branches()) {
-          if (timelines.size() > 1 || timeline.branches().size() > 1) {
-            out.println("# in " + branch.address());
-          }
-          out.println("# the oldest offset to restore to is " + branch.start());
-          branch.problems().forEach(problem -> out.println("# incomplete: " + problem));
-          // Start each later branch at its divergence point, because the commands before that point
-          // were listed with the previous branch.
-          list(
-              branch,
-              branch.equals(timeline.branches().getFirst()) ? 0 : branch.divergenceOffset(),
-              keys);
+      Set<String> notes = new LinkedHashSet<>();
+      List<StreamRange> ranges =
+          LiveFiles.retrying(() ->
+              period.rangesIn(
+                  location.timelines(), notes::add, hole -> problems.add(FileErrors.of(hole))));
+      notes.forEach(note -> out.println("# " + note));
+      for (StreamRange range : ranges) {
+        Branch branch = range.branch();
+        if (ranges.size() > 1) {
+          out.println("# in " + branch.address());
         }
+        out.println(
+            branch.isRestorable()
+                ? "# the oldest offset to restore to is " + branch.start()
+                : "# no offset can be restored");
+        list(range, keys);
       }
     }
+    // What is intact has been listed, because it helps to choose an offset before the damage.
+    if (!problems.isEmpty()) {
+      throw new IOException("the list may lack commands: " + String.join("; ", problems));
+    }
     if (commands == 0) {
-      out.println("# no command in the AOF changed this key");
+      out.println(
+          "# no command in "
+              + (period.isGiven() ? "this period" : "the AOF")
+              + " changed this key");
     }
     return CommandLine.ExitCode.OK;
   }
@@ -172,32 +186,67 @@ public final class HistoryCommand implements Callable<Integer> {
         .toArray(ValueLayout.JAVA_BYTE);
   }
 
-  private void list(Branch branch, long from, StreamKeys keys) throws IOException {
-    CommandText text = new CommandText(full);
-    Iterator<TimeMark> times = branch.times().from(0);
+  private void list(StreamRange range, StreamKeys keys) throws IOException {
+    Branch branch = range.branch();
     before = null;
-    after = null;
-    database = "?";
-    migration = "";
-    branch.read(
-        0,
-        branch.end(),
-        (start, bytes) -> {
-          database = start == 0 ? "0" : database;
-          StreamCursor command = new StreamCursor(bytes);
-          while (command.next()) {
-            if (isWanted(command, bytes, keys) && start + command.start() >= from) {
-              out.printf(
-                  Locale.ROOT,
-                  "%14d  %-19s  db %s  %s%n",
-                  start + command.start(),
-                  writtenAt(times, start + command.end()),
-                  database,
-                  text.of(command) + migration);
-              commands++;
-            }
-          }
-        });
+    after = branch.times().lastUpTo(range.from());
+    Iterator<TimeMark> times = branch.times().from(range.from());
+    long reached = -1;
+    for (Branch.Segment segment : range.segments()) {
+      StreamRange part =
+          new StreamRange(
+              branch, Math.max(range.from(), segment.start()), Math.min(range.to(), segment.end()));
+      if (segment.start() != reached) {
+        database = null;
+        migration = "";
+      }
+      try (LiveFiles files = new LiveFiles()) {
+        if (!files.tryHold(branch, segment)) {
+          out.println("# " + LiveFiles.skipped(part.from(), part.to()));
+          continue;
+        }
+        branch.read(
+            segment.start(),
+            part.to(),
+            (start, bytes) -> {
+              long end = start + list(part, bytes, times, keys);
+              if (end < part.to() && part.to() < range.to()) {
+                throw new IOException(
+                    segment.fileName() + " has no complete command at offset " + end);
+              }
+            });
+        branch.verify(segment, part.to());
+        reached = segment.end();
+      } catch (IOException e) {
+        problems.add(FileErrors.of(e));
+      }
+    }
+  }
+
+  /** Lists the commands in a part of one segment, and returns how many bytes it has decoded. */
+  private long list(
+      StreamRange part, MemorySegment bytes, Iterator<TimeMark> times, StreamKeys keys)
+      throws IOException {
+    CommandText text = new CommandText(full);
+    long start = part.start();
+    StreamCursor command = new StreamCursor(bytes);
+    while (command.next()) {
+      if (isWanted(command, bytes, keys) && start + command.start() >= part.from()) {
+        if (database == null) {
+          int found = part.databaseAtStart(keys.commands(), _ -> {});
+          database = found == StreamWrites.UNKNOWN_DATABASE ? "?" : Integer.toString(found);
+        }
+        out.printf(
+            Locale.ROOT,
+            "%14d  %-19s  db %s  %s%n",
+            start + command.start(),
+            writtenAt(times, start + command.end()),
+            database,
+            text.of(command) + migration);
+        commands++;
+      }
+    }
+    return command.end();
   }
 
   /**

@@ -47,6 +47,8 @@ final class InspectCommand implements Callable<Integer> {
       description = "Number of recent resync decisions to show (default: ${DEFAULT-VALUE}).")
   private int resyncs = 10;
 
+  private int status = CommandLine.ExitCode.OK;
+
   InspectCommand(PrintWriter out) {
     this.out = out;
   }
@@ -55,21 +57,33 @@ final class InspectCommand implements Callable<Integer> {
   public Integer call() throws IOException {
     try (Location location = locations.open(where)) {
       if (location instanceof DirectoryLocation(Path path)) {
-        printLog(LogDirectory.find(path));
+        printLog(LiveFiles.retrying(() -> new DirectoryBranch(LogDirectory.find(path))));
       } else {
         for (Timeline timeline : location.timelines()) {
-          timeline.branches().forEach(branch -> printObjects((BucketBranch) branch));
+          for (Branch branch : timeline.branches()) {
+            printObjects((BucketBranch) branch);
+          }
         }
       }
     }
-    return CommandLine.ExitCode.OK;
+    return status;
   }
 
-  private void printObjects(BucketBranch branch) {
+  private void printRestorable(Branch branch) throws IOException {
+    for (String problem : branch.problems()) {
+      out.println("Error     " + problem);
+      status = CommandLine.ExitCode.SOFTWARE;
+    }
+    if (branch.isRestorable()) {
+      out.println("Restore   the oldest restorable point is " + branch.describeStart());
+    }
+  }
+
+  private void printObjects(BucketBranch branch) throws IOException {
     out.println("Backup    " + branch.address());
     out.println("Stream    replication offsets [" + branch.start() + ", " + branch.end() + ")");
     branch.ids().forEach((offset, id) -> out.println("History   " + id + " from " + offset));
-    branch.problems().forEach(problem -> out.println("Error     " + problem));
+    printRestorable(branch);
     out.println();
     Columns table = new Columns("OBJECTS", ">FROM", ">TO", ">BYTES", "LAST TIME");
     for (StoredFile file : branch.stored().files().toList()) {
@@ -81,7 +95,8 @@ final class InspectCommand implements Callable<Integer> {
     out.println();
   }
 
-  private void printLog(LogDirectory log) throws IOException {
+  private void printLog(DirectoryBranch branch) throws IOException {
+    LogDirectory log = branch.log();
     LogDirectory.LedgerContents ledger = log.readLedger();
     LogInspector inspector = log.inspector(ledger);
     List<LogInspector.SegmentReport> segments = inspector.segments();
@@ -89,6 +104,7 @@ final class InspectCommand implements Callable<Integer> {
     printStream(segments);
     out.println("Manifest  " + manifest(log, inspector));
     printLedger(ledger);
+    printRestorable(branch);
     printBases(inspector.bases());
     printSegments(segments);
     printCuts(inspector.cuts());
@@ -116,12 +132,13 @@ final class InspectCommand implements Callable<Integer> {
     out.println("Stored    " + storedBytes + " bytes, compressed segments: " + compressed);
   }
 
-  private static String manifest(LogDirectory log, LogInspector inspector) throws IOException {
+  private String manifest(LogDirectory log, LogInspector inspector) throws IOException {
     String name = Manifest.fileName(log.options().name());
     Manifest manifest;
     try {
       manifest = inspector.manifest();
     } catch (IllegalArgumentException e) {
+      status = CommandLine.ExitCode.SOFTWARE;
       return name + ": cannot be read (" + e.getMessage() + ")";
     }
     if (manifest == null) {
@@ -132,6 +149,9 @@ final class InspectCommand implements Callable<Integer> {
   }
 
   private void printLedger(LogDirectory.LedgerContents ledger) {
+    if (ledger.isUnreadable()) {
+      status = CommandLine.ExitCode.SOFTWARE;
+    }
     if (!ledger.error().isEmpty()) {
       out.println(
           "Ledger    " + ledger.error() + ": timestamps, checksums and history are unavailable");
@@ -180,7 +200,7 @@ final class InspectCommand implements Callable<Integer> {
   private void printBases(List<BaseInfo> bases) {
     out.println();
     if (bases.isEmpty()) {
-      out.println("No base: the dataset is rebuilt from the start of the stream.");
+      out.println("No base.");
       return;
     }
     Columns table = new Columns("BASE", ">OFFSET", ">BYTES");

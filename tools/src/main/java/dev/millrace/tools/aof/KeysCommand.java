@@ -38,6 +38,8 @@ import picocli.CommandLine.Parameters;
     },
     mixinStandardHelpOptions = true)
 final class KeysCommand implements Callable<Integer> {
+  private static final String DUMP = "dump.rdb";
+
   private final PrintWriter out;
 
   @Parameters(
@@ -92,9 +94,12 @@ final class KeysCommand implements Callable<Integer> {
 
   private void readAll(RdbSizes.Target target) throws IOException {
     Path file = Path.of(where);
+    if (Files.isRegularFile(file.resolve(DUMP)) && !hasAof(new DirectoryLocation(file))) {
+      file = file.resolve(DUMP);
+    }
     if (Files.isRegularFile(file)) {
-      long rest = read(file, where, target);
-      sources.add(new Source(where, Files.getLastModifiedTime(file).toMillis(), rest));
+      long rest = read(file, file.toString(), target);
+      sources.add(new Source(file.toString(), Files.getLastModifiedTime(file).toMillis(), rest));
       return;
     }
     Downloads downloads =
@@ -102,17 +107,25 @@ final class KeysCommand implements Callable<Integer> {
     try (Location location = locations.open(where, downloads)) {
       List<ShardList.Shard> shards = location.shards();
       if (shards.isEmpty()) {
-        readBase(location.timeline().newest(), target);
+        readNewestBase(location, target);
       }
       for (ShardList.Shard shard : shards) {
         if (!shard.isGone()) {
-          readBase(location.resolve(shard.name()).timeline().newest(), target);
+          readNewestBase(location.resolve(shard.name()), target);
         }
       }
     }
   }
 
-  private void readBase(Branch branch, RdbSizes.Target target) throws IOException {
+  private static boolean hasAof(DirectoryLocation directory) throws IOException {
+    return directory.isBranch() || directory.holdsDataset();
+  }
+
+  private void readNewestBase(Location location, RdbSizes.Target target) throws IOException {
+    sources.add(LiveFiles.retrying(() -> readBase(location.timeline().newest(), target)));
+  }
+
+  private Source readBase(Branch branch, RdbSizes.Target target) throws IOException {
     if (!branch.problems().isEmpty()) {
       throw new IOException(branch.address() + " is incomplete: " + branch.problems().getFirst());
     }
@@ -121,12 +134,15 @@ final class KeysCommand implements Callable<Integer> {
           branch.address() + " has no base yet: run BGREWRITEAOF, or give an RDB file");
     }
     Branch.Base base = branch.bases().getLast();
-    if (branch instanceof DirectoryBranch) {
-      branch.verify(base); // a download is verified as it arrives
-    }
     String address = branch.address() + "/" + base.fileName();
-    read(branch.fileOf(base), address, target);
-    sources.add(new Source(address, base.millis(), branch.end() - base.offset()));
+    try (LiveFiles files = new LiveFiles()) {
+      files.hold(branch, List.of(base), List.of());
+      if (branch instanceof DirectoryBranch) {
+        branch.verify(base); // a download is verified as it arrives
+      }
+      read(branch.fileOf(base), address, target);
+    }
+    return new Source(address, base.millis(), branch.end() - base.offset());
   }
 
   /**

@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.files.FileSegmentStore;
-import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -14,6 +14,8 @@ import java.nio.file.NotDirectoryException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The directory that holds an AOF. The user may name either this directory or the data directory
@@ -23,9 +25,11 @@ import java.util.List;
  * @param store the segment store on that directory
  * @param options the AOF's options, with the AOF name taken from the manifest
  */
-record LogDirectory(Path path, SegmentStore store, LogOptions options) {
+record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   private static final String MANIFEST_SUFFIX = ".manifest";
   private static final String TEMPORARY_PREFIX = "temp";
+  private static final String NO_LEDGER = "the ledger is missing";
+  private static final Pattern REDIS_FILE = Pattern.compile(".+\\.\\d+\\.(base|incr)\\.(rdb|aof)");
 
   /**
    * Locates the AOF.
@@ -111,14 +115,30 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
             defaults.fsync(),
             defaults.basesKept());
     Path absolute = directory.toAbsolutePath().normalize();
-    return new LogDirectory(absolute, FileSegmentStore.existing(absolute), options);
+    LogDirectory log = new LogDirectory(absolute, FileSegmentStore.existing(absolute), options);
+    if (log.manifest() == null
+        && names(directory).stream().anyMatch(REDIS_FILE.asMatchPredicate())) {
+      throw new IOException(
+          directory
+              + " holds an AOF that Redis or Valkey wrote, which has no replication offsets. Start a Millrace server on it to convert it, or give an RDB file to `millrace aof keys`");
+    }
+    return log;
+  }
+
+  /** The manifest; null if it is missing, corrupt, or not that of Millrace. */
+  @Nullable Manifest manifest() throws IOException {
+    try {
+      return Manifest.read(store, options.name());
+    } catch (IllegalArgumentException unreadable) {
+      return null;
+    }
   }
 
   /** Reads the ledger; the result is empty if it is missing or unreadable. */
   LedgerContents readLedger() {
     try {
       List<LedgerRecord> records = LogInspector.ledgerOf(store);
-      String error = records.isEmpty() ? "the ledger is missing" : "";
+      String error = records.isEmpty() ? NO_LEDGER : "";
       return new LedgerContents(records, error);
     } catch (IOException | RuntimeException e) {
       // Return the problem instead of throwing, so that the user can still inspect the segments.
@@ -147,5 +167,10 @@ record LogDirectory(Path path, SegmentStore store, LogOptions options) {
    *
    * @param error why no records could be read; empty on success
    */
-  record LedgerContents(List<LedgerRecord> records, String error) {}
+  record LedgerContents(List<LedgerRecord> records, String error) {
+    /** A missing ledger is normal, as in a restored directory. */
+    boolean isUnreadable() {
+      return !error.isEmpty() && !error.equals(NO_LEDGER);
+    }
+  }
 }

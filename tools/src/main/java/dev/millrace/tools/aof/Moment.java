@@ -23,6 +23,7 @@ public final class Moment {
       DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss", Locale.ROOT);
   private static final Pattern UNIX = Pattern.compile("@?(\\d{1,14})(?:\\.(\\d{1,9}))?");
   private static final Pattern AMOUNT = Pattern.compile("\\G\\s*(\\d{1,6}|an?(?=\\s))\\s*([a-z]+)");
+
   private static final Pattern WALL_CLOCK =
       Pattern.compile(
           "(?i)(?:(\\d{4}-\\d\\d-\\d\\d)|(?:[a-z]{3}, )?(\\d{1,2} [a-z]{3} \\d{4}))?[T ]?(?:(\\d{1,2}):(\\d\\d)(?::(\\d\\d)(?:[.,](\\d{1,9}))?)?)? ?(z|utc|gmt|[+-]\\d\\d(?::?\\d\\d)?|[a-z]+/[a-z_/-]+)?");
@@ -32,6 +33,14 @@ public final class Moment {
           .appendPattern("d MMM uuuu")
           .toFormatter(Locale.ENGLISH)
           .withResolverStyle(ResolverStyle.STRICT);
+
+  /**
+   * A time as a browser shows it in US English. Other locales put the day first, without AM or PM.
+   */
+  private static final DateTimeFormatter BROWSER =
+      DateTimeFormatter.ofPattern("M/d/uuuu[,] h:mm[:ss] a", Locale.US)
+          .withResolverStyle(ResolverStyle.STRICT);
+
   private static final int SECONDS_DIGITS_MAX = 11;
 
   private Moment() {}
@@ -56,7 +65,13 @@ public final class Moment {
    * @throws DateTimeException if the time is invalid or ambiguous
    */
   static long lastMillisOf(String typed, ZonedDateTime now) {
-    String text = typed.strip();
+    String text = typed.replaceAll("\\h", " ").strip();
+    if (text.equalsIgnoreCase("now")) {
+      return now.toInstant().toEpochMilli();
+    }
+    if (text.matches(".*/.* [AP]M")) {
+      text = PRINTED.format(LocalDateTime.parse(text, BROWSER));
+    }
     Matcher unix = UNIX.matcher(text);
     if (unix.matches()) {
       long number = Long.parseLong(unix.group(1));
@@ -64,10 +79,11 @@ public final class Moment {
           ? number
           : number * 1000 + millis(unix.group(2));
     }
-    if (text.toLowerCase(Locale.ROOT).endsWith(" ago")) {
-      return now.minus(duration(text.substring(0, text.length() - 4))).toInstant().toEpochMilli();
-    }
+
     Matcher wall = WALL_CLOCK.matcher(text);
+    if (!wall.matches() && AMOUNT.matcher(text.toLowerCase(Locale.ROOT)).lookingAt()) {
+      return now.minus(duration(text.replaceFirst("(?i) ago$", ""))).toInstant().toEpochMilli();
+    }
     if (!wall.matches()
         || (wall.group(1) == null && wall.group(2) == null && wall.group(3) == null)) {
       throw new DateTimeException("unknown form");

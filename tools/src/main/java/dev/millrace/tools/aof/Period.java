@@ -16,7 +16,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** The options of {@code aof top} that select a time or offset range of the replication stream. */
+/**
+ * The options of {@code aof top} and {@code history} that select a time or offset range of the
+ * replication stream.
+ */
 final class Period {
   @Spec(Spec.Target.MIXEE)
   private CommandSpec spec = CommandSpec.create();
@@ -25,7 +28,7 @@ final class Period {
       names = "--from",
       paramLabel = "MOMENT",
       description =
-          "A time, which includes its whole second, or a replication offset, as for `restore --to`: 18:30, \"10 minutes ago\". Default: the oldest write.")
+          "A time, which includes its whole second, or a replication offset, as for `restore --to`: 18:30, \"10 minutes ago\", 1h, now. Default: the oldest write.")
   private @Nullable String from;
 
   @Option(names = "--to", paramLabel = "MOMENT", description = "As --from. Default: the end.")
@@ -51,11 +54,26 @@ final class Period {
 
   private record Bound(Kind kind, long value) {}
 
+  boolean isGiven() {
+    return from != null || to != null || fromOffset != null || toOffset != null;
+  }
+
+  /** Decides what happens if a part of the period is missing. */
+  interface Holes {
+    Holes FAIL =
+        problem -> {
+          throw problem;
+        };
+
+    void found(IOException problem) throws IOException;
+  }
+
   /**
-   * Returns the offset ranges to read. If only part of the requested period is available, passes a
-   * warning to {@code notes}.
+   * Returns the offset range to read in each branch; some may be empty. If only part of the
+   * requested period is available, passes a warning to {@code notes}.
    */
-  List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes) throws IOException {
+  List<StreamRange> rangesIn(List<Timeline> timelines, Consumer<String> notes, Holes holes)
+      throws IOException {
     Bound first = bound("--from", from, fromOffset, timelines.getFirst());
     Bound last = bound("--to", to, toOffset, timelines.getFirst());
     if (first.kind == last.kind && first.value > last.value) {
@@ -71,22 +89,29 @@ final class Period {
     List<StreamRange> ranges = new ArrayList<>();
     for (Timeline timeline : timelines) {
       for (Branch branch : timeline.branches()) {
-        StreamRange range = rangeIn(timeline, branch, first, last, notes);
-        if (range.from() < range.to()) {
-          ranges.add(range);
-        }
+        ranges.add(rangeIn(timeline, branch, first, last, notes, holes));
       }
     }
-    if (byOffset && ranges.size() > 1) {
+    List<String> holding =
+        ranges.stream()
+            .filter(range -> !range.isEmpty())
+            .map(range -> range.branch().address())
+            .toList();
+    if (byOffset && holding.size() > 1) {
       throw refusal(
           "these offsets exist in several histories; give times, or one of these branches: "
-              + ranges.stream().map(range -> range.branch().address()).toList());
+              + holding);
     }
     return ranges;
   }
 
   private static StreamRange rangeIn(
-      Timeline timeline, Branch branch, Bound first, Bound last, Consumer<String> notes)
+      Timeline timeline,
+      Branch branch,
+      Bound first,
+      Bound last,
+      Consumer<String> notes,
+      Holes holes)
       throws IOException {
     long start = branch.segments().isEmpty() ? 0 : branch.segments().getFirst().start();
     // A later branch repeats the previous branch's bytes up to the divergence point. Skip those
@@ -100,11 +125,15 @@ final class Period {
     StreamRange range = new StreamRange(branch, Math.max(from, own), Math.min(to, branch.end()));
     boolean beyondEnd =
         to > branch.end() && (from <= branch.end() || branch.equals(timeline.newest()));
-    if (beyondEnd && !branch.missingEnd().isEmpty()) {
-      throw new IOException(branch.address() + " is incomplete: " + branch.missingEnd());
+    try {
+      if (beyondEnd && !branch.missingEnd().isEmpty()) {
+        throw new IOException(branch.address() + " is incomplete: " + branch.missingEnd());
+      }
+      requireListedSegments(branch, from, Math.min(to, start));
+      range.requireComplete();
+    } catch (IOException e) {
+      holes.found(e);
     }
-    requireListedSegments(branch, from, Math.min(to, start));
-    range.requireComplete();
     Stream.concat(branch.problems().stream(), branch.warnings().stream())
         .forEach(note -> notes.accept(branch.address() + ": " + note));
     if ((first.kind != Kind.OPEN && from < own)

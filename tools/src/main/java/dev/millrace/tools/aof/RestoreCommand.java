@@ -9,8 +9,10 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
@@ -39,6 +41,7 @@ public final class RestoreCommand implements Callable<Integer> {
   private static final String DOWNLOADS = DirectoryLocation.UNFINISHED + "download";
 
   private final PrintWriter out;
+  private final LiveFiles files = new LiveFiles();
 
   @Parameters(
       index = "0",
@@ -126,7 +129,8 @@ public final class RestoreCommand implements Callable<Integer> {
         made == null || dryRun
             ? new Downloads(Downloads.Mode.ALL, locations.workDirectory(), this::report)
             : new Downloads(Downloads.Mode.RESUMABLE, made.resolve(DOWNLOADS), this::report);
-    try (Location location = locations.open(where, downloads)) {
+    try (files;
+        Location location = locations.open(where, downloads)) {
       if (ifExists && !location.exists() && location.shards().isEmpty()) {
         report(where + " holds no backup yet; nothing was restored.");
       } else if (made == null) {
@@ -147,9 +151,19 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private List<RestorePoint> pointsIn(Location location, CommandLine line) throws IOException {
-    List<RestorePoint> points = time.pointsIn(location, line, note -> report("note: " + note));
+    Set<String> notes = new LinkedHashSet<>();
+    List<RestorePoint> points =
+        LiveFiles.retrying(() -> held(time.pointsIn(location, line, notes::add)));
+    notes.forEach(note -> report("note: " + note));
     if (!location.shards().isEmpty()) {
       requireNoLostKeys(location, time.clusterMillis(line), points);
+    }
+    return points;
+  }
+
+  private List<RestorePoint> held(List<RestorePoint> points) throws IOException {
+    for (RestorePoint point : points) {
+      point.holdIn(files);
     }
     return points;
   }
@@ -199,6 +213,7 @@ public final class RestoreCommand implements Callable<Integer> {
     Branch branch = location.timeline().newest();
     ServerHistory.Shared start = replica.startIn(branch);
     RestorePoint point = RestorePoint.verified(branch, start.offset(), null);
+    point.holdIn(files);
     RestoredDirectory.requireSupported(point);
     // The master may have lost writes while we downloaded the backup. Check again that its history
     // still includes the restore point.

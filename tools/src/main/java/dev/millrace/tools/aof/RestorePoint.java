@@ -1,7 +1,6 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.ReplayTarget;
-import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.offline.PastKeys;
@@ -73,33 +72,30 @@ public record RestorePoint(
   }
 
   /**
-   * Returns the newest base snapshot at or before the offset. Skips snapshots that fail
-   * verification.
+   * Returns the newest base at or before the offset that passes verification, or null if the stream
+   * is known to start from an empty dataset.
    */
   private static Branch.@Nullable Base intactBase(Branch branch, long offset) throws IOException {
-    String problem = "";
+    IOException problem = null;
     for (Branch.Base base : branch.bases().reversed()) {
       if (base.offset() <= offset) {
         try {
           branch.verify(base);
           return base;
         } catch (IOException e) {
-          problem = problem.isEmpty() ? FileErrors.of(e) : problem;
+          problem = problem == null ? e : problem;
         }
       }
     }
-    if (branch.startsEmpty()) {
+    if (branch.startsEmpty() && offset >= 0) {
       return null;
     }
-    throw new IOException(
-        problem.isEmpty()
-            ? "the AOF has no base at or before offset "
-                + offset
-                + ": "
-                + (branch.bases().isEmpty()
-                    ? "its base is missing"
-                    : "its oldest is at " + branch.start())
-            : problem);
+    throw problem == null ? branch.tooEarly("offset " + offset) : problem;
+  }
+
+  /** Keeps this point's files readable while {@code files} is open. */
+  void holdIn(LiveFiles files) throws IOException {
+    files.hold(branch, base == null ? List.of() : List.of(base), segments);
   }
 
   @Override

@@ -22,7 +22,7 @@ final class RestoreTime {
       names = "--to",
       paramLabel = "MOMENT",
       description = {
-        "A time: \"2026-01-31 18:30\", 2026-01-31T17:30:00.250Z, \"10 minutes ago\", @1769880600. It includes its whole second.",
+        "A time: \"2026-01-31 18:30\", 2026-01-31T17:30:00.250Z, \"10 minutes ago\", 1h, now, @1769880600. It includes its whole second.",
         "Or a replication offset, as `millrace history` prints it; the command that starts there is excluded. Default: the end."
       })
   private @Nullable String moment;
@@ -32,6 +32,12 @@ final class RestoreTime {
       paramLabel = "OFFSET",
       description = "As --to, but never read as Unix time.")
   private @Nullable Long offset;
+
+  @Option(
+      names = "--assume-empty-start",
+      description =
+          "Assert that the dataset was empty at offset 0, where a server's directory does not record it. If the server began from an RDB file or a full sync, the result lacks that data.")
+  private boolean assumesEmptyStart;
 
   boolean isGiven() {
     return moment != null || offset != null;
@@ -53,6 +59,9 @@ final class RestoreTime {
     List<ShardList.Shard> shards = location.shards();
     if (shards.isEmpty()) {
       Timeline timeline = location.timeline();
+      if (assumesEmptyStart) {
+        timeline.newest().assumeEmptyStart();
+      }
       return List.of(reportNotes(timeline, pointIn(timeline, line), notes));
     }
     if (offset != null

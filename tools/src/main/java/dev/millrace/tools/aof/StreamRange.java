@@ -9,6 +9,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.file.NoSuchFileException;
 import java.util.List;
 import java.util.function.LongConsumer;
 
@@ -18,6 +19,24 @@ record StreamRange(Branch branch, long from, long to) {
 
   /** The number of segment bytes to memory-map or decompress at a time. */
   private static final long PIECE_BYTES = 8 << 20;
+
+  /** Retention has deleted a segment before the reader got there. */
+  static final class OvertakenException extends NoSuchFileException {
+    private static final long serialVersionUID = 1;
+
+    final long start;
+    final long end;
+
+    OvertakenException(Branch.Segment segment) {
+      super(segment.fileName());
+      start = segment.start();
+      end = segment.end();
+    }
+  }
+
+  boolean isEmpty() {
+    return from >= to;
+  }
 
   /** Throws if any part of the range is missing. */
   void requireComplete() throws IOException {
@@ -30,9 +49,9 @@ record StreamRange(Branch branch, long from, long to) {
     }
   }
 
-  private List<Branch.Segment> segments() {
+  List<Branch.Segment> segments() {
     return branch.segments().stream()
-        .filter(each -> each.end() > from && each.start() < to)
+        .filter(each -> !isEmpty() && each.end() > from && each.start() < to)
         .toList();
   }
 
@@ -54,28 +73,37 @@ record StreamRange(Branch branch, long from, long to) {
       throws IOException {
     try (StreamWrites writes = new StreamWrites(commands, start(), from, visitor)) {
       for (Branch.Segment segment : segments()) {
-        long end = Math.min(to, segment.end());
-        branch.verify(segment, end);
-        try {
-          for (long at = segment.start(); at < end; at += PIECE_BYTES) {
-            long pieceEnd = Math.min(end, at + PIECE_BYTES);
-            branch.read(segment, at, pieceEnd, (_, bytes) -> feed(bytes, writes));
-            progress.accept(pieceEnd - at);
+        try (LiveFiles files = new LiveFiles()) {
+          if (!files.tryHold(branch, segment)) {
+            throw new OvertakenException(segment);
           }
-          // Allow an incomplete command only at the end of the range, where a server may still be
-          // writing.
-          if (writes.offset() < end && end < to) {
-            throw new EOFException("it ends inside a command");
-          }
-        } catch (IOException e) {
-          throw new IOException(
-              "cannot read %s of %s at offset %d: %s"
-                  .formatted(
-                      segment.fileName(), branch.address(), writes.offset(), FileErrors.of(e)),
-              e);
+          read(segment, writes, progress);
         }
       }
       return writes.database();
+    }
+  }
+
+  private void read(Branch.Segment segment, StreamWrites writes, LongConsumer progress)
+      throws IOException {
+    long end = Math.min(to, segment.end());
+    branch.verify(segment, end);
+    try {
+      for (long at = segment.start(); at < end; at += PIECE_BYTES) {
+        long pieceEnd = Math.min(end, at + PIECE_BYTES);
+        branch.read(segment, at, pieceEnd, (_, bytes) -> feed(bytes, writes));
+        progress.accept(pieceEnd - at);
+      }
+      // Allow an incomplete command only at the end of the range, where a server may still be
+      // writing.
+      if (writes.offset() < end && end < to) {
+        throw new EOFException("it ends inside a command");
+      }
+    } catch (IOException e) {
+      throw new IOException(
+          "cannot read %s of %s at offset %d: %s"
+              .formatted(segment.fileName(), branch.address(), writes.offset(), FileErrors.of(e)),
+          e);
     }
   }
 
@@ -94,6 +122,14 @@ record StreamRange(Branch branch, long from, long to) {
    * SELECT. If it reaches a base snapshot first, it uses the database recorded there.
    */
   int databaseAtStart(CommandTable commands, LongConsumer progress) throws IOException {
+    try {
+      return searchDatabase(commands, progress);
+    } catch (NoSuchFileException deleted) {
+      return StreamWrites.UNKNOWN_DATABASE;
+    }
+  }
+
+  private int searchDatabase(CommandTable commands, LongConsumer progress) throws IOException {
     long at = start();
     for (Branch.Segment segment : branch.segments().reversed()) {
       if (segment.end() == at && segment.start() < at) {
@@ -106,7 +142,10 @@ record StreamRange(Branch branch, long from, long to) {
       }
       for (Branch.Base base : branch.bases()) {
         if (base.offset() == at) {
-          return RdbAux.selectedDatabase(RdbAux.of(branch.fileOf(base), new Config()));
+          try (LiveFiles files = new LiveFiles()) {
+            files.hold(branch, List.of(base), List.of());
+            return RdbAux.selectedDatabase(RdbAux.of(branch.fileOf(base), new Config()));
+          }
         }
       }
     }

@@ -107,8 +107,8 @@ public record Timeline(String name, List<Branch> branches) {
         break;
       }
     }
-    if (chosen.bases().isEmpty() && !chosen.startsEmpty()) {
-      throw new IOException(chosen.address() + " is incomplete: " + chosen.problems().getFirst());
+    if (!chosen.isRestorable()) {
+      throw chosen.tooEarly(Moment.of(millis));
     }
     TimeMark mark = chosen.times().at(millis, chosen.equals(newest()));
     return RestorePoint.verified(chosen, mark.offset(), mark);

@@ -10,9 +10,10 @@ import dev.millrace.engine.offline.WritesByPrefix;
 import dev.millrace.engine.protocol.Json;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.util.ArrayList;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -51,18 +52,21 @@ final class TopCommand implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     try (Location location = locations.open(where)) {
-      List<String> notes = new ArrayList<>();
-      List<StreamRange> ranges = period.rangesIn(location.timelines(), notes::add);
+      Set<String> notes = new LinkedHashSet<>();
+      List<StreamRange> wanted =
+          LiveFiles.retrying(
+              () -> period.rangesIn(location.timelines(), notes::add, Period.Holes.FAIL));
       WriteCounts counts = new WriteCounts();
-      counts.add(ranges, report::progress);
+      counts.add(wanted.stream().filter(range -> !range.isEmpty()).toList(), report::progress);
+      List<StreamRange> ranges = counts.counted;
+      for (StreamRange range : counts.skipped) {
+        notes.add(range.branch().address() + ": " + LiveFiles.skipped(range.from(), range.to()));
+      }
       // The segments were verified while they were read. Add any notes from that verification to
       // the report.
       for (StreamRange range : ranges) {
         for (String note : range.branch().warnings()) {
-          String line = range.branch().address() + ": " + note;
-          if (!notes.contains(line)) {
-            notes.add(line);
-          }
+          notes.add(range.branch().address() + ": " + note);
         }
       }
       if (counts.untimed.writes > 0) {
@@ -72,7 +76,7 @@ final class TopCommand implements Callable<Integer> {
                 + " writes are not known; they are counted, but not in the write rate");
       }
       if (report.isJson()) {
-        out.println(Json.of(json(ranges, notes, counts)));
+        out.println(Json.of(json(ranges, List.copyOf(notes), counts)));
       } else {
         ranges.forEach(range ->
             out.printf(

@@ -9,6 +9,7 @@ import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;
+import java.nio.file.NoSuchFileException;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
@@ -77,14 +78,14 @@ final class VerifyCommand implements Callable<Integer> {
       try {
         branch.verify(base);
       } catch (IOException e) {
-        problems.add(FileErrors.of(e));
+        report(branch, base.fileName(), e, problems);
       }
     }
     for (Branch.Segment segment : branch.segments()) {
       try {
         branch.verify(segment, segment.end());
       } catch (IOException e) {
-        problems.add(FileErrors.of(e));
+        report(branch, segment.fileName(), e, problems);
       }
     }
 
@@ -104,6 +105,19 @@ final class VerifyCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
+  private void report(Branch branch, String file, IOException failure, Set<String> problems) {
+    if (branch instanceof DirectoryBranch && LiveFiles.isDeletion(failure)) {
+      printDeleted(file);
+    } else {
+      problems.add(FileErrors.of(failure));
+    }
+  }
+
+  private void printDeleted(String file) {
+    out.println(
+        "NOTE     " + file + ": retention deleted it meanwhile, so it may not have been checked");
+  }
+
   private int verify(LogDirectory log) throws IOException {
     LogDirectory.LedgerContents ledger = log.readLedger();
     LogInspector inspector = log.inspector(ledger);
@@ -114,9 +128,19 @@ final class VerifyCommand implements Callable<Integer> {
       out.println(
           "     " + ledger.error() + ": checking only that commands are complete, not checksums");
     }
-    List<Finding> findings = new ArrayList<>(inspector.verify());
+    List<Finding> findings = new ArrayList<>(LiveFiles.retrying(inspector::verify));
+    for (SegmentReport report : segments) {
+      SegmentName name = report.segment().name();
+      if (!log.store().exists(name.fileName()) && !log.store().exists(name.compressedFileName())) {
+        printDeleted(name.fileName());
+      }
+    }
     for (BaseInfo base : bases) {
-      BaseCheck.of(base, ledger.records()).ifPresent(findings::add);
+      try {
+        BaseCheck.of(base, ledger.records()).ifPresent(findings::add);
+      } catch (NoSuchFileException replaced) {
+        printDeleted(String.valueOf(base.path().getFileName()));
+      }
     }
     findings.sort(Comparator.comparingLong(Finding::offset));
     for (Finding finding : findings) {
@@ -128,6 +152,9 @@ final class VerifyCommand implements Callable<Integer> {
     if (!corruption.isEmpty()) {
       printWhatToDo(log, segments, bases, corruption);
       return EXIT_CORRUPT;
+    }
+    if (ledger.isUnreadable()) {
+      throw new IOException(ledger.error() + ", so the checksums were not verified");
     }
     long bytes = segments.stream().mapToLong(s -> s.segment().range().lengthBytes()).sum();
     out.println(

@@ -8,12 +8,14 @@ import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;
 import dev.millrace.tools.bucket.Progress;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.Iterator;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
 import java.util.function.Consumer;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,16 +34,44 @@ final class WriteCounts {
   final FrequentKeys keysByWrites = new FrequentKeys();
   final FrequentKeys keysByBytes = new FrequentKeys();
 
+  /** The ranges that were counted. */
+  final List<StreamRange> counted = new ArrayList<>();
+
+  /** The ranges that retention deleted before they could be counted. */
+  final List<StreamRange> skipped = new ArrayList<>();
+
   /** Reads the ranges, and reports its progress to {@code report}. */
   void add(List<StreamRange> ranges, Consumer<String> report) throws IOException {
     long megabytes = ranges.stream().mapToLong(range -> range.to() - range.start()).sum() >> 20;
     Progress progress = new Progress(report);
     try (StreamKeys keys = new StreamKeys()) {
       for (StreamRange range : ranges) {
-        range.read(
+        add(
+            range,
             keys.commands(),
-            new Pass(range, keys.commands(), new Progress(report)),
+            report,
             bytes -> progress.add(bytes, done -> "read " + done + " of " + megabytes + " MB"));
+      }
+    }
+  }
+
+  private void add(
+      StreamRange range, CommandTable table, Consumer<String> report, LongConsumer progress)
+      throws IOException {
+    Branch branch = range.branch();
+    for (StreamRange rest = range; !rest.isEmpty(); ) {
+      try {
+        rest.read(table, new Pass(rest, table, new Progress(report)), progress);
+        counted.add(rest);
+        return;
+      } catch (StreamRange.OvertakenException gone) {
+        if (rest.from() < gone.start) {
+          counted.add(new StreamRange(branch, rest.from(), gone.start));
+        }
+        skipped.add(
+            new StreamRange(
+                branch, Math.max(rest.from(), gone.start), Math.min(rest.to(), gone.end)));
+        rest = new StreamRange(branch, gone.end, rest.to());
       }
     }
   }

@@ -3,6 +3,7 @@ package dev.millrace.tools.backup;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
+import dev.millrace.tools.aof.LiveFiles;
 import dev.millrace.tools.aof.Timeline;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -62,16 +63,19 @@ final class BackupCopy {
         throw new IOException(branch.address() + " is not a backup: it lacks a base or a ledger");
       }
       report.accept("copying " + branch.address());
-      BackupCopy copy = new BackupCopy(branch, target);
-      if (i >= copied.size()) {
-        Branch.Base base = branch.bases().getFirst();
-        target.begin(
-            idAt(branch, base.offset()),
-            base.offset(),
-            branch.divergenceOffset(),
-            copy.datasetOf(base));
+      try (LiveFiles files = new LiveFiles()) {
+        files.hold(branch, branch.bases(), branch.segments());
+        BackupCopy copy = new BackupCopy(branch, target);
+        if (i >= copied.size()) {
+          Branch.Base base = branch.bases().getFirst();
+          target.begin(
+              idAt(branch, base.offset()),
+              base.offset(),
+              branch.divergenceOffset(),
+              copy.datasetOf(base));
+        }
+        copy.resume(target.branches().getLast());
       }
-      copy.resume(target.branches().getLast());
     }
   }
 

@@ -378,7 +378,7 @@ class AofCommandsTest {
   void truncateShouldRejectInvalidOrOutOfRangeTimes() {
     CommandLineRun early = CommandLineRun.of("aof", "truncate", data, "--time", "1000000000");
     assertThat(early.status()).isEqualTo(1);
-    assertThat(early.err()).contains("the AOF has no timestamp before 20");
+    assertThat(early.err()).contains("is before the oldest restorable point");
     assertThat(CommandLineRun.of("aof", "truncate", data, "--time", "yesterday").status())
         .isEqualTo(2);
     assertThat(CommandLineRun.of("aof", "truncate", data).status()).isEqualTo(2);

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.time.DateTimeException;
 import java.time.Instant;
 import java.time.ZonedDateTime;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -29,6 +30,11 @@ class MomentTest {
         "Sat, 31 Jan 2026 18:31:00 +0100",
         "10 minutes ago",
         "9m60s ago",
+        "10m",
+        "10 min ago",
+        "1/31/2026, 6:31:00\u202fPM",
+        "01/31/2026 06:31 PM",
+        "2026-01-31 17:31:00 UTC",
         "@1769880660",
         "1769880660",
         "1769880660999"
@@ -44,6 +50,11 @@ class MomentTest {
     assertThat(Moment.lastMillisOf(typed, NOW)).isEqualTo(SECOND + 250);
   }
 
+  @Test
+  void nowShouldBeTheCurrentTime() {
+    assertThat(Moment.lastMillisOf("now", NOW)).isEqualTo(NOW.toInstant().toEpochMilli());
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -51,6 +62,8 @@ class MomentTest {
         "UTC",
         "2026-02-30 10:00",
         "25:00",
+        "01/02/2026, 18:31:00",
+        "1M",
         "3 fortnights ago",
         "2026-10-25 02:30",
         "2026-03-29 02:30"

@@ -142,7 +142,8 @@ class BackupFilesTest {
         .doesNotContain("db 0  b");
     assertThat(dryRun("--to", "@" + (START + 90)).err()).contains("are not known");
     assertThat(dryRun("--to", "@" + (START + 121)).err()).contains("after the end of the backup");
-    assertThat(dryRun("--to", "@" + (START - 1)).err()).contains("no timestamp before");
+    assertThat(dryRun("--to", "@" + (START - 1)).err())
+        .contains("before the oldest restorable point", "--keep-for");
     assertThat(dryRun("--to", START + 30).err()).contains("is ambiguous");
     CommandLineRun status = CommandLineRun.of("backup", "status", backup);
     assertThat(status.out()).contains("times unknown", "status  stale");

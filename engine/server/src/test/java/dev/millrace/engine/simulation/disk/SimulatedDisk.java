@@ -9,6 +9,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SortedMap;
+import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
@@ -49,6 +50,33 @@ public final class SimulatedDisk {
   /** Creates a file system view for one process. Closing the view closes that process's files. */
   public FileSystem mount() {
     return new Mount(this);
+  }
+
+  /** Returns a healthy disk without latency, which has a copy of the files as they are now. */
+  public SimulatedDisk snapshot() {
+    SimulatedDisk copy =
+        new SimulatedDisk(new Device(new SplittableRandom(0), _ -> {}), clockMillis, capacityBytes);
+    copy(root, copy.root);
+    copy.recount();
+    return copy;
+  }
+
+  private static void copy(Directory from, Directory to) {
+    from.entries()
+        .forEach((name, inode) -> {
+          switch (inode) {
+            case RegularFile file -> {
+              RegularFile same = new RegularFile();
+              same.write(0, file.content(), file.modifiedMillis());
+              to.link(name, same);
+            }
+            case Directory directory -> {
+              Directory same = new Directory();
+              copy(directory, same);
+              to.link(name, same);
+            }
+          }
+        });
   }
 
   public long freeBytes() {

@@ -105,6 +105,15 @@ final class History {
     return !isOpen;
   }
 
+  /** Returns the last offset up to the given one that is outside any command or transaction. */
+  long lastBoundary(long offset) {
+    return effects.stream()
+        .filter(effect -> !effect.isOpen && effect.end <= offset)
+        .mapToLong(Effect::end)
+        .max()
+        .orElse(start);
+  }
+
   /** Fills an empty dataset with the data expected at {@code offset}. */
   void build(Reference dataset, long offset) {
     if (parent != null) {

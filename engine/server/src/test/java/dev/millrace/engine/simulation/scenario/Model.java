@@ -89,6 +89,13 @@ final class Model {
         .orElseThrow();
   }
 
+  /** Rounds an offset down to the end of a command or transaction. */
+  long lastBoundary(String id, long offset) {
+    History named = histories.get(id);
+    History history = named == null ? null : named.at(offset);
+    return history == null ? offset : history.lastBoundary(offset);
+  }
+
   private @Nullable History parentOf(ReplicationHistory ids, long offset) {
     for (ReplicationHistory.Earlier earlier : ids.earlier()) {
       History known = histories.get(earlier.id().hex());

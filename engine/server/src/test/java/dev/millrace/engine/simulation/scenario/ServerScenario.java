@@ -31,8 +31,17 @@ final class ServerScenario {
             coverage);
   }
 
-  /** Runs one seed and then checks the observations against the model. */
+  /** Adds to a scenario before its servers start. */
+  interface Extension {
+    void attach(World world, Deployment deployment, Checks checks) throws IOException;
+  }
+
   static Trace run(long seed, Coverage coverage, PluginWorkload plugins) {
+    return run(seed, coverage, plugins, (_, _, _) -> {});
+  }
+
+  /** Runs one seed and then checks the observations against the model. */
+  static Trace run(long seed, Coverage coverage, PluginWorkload plugins, Extension extension) {
     List<Model> played = new ArrayList<>();
     Trace trace =
         World.run(
@@ -40,6 +49,7 @@ final class ServerScenario {
             world -> {
               ServerScenario scenario = new ServerScenario(world, coverage, plugins);
               played.add(scenario.checks.model());
+              extension.attach(world, scenario.deployment, scenario.checks);
               scenario.play();
             });
     try {

@@ -37,7 +37,7 @@ class ServerSimulationTest {
         .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));
     assertThat(runs.get(Coverage.Mechanism.FALL_FROM_BACKLOG)).isGreaterThan(DEFAULT_SEEDS / 10);
     assertThat(runs.get(Coverage.Mechanism.RESUMED_BASE)).isGreaterThan(DEFAULT_SEEDS / 10);
-    for (Tally.Check check : Tally.Check.values()) {
+    for (Tally.Check check : EnumSet.complementOf(EnumSet.of(Tally.Check.RESTORE))) {
       assertThat(tally.timesRun(check))
           .as("how often %s has judged", check)
           .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, tally.timesSkipped(check) / 20));

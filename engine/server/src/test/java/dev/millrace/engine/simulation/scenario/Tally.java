@@ -31,7 +31,9 @@ final class Tally {
     FULL_SYNC_CAUSE,
     RESUMPTION,
     LINK_LIVENESS,
-    AOF_LIVENESS
+    AOF_LIVENESS,
+    /** Runs only in the tests of the tools; see {@link Restores}. */
+    RESTORE
   }
 
   private final Map<Check, Long> runs = new EnumMap<>(Check.class);

@@ -1,0 +1,195 @@
+package dev.millrace.engine.simulation.scenario;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.files.WholeFile;
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.engine.server.Insight;
+import dev.millrace.engine.simulation.disk.SimulatedDisk;
+import dev.millrace.engine.simulation.machine.World;
+import java.io.ByteArrayOutputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.nio.file.FileSystem;
+import java.nio.file.Path;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Checks point-in-time recovery against the {@link Model}. At random moments it copies a server's
+ * directory, and restores the dataset and one key at a random offset. The result must equal the
+ * model. A refusal is allowed only before the oldest offset that the server reports, or if files
+ * were lost.
+ *
+ * <p>Every other master begins from an RDB file, as after a migration.
+ */
+public final class Restores {
+  private static final int MIGRATED_KEYS = 20;
+
+  /** The tool under test, which is in a later module. */
+  public interface Tool {
+    /**
+     * Returns the restored keys as SELECT and RESTORE commands in RESP.
+     *
+     * @param key the name to restore, in any database; null for the whole dataset
+     * @throws IOException if the tool refuses
+     */
+    byte[] restore(Path directory, long offset, @Nullable String key) throws IOException;
+  }
+
+  /** How a restore ended. */
+  public enum Outcome {
+    FROM_MASTER,
+    FROM_REPLICA,
+    REFUSED
+  }
+
+  private final Tool tool;
+  private final Map<Outcome, Integer> outcomes = new EnumMap<>(Outcome.class);
+
+  public Restores(Tool tool) {
+    this.tool = tool;
+  }
+
+  /** Runs one seed, with all faults and checks. */
+  public void simulate(long seed) {
+    ServerScenario.run(seed, new Coverage(), PluginWorkload.NONE, this::attach);
+  }
+
+  /** How often each outcome has occurred in all runs. */
+  public Map<Outcome, Integer> outcomes() {
+    return outcomes;
+  }
+
+  private void attach(World world, Deployment deployment, Checks checks) throws IOException {
+    Draw draw = new Draw(world.random().split());
+    if (world.seed() % 2 == 0) {
+      writeDump(deployment.master(), draw);
+    }
+    for (Member member : deployment.members()) {
+      Sampler sampler = new Sampler(world, deployment, checks.model(), member, draw.split());
+      member.onServer(server -> server.afterRound(() -> sampler.roundEnded(server)));
+    }
+  }
+
+  /** Writes an RDB of strings with 14-bit lengths, and without a checksum. */
+  private static void writeDump(Member member, Draw draw) throws IOException {
+    ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+    DataOutputStream rdb = new DataOutputStream(bytes);
+    rdb.writeBytes("REDIS0009");
+    for (int i = 0; i < MIGRATED_KEYS; i++) {
+      rdb.write(0);
+      for (String text : List.of("migrated" + i, "v".repeat(draw.logUniform(1, 2000)))) {
+        rdb.writeShort(0x4000 | text.length());
+        rdb.writeBytes(text);
+      }
+    }
+    rdb.write(0xff);
+    rdb.writeLong(0);
+    try (FileSystem files = member.disk.mount()) {
+      WholeFile.write(
+          files.getPath("/data/dump.rdb"), files.getPath("/data/copy"), bytes.toByteArray());
+    }
+  }
+
+  private final class Sampler {
+    private final World world;
+    private final Deployment deployment;
+    private final Model model;
+    private final Member member;
+    private final Draw draw;
+    private long dueNanos;
+
+    Sampler(World world, Deployment deployment, Model model, Member member, Draw draw) {
+      this.world = world;
+      this.deployment = deployment;
+      this.model = model;
+      this.member = member;
+      this.draw = draw;
+    }
+
+    void roundEnded(Insight server) {
+      SegmentedLog log = server.storage().store().log().log();
+      // While the AOF is being replaced, its history is not the one that the server names.
+      if (world.nanos() < dueNanos
+          || log == null
+          || log.writtenOffset() == 0
+          || server.storage().keptLog().durableOffset() < 0
+          || !server.storage().keeper().maySendBase()
+          || member.events.since(0, Event.CORRUPTION)) {
+        return;
+      }
+      dueNanos = world.nanos() + draw.millis(1000, 8000).toNanos();
+      long oldest = log.oldestRestorableOffset();
+      long from = draw.of(List.of(0L, log.held().start(), Math.max(0, oldest)));
+      long offset = draw.oneIn(6) ? from : draw.random().nextLong(from, log.writtenOffset() + 1);
+      SimulatedDisk copy = member.disk.snapshot();
+      boolean mayRefuse =
+          offset < oldest
+              || member.events.since(0, Event.REMOVAL)
+              || mayLackRecordOfEmptyStart(log, offset);
+      if (draw.oneIn(4) && !log.bases().isEmpty()) {
+        // As 0.3.0 did after two rewrites.
+        copy.remove(Member.AOF_DIRECTORY, new BaseName(log.bases().getLast().offset()).fileName());
+        mayRefuse = true;
+      }
+      Outcome source =
+          server.storage().store().stream().isFollowing()
+              ? Outcome.FROM_REPLICA
+              : Outcome.FROM_MASTER;
+      String id = server.storage().store().position().history().id().hex();
+      model.observe(
+          Tally.Check.RESTORE,
+          "a restore to %d from %s with %s has".formatted(offset, member, AofFiles.of(member)),
+          id,
+          model.lastBoundary(id, offset),
+          claim(copy.mount().getPath(Member.AOF_DIRECTORY), offset, source, mayRefuse));
+    }
+
+    /** The ledger is not written while the disk is full or failing. */
+    private boolean mayLackRecordOfEmptyStart(SegmentedLog log, long offset) {
+      return log.bases().stream().allMatch(base -> base.offset() > offset)
+          && member.events.since(0, Event.TIGHT_DISK, Event.FAILING_DISK);
+    }
+
+    private Model.Claim claim(Path directory, long offset, Outcome source, boolean mayRefuse) {
+      boolean ignoresLocal = deployment.since(0, Event.LOCAL_WRITE);
+      return (expected, scratch) -> {
+        try {
+          Map<String, String> all = load(tool.restore(directory, offset, null), scratch);
+          outcomes.merge(source, 1, Integer::sum);
+          String difference = expected.differenceTo(all, ignoresLocal);
+          return difference.isEmpty() && !all.isEmpty()
+              ? checkOneKey(directory, offset, all, scratch)
+              : difference;
+        } catch (IOException refusal) {
+          outcomes.merge(Outcome.REFUSED, 1, Integer::sum);
+          return mayRefuse ? "" : "been refused within the reported period: " + refusal;
+        }
+      };
+    }
+
+    private String checkOneKey(
+        Path directory, long offset, Map<String, String> all, Reference scratch)
+        throws IOException {
+      String key = nameOf(draw.of(List.copyOf(all.keySet())));
+      all.keySet().removeIf(other -> !nameOf(other).equals(key));
+      Map<String, String> found = load(tool.restore(directory, offset, key), scratch);
+      return found.equals(all) ? "" : "the single key " + found + " instead of " + all;
+    }
+  }
+
+  private static String nameOf(String databaseAndKey) {
+    return databaseAndKey.substring(databaseAndKey.indexOf('/') + 1);
+  }
+
+  private static Map<String, String> load(byte[] commands, Reference dataset) {
+    dataset.clear();
+    Wire wire = new Wire(commands);
+    for (List<byte[]> command = wire.next(); command != null; command = wire.next()) {
+      String _ = dataset.apply(command);
+    }
+    return dataset.keys();
+  }
+}
