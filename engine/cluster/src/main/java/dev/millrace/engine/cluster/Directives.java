@@ -17,7 +17,8 @@ record Directives(Config config) implements Settings {
 
   @Override
   public long nodeTimeout() {
-    return cluster().nodeTimeout.value();
+    // 24 days are as good as forever, and multiples of them do not overflow.
+    return Math.min(cluster().nodeTimeout.value(), Integer.MAX_VALUE);
   }
 
   @Override

@@ -42,6 +42,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
       new CommandError(
           "ERR AUTH <password> called without any password configured for the default user. Are"
               + " you sure your configuration is correct?");
+
   private static final String CHANGED =
       "NOPERM ACLs rules changed between the moment the transaction was accumulated and the EXEC"
           + " call. This command is no longer allowed for the following reason: ";
@@ -60,6 +61,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
   private final TreeMap<String, AclUser> users = new TreeMap<>();
 
   private final AclUser defaultUser;
+  private final boolean usesAclFile;
   private Runnable authListener = () -> {};
 
   /**
@@ -89,6 +91,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     this.log = new AccessLog(settings.acllogMaxLen::value);
     this.clockMillis = clockMillis;
     this.describe = describe;
+    this.usesAclFile = settings.aclfile.isSet();
     this.defaultUser = new AclUser(DEFAULT, false);
     users.put(DEFAULT, defaultUser);
     defaultUser.copyFrom(unlimited());
@@ -300,6 +303,16 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return lines;
   }
 
+  /** Refuses a user that the next start would misread, because an ACL file has no quotes. */
+  private void requireStorable(AclUser user) {
+    if (usesAclFile && user.name().isEmpty()) {
+      throw new CommandError("ERR Usernames in an ACL file can't be empty");
+    }
+    if (user.selectors.stream().anyMatch(selector -> text.of(selector).contains(") "))) {
+      throw new CommandError("ERR A pattern in a selector can't end with ')'. Write '[)]' instead");
+    }
+  }
+
   /**
    * Implements ACL SETUSER. If any rule is invalid, no rule is applied.
    *
@@ -331,6 +344,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
               "ERR Error in ACL SETUSER modifier '" + rule + "': " + refused.reason());
         }
       }
+      requireStorable(changed);
       if (existing == null) {
         changed.copyFrom(changed.copy());
         users.put(name, changed);

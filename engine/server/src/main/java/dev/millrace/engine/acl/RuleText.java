@@ -7,6 +7,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Formats an ACL user as the rules that would recreate it. Command rules are normally shown as they
@@ -48,7 +49,7 @@ final class RuleText {
     return flags;
   }
 
-  private String of(Selector selector) {
+  String of(Selector selector) {
     List<String> tokens = new ArrayList<>();
     String keys = keys(selector);
     if (!keys.isEmpty()) {
@@ -66,9 +67,14 @@ final class RuleText {
   }
 
   static String keys(Selector selector) {
-    return selector.allKeys
-        ? "~*"
-        : String.join(" ", selector.keys.stream().map(Pattern::keyRule).toList());
+    if (selector.allKeys) {
+      return "~*";
+    }
+    // The rule ~* would discard the patterns before it, and forbid any after it.
+    return selector.keys.stream()
+        .map(Pattern::keyRule)
+        .map(rule -> rule.equals("~*") && selector.keys.size() > 1 ? "%RW~*" : rule)
+        .collect(Collectors.joining(" "));
   }
 
   static String channels(Selector selector) {

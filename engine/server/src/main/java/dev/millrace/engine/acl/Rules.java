@@ -136,7 +136,7 @@ final class Rules {
           throw new RuleException(RuleException.SYNTAX);
         }
         Selector selector = new Selector(newUsersHaveAllChannels.getAsBoolean());
-        for (String part : rule.substring(1, rule.length() - 1).trim().split("\\s+")) {
+        for (String part : rule.substring(1, rule.length() - 1).split("\\s+")) {
           apply(selector, part);
         }
         user.selectors.add(selector);
@@ -299,7 +299,7 @@ final class Rules {
     if (command.isContainer()) {
       selector.commands.set(lookUp(name), true);
     } else {
-      selector.commands.allowFirstArgument(command, token);
+      selector.commands.allowFirstArgument(command, requireNoBlanks(token));
     }
   }
 

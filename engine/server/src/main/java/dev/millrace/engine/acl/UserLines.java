@@ -78,7 +78,8 @@ final class UserLines {
     StringBuilder errors = new StringBuilder();
     String[] lines = content.split("\n", -1);
     for (int i = 0; i < lines.length; i++) {
-      String line = lines[i].trim();
+      // Not trim(), which would also remove control characters from the last rule.
+      String line = lines[i].replaceAll("^[\\x00- ]+|[\\s\\x00]+\\z", "");
       boolean isComment = line.startsWith("#") && !version.isRedis70();
       if (!line.isEmpty() && !isComment) {
         loadLine(line, i + 1, file, users, errors);

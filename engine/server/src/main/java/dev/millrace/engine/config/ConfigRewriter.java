@@ -37,11 +37,17 @@ public final class ConfigRewriter {
   /**
    * Captures the current value of every directive.
    *
-   * @param users the "user" lines; empty if an ACL file is used
+   * @param users the "user" lines as in an ACL file, which has no quotes; empty if an ACL file is
+   *     used
    * @param all whether to also write directives that have their default value
    */
   public ConfigRewriter(Config config, List<String> users, boolean all) {
-    currentLines.put(USER, users.stream().map(line -> new Directive.FileLine(line, true)).toList());
+    currentLines.put(
+        USER,
+        users.stream()
+            .map(line -> Words.join(List.of(line.split(" "))))
+            .map(line -> new Directive.FileLine(line, true))
+            .toList());
     nameByAlias.put(USER, USER);
     for (Directive directive : config.all()) {
       if (directive.isInapplicable()) {

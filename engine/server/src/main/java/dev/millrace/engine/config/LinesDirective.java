@@ -76,8 +76,6 @@ public final class LinesDirective extends Directive {
   }
 
   private String text(List<String> arguments) {
-    StringBuilder line = new StringBuilder(name());
-    arguments.forEach(word -> line.append(' ').append(Words.quoteIfNeeded(word)));
-    return line.toString();
+    return name() + " " + Words.join(arguments);
   }
 }

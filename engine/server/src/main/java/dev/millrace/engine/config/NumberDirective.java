@@ -68,6 +68,14 @@ public final class NumberDirective extends Directive {
     return current < 0 && isUnsigned() ? Long.MAX_VALUE : current;
   }
 
+  long min() {
+    return min;
+  }
+
+  long max() {
+    return max;
+  }
+
   private boolean isUnsigned() {
     return form == Form.UNSIGNED_MEMORY || form == Form.SHARE_OF_MEMORY;
   }

@@ -168,6 +168,7 @@ public final class PersistenceSettings {
             "dir", currentDirectory(), this::existingDirectory, PROTECTED, FIXED_WHILE_LOADING);
     dbfilename =
         declare.text("dbfilename", "dump.rdb", PersistenceSettings::snapshotName, PROTECTED);
+    dbfilename.onChange(() -> requireUsableName(dbfilename.text()));
     stopWritesOnBgsaveError = declare.bool("stop-writes-on-bgsave-error", true);
     rdbcompression = declare.bool("rdbcompression", true);
     rdbchecksum = declare.bool("rdbchecksum", true, IMMUTABLE);
@@ -212,6 +213,13 @@ public final class PersistenceSettings {
       throw new ConfigException("dbfilename can't be a path, just a filename");
     }
     return text;
+  }
+
+  /** With such a name every save would fail, and so would a start without an AOF. */
+  private static void requireUsableName(String name) throws ConfigException {
+    if (!name.matches("(?!\\.\\.?\\z)[^\\x00]{1,255}")) {
+      throw new ConfigException("dbfilename is not a valid file name");
+    }
   }
 
   private String currentDirectory() {

@@ -74,7 +74,9 @@ public record ReplicaOf(String host, int port) {
       if (!value.isSet()) {
         return List.of();
       }
-      return List.of(new Directive.FileLine(name + " " + text(value), true));
+      return List.of(
+          new Directive.FileLine(
+              name + " " + Words.quoteIfNeeded(value.host) + " " + value.port, true));
     }
   }
 }

@@ -64,8 +64,8 @@ public final class TextDirective extends Directive {
 
   @Override
   List<FileLine> fileLines() {
-    // An unset value is represented by omitting the line.
-    return isSet() ? super.fileLines() : List.of();
+    // An unset value needs a line only to override a default.
+    return isSet() || !isDefault() ? super.fileLines() : List.of();
   }
 
   @Override

@@ -119,6 +119,11 @@ public final class Words {
     return plain ? text : quote(text);
   }
 
+  /** The inverse of {@link #split}. */
+  static String join(List<String> words) {
+    return String.join(" ", words.stream().map(Words::quoteIfNeeded).toList());
+  }
+
   /** Double-quotes and escapes {@code text} so that it round-trips through {@link #split}. */
   static String quote(String text) {
     StringBuilder quoted = new StringBuilder(text.length() + 2).append('"');

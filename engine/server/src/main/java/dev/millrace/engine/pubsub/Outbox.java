@@ -7,6 +7,7 @@ import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.memory.MachineMemory;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.OutputBound;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -186,7 +187,8 @@ public final class Outbox implements OutputBound {
         client.overSoftLimitSince(0);
       } else if (client.overSoftLimitSince() == 0) {
         client.overSoftLimitSince(nowMillis);
-      } else if (nowMillis - client.overSoftLimitSince() > limit.softSeconds() * 1000) {
+      } else if (nowMillis - client.overSoftLimitSince()
+          > TimeUnit.SECONDS.toMillis(limit.softSeconds())) {
         close(client, connection);
       }
     }

@@ -1,0 +1,73 @@
+package dev.millrace.engine.acl;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigRewriter;
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A user that ACL SETUSER accepts reads back the same from either file. */
+@Tag("server")
+class StoredUsersTest {
+  private static final List<String> STARTS =
+      List.of("~", "~", "%R~", "%W~", "%RW~", "&", ">", "+select|", "(~", "(&", "(+select|");
+  private static final List<String> PIECES =
+      List.of(
+          "a", "B", "*", "*", "'", "\"", "\\", "\\x41", "#", "(", ")", ")", " ", " +get", "\n",
+          "\0", "\1", "\177", "\u00e4", "\u0085", "|");
+
+  private final SplittableRandom random = new SplittableRandom(Long.getLong("millrace.seed", 1));
+
+  private String oddText() {
+    return random
+        .ints(random.nextInt(3), 0, PIECES.size())
+        .mapToObj(PIECES::get)
+        .collect(Collectors.joining());
+  }
+
+  private String rule() {
+    String start = STARTS.get(random.nextInt(STARTS.size()));
+    return start + oddText() + (start.startsWith("(") ? ")" : "");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"7.0", "8.8"})
+  void everyAcceptedUserShouldReadBackTheSame(String version, @TempDir Path directory)
+      throws Exception {
+    Files.createFile(directory.resolve("users.acl"));
+    List<String> users;
+    try (InProcessServer server =
+        InProcessServer.start(directory, "--redis-version", version, "--aclfile", "users.acl")) {
+      RespClient client = server.client();
+      client.text("ACL", "SETUSER", "o'neill", "~men's:*", "%RW~*", "~\"");
+      for (int i = 0; i < 1000; i++) {
+        client.call("ACL", "SETUSER", oddText(), rule());
+      }
+      users = users(client);
+      assertThat(users).hasSizeGreaterThan(50);
+      client.text("ACL", "SAVE");
+      client.text("ACL", "LOAD");
+      assertThat(users(client)).isEqualTo(users);
+    }
+    Path file = directory.resolve("users.conf");
+    new ConfigRewriter(new Config(), users, false).write(file);
+    try (InProcessServer server =
+        InProcessServer.start("--redis-version", version, "--include", file.toString())) {
+      assertThat(users(server.client())).isEqualTo(users);
+    }
+  }
+
+  private static List<String> users(RespClient client) {
+    return client.wire("ACL", "LIST").lines().filter(line -> line.startsWith("user ")).toList();
+  }
+}
