@@ -55,9 +55,17 @@ class ListsBesideRedisTest {
       new SortMix(both, new SplittableRandom(seed)).run(COMMANDS / 8);
       // Convert the command names to lower case, because the two servers may propagate them in
       // different case. LPUSH is left out of the comparison.
-      List<List<String>> ours = lower(both.runner().takeStreamArguments());
+      List<List<String>> ours = new ArrayList<>(lower(both.runner().takeStreamArguments()));
       List<List<String>> theirs = lower(StreamBesideRedisTest.appendOnlyFile(redis));
       for (int i = 0; i < Math.min(ours.size(), theirs.size()); i++) {
+        if (theirs.get(i).containsAll(List.of("sort", "by", "alpha"))
+            && ours.get(i).contains("multi")) {
+          // Millrace propagates the stored list instead: see SortPropagationTest.
+          while (!ours.get(i).contains("exec")) {
+            ours.remove(i);
+          }
+          continue;
+        }
         int from = Math.max(0, i - 3);
         assertThat(ours.get(i))
             .as("seed %d, effect %d, after %s", seed, i, ours.subList(from, i))

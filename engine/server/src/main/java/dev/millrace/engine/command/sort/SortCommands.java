@@ -11,6 +11,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.Elements;
 import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.command.Overwrites;
@@ -46,6 +47,8 @@ public final class SortCommands implements CommandGroup {
   private static final byte[] STORE = ascii("store");
   private static final byte[] BY = ascii("by");
   private static final byte[] GET = ascii("get");
+  private static final byte[] DEL = ascii("DEL");
+  private static final byte[] RPUSH = ascii("RPUSH");
 
   private static final CommandError NOT_A_NUMBER =
       CommandError.ofData("ERR One or more scores can't be converted into double");
@@ -55,6 +58,7 @@ public final class SortCommands implements CommandGroup {
       new CommandError("ERR GET option of SORT denied due to insufficient ACL permissions.");
 
   private static final int INITIAL_GETS_CAPACITY = 8;
+  private static final int ELEMENTS_PER_EFFECT = 128;
 
   private final ValueTypes types;
   private final ListType lists;
@@ -373,6 +377,9 @@ public final class SortCommands implements CommandGroup {
       lists.builder().store(database, address, length, hash);
       Overwrites.after(call, storeArgument, before);
       call.changed(stored);
+      if (sorts && alpha && byArgument > 0) {
+        propagateResult(call, database.findQuietly(address, length, hash), stored);
+      }
       call.keyChanged(storeArgument);
       call.notify(KeyspaceEvents.LIST, "sortstore", storeArgument);
     } else if (database.delete(address, length, hash)) {
@@ -381,5 +388,25 @@ public final class SortCommands implements CommandGroup {
       call.notify(KeyspaceEvents.GENERIC, "del", storeArgument);
     }
     call.reply().integer(stored);
+  }
+
+  /**
+   * Propagates the stored list. BY with ALPHA leaves elements of equal weight in an order that
+   * depends on the server's hash tables and sorting algorithm.
+   */
+  private void propagateResult(Call call, long list, long elements) {
+    long key = call.address(storeArgument);
+    int length = call.length(storeArgument);
+    call.effect(2).argument(DEL).argument(key, length);
+    lists.seek(list, 0, cursor);
+    for (long left = elements; left > 0; left -= ELEMENTS_PER_EFFECT) {
+      int count = (int) Math.min(left, ELEMENTS_PER_EFFECT);
+      Effects push = call.effect(2 + count).argument(RPUSH).argument(key, length);
+      for (int i = 0; i < count; i++) {
+        cursor.read(element);
+        Elements.argument(push, element);
+        cursor.move(true);
+      }
+    }
   }
 }
