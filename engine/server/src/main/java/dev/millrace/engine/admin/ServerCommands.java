@@ -60,22 +60,30 @@ public final class ServerCommands implements CommandGroup {
     if (call.keyspace().hashing().encodesSlot()) {
       throw ONE_DATABASE;
     }
-    long first = call.longArgument(1, BAD_FIRST);
-    long second = call.longArgument(2, BAD_SECOND);
+    int first = index(call, 1, BAD_FIRST);
+    int second = index(call, 2, BAD_SECOND);
     int databases = call.keyspace().databases();
     if (first < 0 || second < 0 || first >= databases || second >= databases) {
       throw CommandError.BAD_DATABASE;
     }
     if (first != second) {
-      Database one = call.keyspace().database((int) first);
-      Database other = call.keyspace().database((int) second);
+      Database one = call.keyspace().database(first);
+      Database other = call.keyspace().database(second);
       call.watches().swapping(one, other);
-      call.keyspace().swap((int) first, (int) second);
+      call.keyspace().swap(first, second);
       call.waiters().replaced(one);
       call.waiters().replaced(other);
     }
     call.changed();
     call.reply().ok();
+  }
+
+  private static int index(Call call, int argument, CommandError invalid) {
+    long index = call.longArgument(argument, invalid);
+    if (index != (int) index) {
+      throw invalid;
+    }
+    return (int) index;
   }
 
   private void lolwut(Call call) {

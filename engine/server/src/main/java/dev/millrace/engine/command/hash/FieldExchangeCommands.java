@@ -244,6 +244,9 @@ final class FieldExchangeCommands implements CommandGroup {
   private void setExpired(Call call, long entry, int first) {
     boolean publishes = !call.repliesAsRedis70();
     if (publishes) {
+      if (entry == 0) {
+        call.notify(KeyspaceEvents.NEW, "new", 1);
+      }
       event.begin(call).addPairs(call, first, end).publish(call, "hset");
     }
     changedCount = 0;

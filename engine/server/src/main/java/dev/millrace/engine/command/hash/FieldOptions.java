@@ -156,8 +156,12 @@ final class FieldOptions {
     if (first != 0) {
       throw NamedFields.TWICE;
     }
+    if (at == call.argc()) {
+      throw new CommandError(
+          "ERR wrong number of arguments for '" + call.command().name() + "' command");
+    }
     long count = 0;
-    if (at < call.argc() && Decimal.isLong(call.address(at), call.length(at))) {
+    if (Decimal.isLong(call.address(at), call.length(at))) {
       count = Decimal.parse(call.address(at), call.length(at));
     }
     if (count < 1 || count > Integer.MAX_VALUE) {

@@ -184,6 +184,13 @@ final class GroupCommands implements CommandGroup {
     }
   }
 
+  /** A stock replica would refuse repeated options. The AOF of an earlier release may have them. */
+  private static void requireOptionsAtMost(Call call, int arguments) {
+    if (call.argc() > OPTIONS + arguments && !call.client().isMasterOrInternal()) {
+      throw unknownOption(call, "XGROUP");
+    }
+  }
+
   /** The error for invalid subcommand arguments. */
   static CommandError unknownOption(Call call, String container) {
     String word = StreamArguments.forError(call, 1);
@@ -242,6 +249,7 @@ final class GroupCommands implements CommandGroup {
   private void create(Call call) {
     parseOptions(call, true);
     long entry = mkStream ? StreamArguments.findForWrite(call, KEY) : requireStream(call);
+    requireOptionsAtMost(call, 3);
     readId(call, entry, false);
     long hash = call.keyHash(KEY);
     long stream;
@@ -286,6 +294,7 @@ final class GroupCommands implements CommandGroup {
     parseOptions(call, false);
     long entry = requireStream(call);
     long group = requireGroup(call, entry);
+    requireOptionsAtMost(call, 2);
     readId(call, entry, true);
     type.forWriting(call.database(), entry, call.keyHash(KEY));
     StreamGroup.last(group, id.millis, id.sequence);

@@ -145,7 +145,7 @@ final class NackCommand implements CommandGroup {
       boolean hasValue = i + 1 < call.argc();
       if (call.is(i, StreamArguments.IDS) && hasValue) {
         long count = call.longArgument(i + 1, BAD_COUNT);
-        if (count < 1) {
+        if (count < 1 || count > Integer.MAX_VALUE) {
           throw BAD_COUNT;
         }
         firstId = i + 2;

@@ -123,8 +123,8 @@ final class ProducerCommands implements CommandGroup {
   }
 
   private void record(Call call) {
-    long stream = require(call);
     StreamArguments.id(call, ENTRY_ID, id);
+    long stream = require(call);
     if (call.length(PRODUCER) == 0) {
       throw new CommandError("ERR producer ID must be non-empty");
     }

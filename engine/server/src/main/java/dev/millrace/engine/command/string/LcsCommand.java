@@ -79,6 +79,8 @@ final class LcsCommand implements CommandGroup {
   private void lcs(Call call) {
     long first = find(call, 1);
     long second = find(call, 2);
+    requireString(first);
+    requireString(second);
     readOptions(call);
     long digits = scratch.reserve(2L * Decimal.MAX_LENGTH);
     long a = text(first, digits);
@@ -94,11 +96,13 @@ final class LcsCommand implements CommandGroup {
   }
 
   private static long find(Call call, int key) {
-    long entry = call.database().find(call.address(key), call.length(key), call.keyHash(key));
+    return call.database().find(call.address(key), call.length(key), call.keyHash(key));
+  }
+
+  private static void requireString(long entry) {
     if (entry != 0 && Entry.type(entry) != Entry.STRING) {
       throw NOT_STRINGS;
     }
-    return entry;
   }
 
   private void readOptions(Call call) {

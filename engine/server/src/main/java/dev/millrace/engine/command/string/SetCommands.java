@@ -235,7 +235,6 @@ final class SetCommands implements CommandGroup {
     if (options.wantsOld) {
       entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
       StringValue.require(entry);
-      StringValue.reply(call, entry);
     } else if (compares || options.onlyIfAbsent || options.onlyIfPresent) {
       entry = StringValue.findForWrite(call, 1);
     } else {
@@ -244,9 +243,15 @@ final class SetCommands implements CommandGroup {
     if (compares) {
       StringValue.require(entry);
     }
-    if ((entry != 0 ? !options.onlyIfAbsent : !options.onlyIfPresent)
-        && (!compares
-            || comparison.holds(options.comparison, entry, call, options.comparedArgument))) {
+    boolean holds =
+        (entry != 0 ? !options.onlyIfAbsent : !options.onlyIfPresent)
+            && (!compares
+                || comparison.holds(options.comparison, entry, call, options.comparedArgument));
+    // Reply only now, because an invalid digest would add an error as a second reply.
+    if (options.wantsOld) {
+      StringValue.reply(call, entry);
+    }
+    if (holds) {
       return true;
     }
     if (entry == 0 && options.onlyIfPresent) {
