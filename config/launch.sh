@@ -4,6 +4,9 @@
 # locale is missing, nothing changes.
 { export LC_ALL=C.UTF-8; } 2>/dev/null
 
+# glibc would create eight malloc arenas per core of the host, and each keeps what the JIT compiler has freed.
+export MALLOC_ARENA_MAX="${MALLOC_ARENA_MAX:-2}"
+
 # launch COMMAND …: replaces the shell with that Millrace command.
 #   $java   the java executable           $flags  the directory of the *.flags files
 #   $lib    the directory of the jar      $cache  the server's AOT cache, used if it exists

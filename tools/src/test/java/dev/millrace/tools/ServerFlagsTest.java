@@ -31,6 +31,13 @@ class ServerFlagsTest {
   }
 
   @Test
+  void theHeapsMaximumShouldFollowASmallMemoryLimit() throws Exception {
+    assertThat(settings("-XX:MaxRAM=256m")).containsPattern(" MaxHeapSize += 134217728 ");
+    assertThat(settings("-XX:MaxRAM=64g")).containsPattern(" MaxHeapSize += 536870912 ");
+    assertThat(settings("-Xmx1g")).containsPattern(" MaxHeapSize += 1073741824 ");
+  }
+
+  @Test
   void shouldLetTheUserEnlargeTheYoungGeneration() throws Exception {
     assertThat(settings("-Xmn16m")).containsPattern(" MaxNewSize += 16777216 ");
   }

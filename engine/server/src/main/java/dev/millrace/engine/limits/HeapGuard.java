@@ -17,8 +17,8 @@ import org.slf4j.LoggerFactory;
  * and scripts. When the heap is nearly full, commands that add such state are rejected. If it fills
  * further, new connections are rejected too.
  *
- * <p>Heap usage includes garbage, so this class triggers a GC to measure the live data. It does so
- * only when usage is so high that the JVM would soon run a GC anyway.
+ * <p>Heap usage includes garbage, so this class triggers a GC to measure the live data. It also
+ * does so when much garbage has piled up, because the JVM would first grow the heap to its maximum.
  *
  * <p>Owned by: executor thread.
  */
@@ -72,11 +72,14 @@ final class HeapGuard implements Gatekeeper, Periodic {
           "acl|setuser");
 
   private final ProcessMemory heap;
+  private final long garbageBytesMax;
+  private long liveBytes;
   private Headroom headroom = Headroom.ENOUGH;
   private final Cooldown collection = new Cooldown(RECHECK_MILLIS);
 
   HeapGuard(ProcessMemory heap) {
     this.heap = heap;
+    this.garbageBytesMax = heap.garbageBytesMax();
   }
 
   @Override
@@ -101,7 +104,9 @@ final class HeapGuard implements Gatekeeper, Periodic {
   @Override
   public void tick(long nowMillis) {
     long max = heap.heapMaxBytes();
-    if (heap.heapUsedBytes() < max / 100 * CHECK_PERCENT && headroom == Headroom.ENOUGH) {
+    long checkAt =
+        Math.min(max / 100 * CHECK_PERCENT, liveBytes + Math.max(liveBytes, garbageBytesMax));
+    if (heap.heapUsedBytes() < checkAt && headroom == Headroom.ENOUGH) {
       return;
     }
     if (!collection.isOver(nowMillis) && headroom != Headroom.ENOUGH) {
@@ -109,7 +114,8 @@ final class HeapGuard implements Gatekeeper, Periodic {
     }
     heap.collectGarbage();
     collection.start(nowMillis);
-    long livePercent = heap.heapUsedBytes() / Math.max(1, max / 100);
+    liveBytes = heap.heapUsedBytes();
+    long livePercent = liveBytes / Math.max(1, max / 100);
     Headroom before = headroom;
     headroom =
         livePercent < HIGH_PERCENT

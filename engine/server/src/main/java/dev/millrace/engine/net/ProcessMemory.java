@@ -24,6 +24,14 @@ public interface ProcessMemory {
     return Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
   }
 
+  /**
+   * How much garbage the heap may hold. Only the launcher limits it, because an embedded server
+   * does not own its JVM.
+   */
+  default long garbageBytesMax() {
+    return (long) Integer.getInteger("millrace.garbage.megabytes", Integer.MAX_VALUE) << 20;
+  }
+
   default void collectGarbage() {
     System.gc();
   }

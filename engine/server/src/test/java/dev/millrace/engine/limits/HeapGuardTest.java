@@ -30,6 +30,11 @@ class HeapGuardTest {
             }
 
             @Override
+            public long garbageBytesMax() {
+              return 100;
+            }
+
+            @Override
             public void collectGarbage() {
               garbage = 0;
               collections++;
@@ -74,6 +79,18 @@ class HeapGuardTest {
     guard.tick(nowMillis);
     assertThat(refuses("subscribe")).isFalse();
     assertThat(guard.admitsClients()).isTrue();
+  }
+
+  @Test
+  void shouldCollectLongBeforeGarbageFillsTheHeapButNotForLiveDataAlone() {
+    liveBytes = 150;
+    guard.tick(nowMillis);
+    garbage = 149;
+    guard.tick(nowMillis);
+    assertThat(collections).isOne();
+    garbage = 150;
+    guard.tick(nowMillis);
+    assertThat(garbage).isZero();
   }
 
   private boolean refuses(String name) {
