@@ -479,6 +479,7 @@ public final class Database {
    */
   public long flush(boolean lazily) {
     long removed = tables.size();
+    store.edits++;
     tables.clear(keyspace.lazyFree());
     if (!lazily) {
       keyspace.lazyFree().slice(FLUSH_NANOS);
@@ -499,6 +500,7 @@ public final class Database {
   }
 
   void swapWith(Database other) {
+    store.edits++;
     EntryTables mine = tables;
     tables = other.tables;
     other.tables = mine;

@@ -16,6 +16,9 @@ final class EntryStore {
   private final BlockWalks blockWalks = new BlockWalks();
   private final @Nullable ValueType[] types = new ValueType[TYPES];
 
+  /** See {@link Keyspace#edits}. */
+  long edits;
+
   EntryStore(SlabAllocator memory) {
     this.memory = memory;
     types[Entry.STRING] = new StringType(memory, blockWalks);

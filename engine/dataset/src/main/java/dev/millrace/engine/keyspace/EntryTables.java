@@ -72,7 +72,13 @@ class EntryTables implements AutoCloseable {
    * Call before an entry with this hash is changed in place, moved or freed, so that a running
    * snapshot gets the old content.
    */
-  void aboutToChange(long hash) {
+  final void aboutToChange(long hash) {
+    store.edits++;
+    preserve(hash);
+  }
+
+  /** Gives a running snapshot the entries with this hash. */
+  void preserve(long hash) {
     entries.aboutToChange(hash);
   }
 
@@ -98,6 +104,7 @@ class EntryTables implements AutoCloseable {
 
   /** Adds an entry to all applicable tables. Its key must be absent. */
   final void link(long entry, long hash) {
+    store.edits++;
     insertEntry(entry, hash);
     if (Entry.hasExpiry(entry)) {
       expiring.insert(entry, hash);
@@ -109,6 +116,7 @@ class EntryTables implements AutoCloseable {
 
   /** Removes the entry from all tables. The caller must free it. */
   final void unlink(long entry, long hash) {
+    store.edits++;
     boolean removed = removeEntry(entry, hash);
     assert removed : "not an entry of this database";
     if (Entry.hasExpiry(entry)) {
@@ -123,6 +131,7 @@ class EntryTables implements AutoCloseable {
 
   /** Replaces an entry with another that has the same key. The caller must free the old one. */
   final void replace(long old, long entry, long hash) {
+    store.edits++;
     replaceEntry(old, entry, hash);
     replace(expiring, old, Entry.hasExpiry(old), entry, Entry.hasExpiry(entry), hash);
     replace(

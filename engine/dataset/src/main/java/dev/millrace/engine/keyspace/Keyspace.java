@@ -443,7 +443,18 @@ public final class Keyspace implements AutoCloseable {
    * @return the bytes the entry occupied, or 0 if no key is eligible
    */
   public long evictOne() {
-    return eviction.evictOne(policy);
+    long edits = store.edits;
+    long freed = eviction.evictOne(policy);
+    store.edits = edits;
+    return freed;
+  }
+
+  /**
+   * A counter that advances before any key is changed. It ignores a completed eviction, which is
+   * not part of the command that needed the memory.
+   */
+  public long edits() {
+    return store.edits;
   }
 
   /**

@@ -185,7 +185,7 @@ final class SlotTables extends EntryTables {
   }
 
   @Override
-  void aboutToChange(long hash) {
+  void preserve(long hash) {
     if (walk != null) {
       loadForChange(hash).aboutToChange(hash);
     }

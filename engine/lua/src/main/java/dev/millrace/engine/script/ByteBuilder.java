@@ -1,52 +1,59 @@
 package dev.millrace.engine.script;
 
-import java.nio.charset.StandardCharsets;
-import java.util.Arrays;
-
 /**
- * A growable byte buffer that a Lua library reuses between calls.
+ * Builds one string at a time for the Lua libraries. The buffer is off the Java heap and counts
+ * toward the state's memory limit.
  *
  * <p>Owned by: the thread that runs the Lua state.
  */
 final class ByteBuilder {
+  private static final int BYTES_MIN = 1 << 10;
   private static final int BYTES_KEPT = 1 << 20;
 
-  private final LuaState state;
-  private byte[] bytes = new byte[256];
+  private final LuaMemory memory;
+  private long address;
+  private long capacity;
   private int length;
 
-  /** Creates a buffer that is subject to the Lua state's memory limit. */
-  ByteBuilder(LuaState state) {
-    this.state = state;
+  ByteBuilder(LuaMemory memory) {
+    this.memory = memory;
+  }
+
+  int length() {
+    return length;
   }
 
   void clear() {
     length = 0;
-    if (bytes.length > BYTES_KEPT) {
-      bytes = new byte[256];
+    if (capacity > BYTES_KEPT) {
+      free();
     }
   }
 
+  void free() {
+    address = memory.allocate(0, address, capacity, 0);
+    capacity = 0;
+  }
+
   ByteBuilder add(int value) {
-    if (length == bytes.length) {
-      grow(1);
-    }
-    bytes[length] = (byte) value;
+    reserve(1);
+    Native.putByte(address + length, (byte) value);
     length++;
     return this;
   }
 
-  ByteBuilder add(byte[] value) {
-    if (value.length > bytes.length - length) {
-      grow(value.length);
-    }
-    System.arraycopy(value, 0, bytes, length, value.length);
-    length += value.length;
+  ByteBuilder add(LuaBytes value) {
+    reserve(value.length());
+    Native.copy(value.address(), address + length, value.length());
+    length += value.length();
     return this;
   }
 
   ByteBuilder add(String ascii) {
-    return add(ascii.getBytes(StandardCharsets.ISO_8859_1));
+    for (int i = 0; i < ascii.length(); i++) {
+      add(ascii.charAt(i));
+    }
+    return this;
   }
 
   /** Adds the low {@code count} bytes of a value, most significant first. */
@@ -57,17 +64,25 @@ final class ByteBuilder {
     return this;
   }
 
-  private void grow(int more) {
-    long wanted = Math.max((long) length + more, 2L * bytes.length);
-    if (!state.hasRoom(wanted) || wanted > Integer.MAX_VALUE - 16) {
-      throw LuaError.plain("not enough memory");
+  private void reserve(int more) {
+    if (more > capacity - length) {
+      grow(Math.max((long) length + more, Math.max(BYTES_MIN, 2 * capacity)));
     }
-    LuaValues.requireHeap((long) length + more);
-    bytes = Arrays.copyOf(bytes, (int) wanted);
+  }
+
+  private void grow(long wanted) {
+    memory.requireRoom(wanted - capacity);
+    long moved = memory.allocate(0, address, capacity, wanted);
+    if (moved == 0) {
+      throw LuaError.NO_MEMORY;
+    }
+    address = moved;
+    capacity = wanted;
   }
 
   /** Pushes the content as a Lua string. */
   void push(long lua) {
-    LuaValues.push(lua, bytes, length);
+    memory.requireRoom(length);
+    LuaApi.pushLString(lua, address, length);
   }
 }

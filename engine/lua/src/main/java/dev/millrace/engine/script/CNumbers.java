@@ -3,7 +3,6 @@ package dev.millrace.engine.script;
 import java.math.BigDecimal;
 import java.math.MathContext;
 import java.math.RoundingMode;
-import java.nio.charset.StandardCharsets;
 
 /**
  * C-compatible number conversion: {@code strtod(3)}, which parses the longest numeric prefix, and
@@ -42,10 +41,6 @@ final class CNumbers {
     return text.toString();
   }
 
-  private static int at(byte[] text, int i) {
-    return i < text.length ? text[i] & 0xff : 0;
-  }
-
   private static boolean isDigit(int c) {
     return c >= '0' && c <= '9';
   }
@@ -55,9 +50,9 @@ final class CNumbers {
   }
 
   /** Whether the text at {@code from} matches a lowercase word, ignoring case. */
-  static boolean isWord(byte[] text, int from, String word) {
+  static boolean isWord(LuaBytes text, int from, String word) {
     for (int i = 0; i < word.length(); i++) {
-      if ((at(text, from + i) | 0x20) != word.charAt(i)) {
+      if ((text.at(from + i) | 0x20) != word.charAt(i)) {
         return false;
       }
     }
@@ -65,9 +60,9 @@ final class CNumbers {
   }
 
   /** Where the number that begins at {@code from} ends; {@code from} when there is none. */
-  static int end(byte[] text, int from) {
+  static int end(LuaBytes text, int from) {
     int p = from;
-    if (at(text, p) == '-' || at(text, p) == '+') {
+    if (text.at(p) == '-' || text.at(p) == '+') {
       p++;
     }
     if (isWord(text, p, "infinity")) {
@@ -77,20 +72,20 @@ final class CNumbers {
       return p + 3;
     }
     boolean hex =
-        at(text, p) == '0'
-            && (at(text, p + 1) | 0x20) == 'x'
-            && (isHex(at(text, p + 2)) || (at(text, p + 2) == '.' && isHex(at(text, p + 3))));
+        text.at(p) == '0'
+            && (text.at(p + 1) | 0x20) == 'x'
+            && (isHex(text.at(p + 2)) || (text.at(p + 2) == '.' && isHex(text.at(p + 3))));
     if (hex) {
       p += 2;
     }
     int digits = 0;
-    while (hex ? isHex(at(text, p)) : isDigit(at(text, p))) {
+    while (hex ? isHex(text.at(p)) : isDigit(text.at(p))) {
       p++;
       digits++;
     }
-    if (at(text, p) == '.') {
+    if (text.at(p) == '.') {
       int fraction = p + 1;
-      while (hex ? isHex(at(text, fraction)) : isDigit(at(text, fraction))) {
+      while (hex ? isHex(text.at(fraction)) : isDigit(text.at(fraction))) {
         fraction++;
         digits++;
       }
@@ -101,13 +96,13 @@ final class CNumbers {
     if (digits == 0) {
       return from;
     }
-    if ((at(text, p) | 0x20) == (hex ? 'p' : 'e')) {
+    if ((text.at(p) | 0x20) == (hex ? 'p' : 'e')) {
       int exponent = p + 1;
-      if (at(text, exponent) == '-' || at(text, exponent) == '+') {
+      if (text.at(exponent) == '-' || text.at(exponent) == '+') {
         exponent++;
       }
-      if (isDigit(at(text, exponent))) {
-        while (isDigit(at(text, exponent))) {
+      if (isDigit(text.at(exponent))) {
+        while (isDigit(text.at(exponent))) {
           exponent++;
         }
         p = exponent;
@@ -117,16 +112,16 @@ final class CNumbers {
   }
 
   /** Parses a number whose extent was found by {@link #end}. */
-  static double parse(byte[] text, int from, int end) {
-    boolean minus = at(text, from) == '-';
-    int p = minus || at(text, from) == '+' ? from + 1 : from;
+  static double parse(LuaBytes text, int from, int end) {
+    boolean minus = text.at(from) == '-';
+    int p = minus || text.at(from) == '+' ? from + 1 : from;
     double value;
     if (isWord(text, p, "inf")) {
       value = Double.POSITIVE_INFINITY;
     } else if (isWord(text, p, "nan")) {
       value = Double.NaN;
     } else {
-      String digits = new String(text, p, end - p, StandardCharsets.ISO_8859_1);
+      String digits = text.slice(p, end - p).text();
       boolean hex = isWord(text, p, "0x");
       boolean scaled = digits.indexOf('p') >= 0 || digits.indexOf('P') >= 0;
       value = Double.parseDouble(hex && !scaled ? digits + "p0" : digits);

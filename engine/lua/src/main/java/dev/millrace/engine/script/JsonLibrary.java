@@ -38,7 +38,7 @@ final class JsonLibrary {
   JsonLibrary(LuaState state, Sandbox.Dialect dialect) {
     this.dialect = dialect;
     this.state = state;
-    this.out = new ByteBuilder(state);
+    this.out = state.builder();
     this.module =
         new LuaModule("cjson")
             .function("encode", this::encode)
@@ -86,7 +86,7 @@ final class JsonLibrary {
   private void value(long lua, int depth) {
     int type = LuaApi.type(lua, -1);
     switch (type) {
-      case LuaApi.TYPE_STRING -> string(LuaValues.bytes(lua, -1));
+      case LuaApi.TYPE_STRING -> string(LuaBytes.of(lua, -1));
       case LuaApi.TYPE_NUMBER -> number(LuaApi.toNumber(lua, -1));
       case LuaApi.TYPE_BOOLEAN -> out.add(LuaApi.toBoolean(lua, -1) ? "true" : "false");
       case LuaApi.TYPE_TABLE -> table(lua, depth + 1);
@@ -185,7 +185,7 @@ final class JsonLibrary {
         number(LuaApi.toNumber(lua, -2));
         out.add('"');
       } else if (type == LuaApi.TYPE_STRING) {
-        string(LuaValues.bytes(lua, -2));
+        string(LuaBytes.of(lua, -2));
       } else {
         throw cannotSerialize(type, "table key must be a number or string");
       }
@@ -216,10 +216,10 @@ final class JsonLibrary {
     }
   }
 
-  private void string(byte[] bytes) {
+  private void string(LuaBytes bytes) {
     out.add('"');
-    for (byte each : bytes) {
-      int c = each & 0xff;
+    for (int i = 0; i < bytes.length(); i++) {
+      int c = bytes.at(i);
       switch (c) {
         case '"' -> out.add("\\\"");
         case '\\' -> out.add("\\\\");
@@ -245,8 +245,8 @@ final class JsonLibrary {
 
   private int decode(long lua) {
     requireOne(lua);
-    byte[] text = LuaValues.checkBytes(lua, 1);
-    if (text.length >= 2 && (text[0] == 0 || text[1] == 0)) {
+    LuaBytes text = LuaBytes.ofArgument(lua, 1);
+    if (text.length() >= 2 && (text.at(0) == 0 || text.at(1) == 0)) {
       throw LuaError.positioned("JSON parser does not support UTF-16 or UTF-32");
     }
     int arrayMetatable = 0;
@@ -257,7 +257,7 @@ final class JsonLibrary {
       LuaApi.pushBoolean(lua, 1);
       LuaValues.setField(lua, arrayMetatable, IS_ARRAY);
     }
-    new JsonParser(text, decodeDepth, decodeInvalid != 0, arrayMetatable).parse(lua);
+    new JsonParser(state, text, decodeDepth, decodeInvalid != 0, arrayMetatable).parse(lua);
     return 1;
   }
 
@@ -286,8 +286,7 @@ final class JsonLibrary {
     if (type == LuaApi.TYPE_BOOLEAN) {
       value = LuaApi.toBoolean(lua, index) ? 1 : 0;
     } else if (type != LuaApi.TYPE_NIL) {
-      LuaValues.checkBytes(lua, index);
-      String word = LuaValues.text(lua, index);
+      String word = LuaBytes.ofArgument(lua, index).text();
       value = options.indexOf(word);
       if (value < 0) {
         throw LuaError.argument(index, "invalid option '" + word + "'");

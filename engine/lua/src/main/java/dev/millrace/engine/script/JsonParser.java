@@ -1,7 +1,5 @@
 package dev.millrace.engine.script;
 
-import java.util.Arrays;
-
 /**
  * Parses one JSON text onto the Lua stack. Like lua-cjson, it accepts control characters inside
  * strings. Unless disabled, it also accepts hexadecimal numbers, infinities, leading zeros and a
@@ -31,7 +29,9 @@ final class JsonParser {
     }
   }
 
-  private final byte[] text;
+  private final LuaState state;
+  private final LuaBytes text;
+  private final ByteBuilder string;
   private final int depthMax;
   private final boolean lenientNumbers;
 
@@ -42,14 +42,16 @@ final class JsonParser {
   private int depth;
   private int tokenAt;
   private String tokenError = "";
-  private byte[] string = new byte[64];
-  private int stringLength;
+
   private double number;
   private boolean bool;
 
-  JsonParser(byte[] text, int depthMax, boolean lenientNumbers, int arrayMetatable) {
+  JsonParser(
+      LuaState state, LuaBytes text, int depthMax, boolean lenientNumbers, int arrayMetatable) {
     this.arrayMetatable = arrayMetatable;
+    this.state = state;
     this.text = text;
+    this.string = state.builder();
     this.depthMax = depthMax;
     this.lenientNumbers = lenientNumbers;
   }
@@ -63,10 +65,6 @@ final class JsonParser {
     }
   }
 
-  private int peek(int position) {
-    return position < text.length ? text[position] & 0xff : 0;
-  }
-
   private LuaError expected(String what, Token found) {
     return LuaError.positioned(
         "Expected "
@@ -78,8 +76,9 @@ final class JsonParser {
   }
 
   private void value(long lua, Token token) {
+    state.requireRoom(0);
     switch (token) {
-      case STRING -> LuaValues.push(lua, Arrays.copyOf(string, stringLength));
+      case STRING -> string.push(lua);
       case NUMBER -> LuaApi.pushNumber(lua, number);
       case BOOLEAN -> LuaApi.pushBoolean(lua, bool ? 1 : 0);
       case NULL -> LuaApi.pushLightUserData(lua, 0);
@@ -106,7 +105,7 @@ final class JsonParser {
         if (token != Token.STRING) {
           throw expected("object key string", token);
         }
-        LuaValues.push(lua, Arrays.copyOf(string, stringLength));
+        string.push(lua);
         token = next();
         if (token != Token.COLON) {
           throw expected("colon", token);
@@ -152,11 +151,14 @@ final class JsonParser {
   }
 
   private Token next() {
-    while (peek(at) == ' ' || peek(at) == '\t' || peek(at) == '\n' || peek(at) == '\r') {
+    while (text.at(at) == ' '
+        || text.at(at) == '\t'
+        || text.at(at) == '\n'
+        || text.at(at) == '\r') {
       at++;
     }
     tokenAt = at;
-    int c = peek(at);
+    int c = text.at(at);
     return switch (c) {
       case '{' -> single(Token.OBJECT_BEGIN);
       case '}' -> single(Token.OBJECT_END);
@@ -209,7 +211,7 @@ final class JsonParser {
 
   private boolean startsWith(String word) {
     for (int i = 0; i < word.length(); i++) {
-      if (peek(at + i) != word.charAt(i)) {
+      if (text.at(at + i) != word.charAt(i)) {
         return false;
       }
     }
@@ -218,13 +220,13 @@ final class JsonParser {
 
   /** Whether the number is non-standard JSON: a plus sign, hex, leading zeros, infinity or NaN. */
   private boolean isNonStandardNumber() {
-    if (peek(at) == '+') {
+    if (text.at(at) == '+') {
       return true;
     }
-    int p = peek(at) == '-' ? at + 1 : at;
-    int c = peek(p);
+    int p = text.at(at) == '-' ? at + 1 : at;
+    int c = text.at(p);
     if (c == '0') {
-      int second = peek(p + 1);
+      int second = text.at(p + 1);
       return (second | 0x20) == 'x' || (second >= '0' && second <= '9');
     }
     return c > '9' && (CNumbers.isWord(text, p, "inf") || CNumbers.isWord(text, p, "nan"));
@@ -242,14 +244,14 @@ final class JsonParser {
 
   private Token string() {
     at++;
-    stringLength = 0;
+    string.clear();
     int c;
-    while ((c = peek(at)) != '"') {
+    while ((c = text.at(at)) != '"') {
       if (c == 0) {
         return error("unexpected end of string");
       }
       if (c == '\\') {
-        int escaped = peek(at + 1);
+        int escaped = text.at(at + 1);
         if (escaped == 'u') {
           int length = unicode();
           if (length == 0) {
@@ -265,7 +267,7 @@ final class JsonParser {
         c = plain;
         at++;
       }
-      append(c);
+      string.add(c);
       at++;
     }
     at++;
@@ -287,7 +289,7 @@ final class JsonParser {
   private int hex(int position) {
     int value = 0;
     for (int i = 0; i < 4; i++) {
-      int digit = Character.digit(peek(position + i), 16);
+      int digit = Character.digit(text.at(position + i), 16);
       if (digit < 0) {
         return -1;
       }
@@ -304,7 +306,7 @@ final class JsonParser {
     }
     int length = 6;
     if ((point & 0xf800) == 0xd800) {
-      if ((point & 0x400) != 0 || peek(at + 6) != '\\' || peek(at + 7) != 'u') {
+      if ((point & 0x400) != 0 || text.at(at + 6) != '\\' || text.at(at + 7) != 'u') {
         return 0;
       }
       int low = hex(at + 8);
@@ -315,28 +317,20 @@ final class JsonParser {
       length = 12;
     }
     if (point < 0x80) {
-      append(point);
+      string.add(point);
     } else if (point < 0x800) {
-      append(0xc0 | (point >> 6));
-      append(0x80 | (point & 0x3f));
+      string.add(0xc0 | (point >> 6));
+      string.add(0x80 | (point & 0x3f));
     } else if (point < 0x10000) {
-      append(0xe0 | (point >> 12));
-      append(0x80 | ((point >> 6) & 0x3f));
-      append(0x80 | (point & 0x3f));
+      string.add(0xe0 | (point >> 12));
+      string.add(0x80 | ((point >> 6) & 0x3f));
+      string.add(0x80 | (point & 0x3f));
     } else {
-      append(0xf0 | (point >> 18));
-      append(0x80 | ((point >> 12) & 0x3f));
-      append(0x80 | ((point >> 6) & 0x3f));
-      append(0x80 | (point & 0x3f));
+      string.add(0xf0 | (point >> 18));
+      string.add(0x80 | ((point >> 12) & 0x3f));
+      string.add(0x80 | ((point >> 6) & 0x3f));
+      string.add(0x80 | (point & 0x3f));
     }
     return length;
-  }
-
-  private void append(int c) {
-    if (stringLength == string.length) {
-      string = Arrays.copyOf(string, stringLength * 2);
-    }
-    string[stringLength] = (byte) c;
-    stringLength++;
   }
 }

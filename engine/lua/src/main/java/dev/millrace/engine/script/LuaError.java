@@ -23,6 +23,9 @@ public final class LuaError extends RuntimeException {
     NATIVE
   }
 
+  /** Lua's own error for a failed allocation. */
+  public static final LuaError NO_MEMORY = plain("not enough memory");
+
   private final Kind kind;
   private final long detail;
 

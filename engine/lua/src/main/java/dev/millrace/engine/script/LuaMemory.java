@@ -83,6 +83,13 @@ final class LuaMemory {
     return bytesMax - usedBytes;
   }
 
+  /** Raises Lua's memory error unless this many bytes fit within the limit. */
+  void requireRoom(long bytes) {
+    if (bytes >= room()) {
+      throw LuaError.NO_MEMORY;
+    }
+  }
+
   /** Disables (true) or enables (false) the memory limit, and returns the previous setting. */
   boolean unbounded(boolean value) {
     boolean before = unbounded;
@@ -91,7 +98,6 @@ final class LuaMemory {
   }
 
   /** {@code lua_Alloc}: resizes a block, frees it (new size 0) or allocates one (null block). */
-  @SuppressWarnings("unused") // called from C
   long allocate(long data, long block, long oldBytes, long newBytes) {
     try {
       boolean stack = block == 0 ? newBytes == INITIAL_STACK_BYTES : isStack(block, oldBytes);

@@ -3,7 +3,6 @@ package dev.millrace.engine.script;
 import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
-import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.script.LuaError.Kind;
 import java.lang.foreign.Arena;
 import java.lang.foreign.FunctionDescriptor;
@@ -11,8 +10,7 @@ import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.MethodType;
 import java.util.function.Supplier;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One Lua state, with support for functions written in Java.
@@ -35,13 +33,15 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by: one thread at a time.
  */
 public final class LuaState implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(LuaState.class);
+
   private static final FunctionDescriptor FUNCTION = FunctionDescriptor.of(JAVA_INT, JAVA_LONG);
   private static final FunctionDescriptor HOOK = FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG);
   private static final long RAISE = LuaLibrary.address("lua_error");
   private static final long STOP = LuaLibrary.address("luaL_error");
   private static final int INSTRUCTIONS_PER_POLL = 100_000;
   private static final int ERRORS_PER_POLL = 1_000;
+  private static final int CALLS_PER_COLLECTION_STEP = 50;
+  private static final long GARBAGE_BYTES_IGNORED = 8 << 20;
 
   /**
    * The maximum number of consecutive equals signs in a script, as in the delimiter {@code [==[}.
@@ -61,6 +61,7 @@ public final class LuaState implements AutoCloseable {
 
   private final Arena arena = Arena.ofShared();
   private final LuaMemory memory;
+  private final ByteBuilder builder;
   private final Interrupt interrupt;
   private final Supplier<String> stopText;
   private final MethodHandle enter;
@@ -71,6 +72,14 @@ public final class LuaState implements AutoCloseable {
   private boolean stopping;
   private int errors;
   private boolean closed;
+  private int calls;
+
+  // The memory in use after the latest full collection, and after the latest one between calls.
+  private long liveBytes;
+  private long restingBytes;
+
+  /** An internal error during the current call. It cannot be thrown across Lua's C frames. */
+  private @Nullable Throwable failure;
 
   /**
    * Creates a state with only Lua's standard libraries.
@@ -82,6 +91,7 @@ public final class LuaState implements AutoCloseable {
   @SuppressWarnings("this-escape") // Lua cannot call this object until a script runs
   public LuaState(long bytesMax, Interrupt interrupt, Supplier<String> stopText) {
     this.memory = new LuaMemory(bytesMax);
+    this.builder = new ByteBuilder(memory);
     this.interrupt = interrupt;
     this.stopText = stopText;
     MethodHandle onEvent;
@@ -128,6 +138,14 @@ public final class LuaState implements AutoCloseable {
   /** Whether a value of this size fits within the memory limit. Check before creating it. */
   public boolean hasRoom(long bytes) {
     return bytes < memory.room();
+  }
+
+  void requireRoom(long bytes) {
+    memory.requireRoom(bytes);
+  }
+
+  ByteBuilder builder() {
+    return builder;
   }
 
   /** Pushes a function written in Java. */
@@ -200,14 +218,19 @@ public final class LuaState implements AutoCloseable {
    *
    * @param timed whether to poll the {@link Interrupt}
    * @return true with the results pushed, or false with the error pushed
+   * @throws IllegalStateException if a Java function had an internal error, which Lua code cannot
+   *     catch
    */
   public boolean call(int arguments, int results, boolean timed) {
     stopping = false;
     raising = false;
+    failure = null;
     LuaApi.setHook(main, timed ? hook : 0, timed ? LuaApi.MASK_COUNT : 0, INSTRUCTIONS_PER_POLL);
     boolean before = memory.unbounded(false);
     try {
-      return LuaApi.protectedCall(main, arguments, results, errorHandler) == 0;
+      boolean succeeded = LuaApi.protectedCall(main, arguments, results, errorHandler) == 0;
+      requireNoFailure();
+      return succeeded;
     } finally {
       memory.unbounded(before);
       LuaApi.setHook(main, 0, 0, 0);
@@ -249,7 +272,7 @@ public final class LuaState implements AutoCloseable {
    * is on top of the stack, this replaces it with the error from {@link #stopText}.
    */
   private void replaceStopMessage(long lua) {
-    if (LuaApi.type(lua, -1) != LuaApi.TYPE_STRING) {
+    if (failure != null || LuaApi.type(lua, -1) != LuaApi.TYPE_STRING) {
       return;
     }
     String text = LuaValues.text(lua, -1);
@@ -264,27 +287,45 @@ public final class LuaState implements AutoCloseable {
   private int enter(LuaFunction function, long lua) {
     boolean before = memory.unbounded(true);
     try {
+      collectIfOverdue(lua);
       return function.run(lua);
     } catch (LuaError error) {
       return raise(lua, error);
-    } catch (MemoryRefusedError refused) {
-      return raise(lua, LuaError.plain("not enough memory"));
+    } catch (OutOfMemoryError refused) {
+      return raise(lua, LuaError.NO_MEMORY);
+    } catch (StackOverflowError overflow) {
+      return raise(lua, LuaError.plain("stack overflow"));
     } catch (RuntimeException | Error unexpected) {
-      // An exception that escapes an upcall would crash the process.
-      LOG.error("Unexpected error in a function called from Lua", unexpected);
-      return raise(lua, LuaError.table("ERR internal error: " + unexpected));
+      fail(unexpected);
+      return raise(lua, LuaError.plain("internal error"));
     } finally {
       memory.unbounded(before);
     }
   }
 
+  private void fail(Throwable cause) {
+    failure = failure == null ? cause : failure;
+    stopping = true;
+    // An untimed call has no hook that would stop it after an error in a coroutine.
+    LuaApi.setHook(main, hook, LuaApi.MASK_COUNT, 1);
+  }
+
+  /**
+   * Throws if the current call has had an internal error. Lua may run a few more instructions
+   * before it stops.
+   */
+  public void requireNoFailure() {
+    if (failure != null) {
+      throw new IllegalStateException("internal error in a script", failure);
+    }
+  }
+
   private int raise(long lua, LuaError error) {
     raising = true;
-    if (++errors % ERRORS_PER_POLL == 0 && interrupt.shouldAbort()) {
-      // Check here too whether to abort the script. Normally the instruction count hook does that.
-      // But each caught error resets the count, so a script that keeps catching errors might never
-      // trigger the hook.
-      stopping = true;
+    if (++errors % ERRORS_PER_POLL == 0) {
+      // Each caught error resets the instruction count, so a script that keeps catching errors
+      // might never trigger the count hook.
+      pollInterrupt(lua);
     }
     LuaApi.checkStack(lua, 8);
     if (error.kind() == Kind.NATIVE) {
@@ -319,8 +360,7 @@ public final class LuaState implements AutoCloseable {
         stopping = true;
       }
     } catch (RuntimeException | Error unexpected) {
-      LOG.error("Script aborted: unexpected error in the Lua hook", unexpected);
-      stopping = true;
+      fail(unexpected);
     }
     if (stopping) {
       LuaApi.setHook(lua, STOP, LuaApi.MASK_LINE | LuaApi.MASK_COUNT, 1);
@@ -343,14 +383,27 @@ public final class LuaState implements AutoCloseable {
     return 1;
   }
 
-  /** Collects all garbage. */
-  public void collectGarbage() {
-    LuaApi.collect(main, LuaApi.COLLECT_ALL, 0);
+  /** Drops the results of a {@link #call}, and collects garbage if that is due. */
+  public void endCall() {
+    LuaApi.setTop(main, BASE);
+    builder.clear();
+    if (++calls % CALLS_PER_COLLECTION_STEP == 0) {
+      LuaApi.collect(main, LuaApi.COLLECT_STEP, 1);
+    }
+    liveBytes = Math.min(restingBytes, usedBytes());
+    collectIfOverdue(main);
+    restingBytes = liveBytes;
   }
 
-  /** Runs one incremental garbage collection step, which takes a few microseconds. */
-  public void collectSome() {
-    LuaApi.collect(main, LuaApi.COLLECT_STEP, 1);
+  /**
+   * Lua 5.1's collector takes one small step per allocation, whatever its size, so large strings
+   * outrun it.
+   */
+  private void collectIfOverdue(long lua) {
+    if (usedBytes() > 2 * liveBytes + GARBAGE_BYTES_IGNORED) {
+      LuaApi.collect(lua, LuaApi.COLLECT_ALL, 0);
+      liveBytes = usedBytes();
+    }
   }
 
   @Override
@@ -359,6 +412,7 @@ public final class LuaState implements AutoCloseable {
       closed = true;
       memory.unbounded(true);
       LuaApi.close(main);
+      builder.free();
       memory.close();
       assert memory.usedBytes() == 0 : memory.usedBytes() + " bytes lost";
       arena.close();

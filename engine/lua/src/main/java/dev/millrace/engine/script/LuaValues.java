@@ -43,11 +43,7 @@ public final class LuaValues {
 
   /** Pushes a string. */
   public static void push(long lua, byte[] bytes) {
-    push(lua, bytes, bytes.length);
-  }
-
-  /** Pushes the first {@code length} bytes of an array as a string. */
-  static void push(long lua, byte[] bytes, int length) {
+    int length = bytes.length;
     if (length <= STAGING_BYTES) {
       push(lua, bytes, length, STAGING.get());
       return;
@@ -159,14 +155,6 @@ public final class LuaValues {
   public static boolean isText(long lua, int index) {
     int type = LuaApi.type(lua, index);
     return type == LuaApi.TYPE_STRING || type == LuaApi.TYPE_NUMBER;
-  }
-
-  /** Returns the bytes of a string or number argument; raises a Lua error for other types. */
-  static byte[] checkBytes(long lua, int index) {
-    if (!isText(lua, index)) {
-      throw wrongType(lua, index, "string");
-    }
-    return bytes(lua, index);
   }
 
   /** An argument as a number; numeric strings are accepted. */

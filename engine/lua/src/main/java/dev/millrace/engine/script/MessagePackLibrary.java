@@ -1,7 +1,5 @@
 package dev.millrace.engine.script;
 
-import java.nio.charset.StandardCharsets;
-
 /**
  * The {@code cmsgpack} library, compatible with lua-cmsgpack 0.4.0. Whole numbers are encoded as
  * integers, and other numbers as the smallest lossless float. A table with the keys 1 to n becomes
@@ -12,18 +10,20 @@ import java.nio.charset.StandardCharsets;
 final class MessagePackLibrary {
   private static final int NESTING_MAX = 16;
 
+  private final LuaState state;
   private final ByteBuilder out;
 
   MessagePackLibrary(LuaState state) {
-    this.out = new ByteBuilder(state);
+    this.state = state;
+    this.out = state.builder();
   }
 
   LuaModule module() {
     return new LuaModule("cmsgpack")
         .function("pack", this::pack)
         .function("unpack", lua -> unpack(lua, 0, 0))
-        .function("unpack_one", MessagePackLibrary::unpackOne)
-        .function("unpack_limit", MessagePackLibrary::unpackLimit)
+        .function("unpack_one", this::unpackOne)
+        .function("unpack_limit", this::unpackLimit)
         .text("_NAME", "cmsgpack")
         .text("_VERSION", "lua-cmsgpack 0.4.0")
         .text("_COPYRIGHT", "Copyright (C) 2012, Salvatore Sanfilippo")
@@ -48,7 +48,7 @@ final class MessagePackLibrary {
 
   private void value(long lua, int level) {
     switch (LuaApi.type(lua, -1)) {
-      case LuaApi.TYPE_STRING -> string(LuaValues.bytes(lua, -1));
+      case LuaApi.TYPE_STRING -> string(LuaBytes.of(lua, -1));
       case LuaApi.TYPE_BOOLEAN -> out.add(LuaApi.toBoolean(lua, -1) ? 0xc3 : 0xc2);
       case LuaApi.TYPE_NUMBER -> number(LuaApi.toNumber(lua, -1));
       case LuaApi.TYPE_TABLE -> {
@@ -88,8 +88,8 @@ final class MessagePackLibrary {
     }
   }
 
-  private void string(byte[] bytes) {
-    int n = bytes.length;
+  private void string(LuaBytes bytes) {
+    int n = bytes.length();
     if (n < 32) {
       out.add(0xa0 | n);
     } else if (n <= 0xff) {
@@ -148,32 +148,32 @@ final class MessagePackLibrary {
     return LuaApi.type(lua, index) <= LuaApi.TYPE_NIL ? 0 : LuaValues.checkInt(lua, index);
   }
 
-  private static int unpackOne(long lua) {
+  private int unpackOne(long lua) {
     return unpack(lua, 1, optional(lua, 2));
   }
 
-  private static int unpackLimit(long lua) {
+  private int unpackLimit(long lua) {
     int limit = LuaValues.checkInt(lua, 2);
     return unpack(lua, limit, optional(lua, 3));
   }
 
-  private static int unpack(long lua, int limit, int offset) {
-    byte[] data = LuaValues.checkBytes(lua, 1);
+  private int unpack(long lua, int limit, int offset) {
+    LuaBytes data = LuaBytes.ofArgument(lua, 1);
     if (offset < 0 || limit < 0) {
       throw LuaError.positioned(
           "Invalid request to unpack with offset of %d and limit of %d."
-              .formatted(offset, data.length));
+              .formatted(offset, data.length()));
     }
-    if (offset > data.length) {
+    if (offset > data.length()) {
       throw LuaError.positioned(
-          "Start offset %d greater than input length %d.".formatted(offset, data.length));
+          "Start offset %d greater than input length %d.".formatted(offset, data.length()));
     }
     LuaApi.setTop(lua, 1);
     boolean all = limit == 0 && offset == 0;
     int maxCount = all ? Integer.MAX_VALUE : limit;
     Reader reader = new Reader(data, offset);
     int count = 0;
-    while (reader.at < data.length && count < maxCount) {
+    while (reader.at < data.length() && count < maxCount) {
       if (!LuaApi.checkStack(lua, 8)) {
         throw LuaError.positioned("stack overflow (too many values to unpack)");
       }
@@ -181,7 +181,7 @@ final class MessagePackLibrary {
       count++;
     }
     if (!all) {
-      LuaApi.pushNumber(lua, reader.at == data.length ? -1 : reader.at);
+      LuaApi.pushNumber(lua, reader.at == data.length() ? -1 : reader.at);
       LuaApi.insert(lua, 2);
       count++;
     }
@@ -189,17 +189,17 @@ final class MessagePackLibrary {
   }
 
   /** Decodes consecutive MessagePack values onto the Lua stack. */
-  private static final class Reader {
-    private final byte[] data;
+  private final class Reader {
+    private final LuaBytes data;
     private int at;
 
-    Reader(byte[] data, int at) {
+    Reader(LuaBytes data, int at) {
       this.data = data;
       this.at = at;
     }
 
     private void need(long bytes) {
-      if (bytes > data.length - at) {
+      if (bytes > data.length() - at) {
         throw LuaError.positioned("Missing bytes in input.");
       }
     }
@@ -208,7 +208,7 @@ final class MessagePackLibrary {
       need(bytes);
       long value = 0;
       for (int i = 0; i < bytes; i++) {
-        value = (value << 8) | (data[at] & 0xff);
+        value = (value << 8) | data.at(at);
         at++;
       }
       return value;
@@ -221,11 +221,12 @@ final class MessagePackLibrary {
 
     private void string(long lua, long length) {
       need(length);
-      LuaValues.push(lua, new String(data, at, (int) length, StandardCharsets.ISO_8859_1));
+      data.slice(at, (int) length).push(state, lua);
       at += (int) length;
     }
 
     void value(long lua) {
+      state.requireRoom(0);
       int c = (int) bigEndian(1);
       switch (c) {
         case 0xc0 -> LuaApi.pushNil(lua);

@@ -103,7 +103,7 @@ public final class Sandbox {
             BitLibrary.module(),
             new JsonLibrary(state, dialect).module(),
             new MessagePackLibrary(state).module(),
-            StructLibrary.module());
+            new StructLibrary(state).module());
     for (List<LuaModule> group : List.of(own, modules)) {
       for (LuaModule module : group) {
         module.push(state, lua);

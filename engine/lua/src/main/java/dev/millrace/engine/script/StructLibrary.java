@@ -1,56 +1,59 @@
 package dev.millrace.engine.script;
 
-import java.io.ByteArrayOutputStream;
-import java.util.Arrays;
-
 /**
  * The {@code struct} library: packs and unpacks C structures. It supports the format options of
  * Roberto Ierusalimschy's original: {@code > < ! b B h H l L T i I f d x c s}. Type sizes match
  * 64-bit Linux.
  *
- * <p>Any thread.
+ * <p>Owned by: the thread that runs the Lua state.
  */
 final class StructLibrary {
   private static final int INTEGER_BYTES_MAX = 32;
   private static final int ALIGNMENT_DEFAULT = 8;
 
-  private StructLibrary() {}
+  private final LuaState state;
+  private final ByteBuilder out;
 
-  static LuaModule module() {
+  StructLibrary(LuaState state) {
+    this.state = state;
+    this.out = state.builder();
+  }
+
+  LuaModule module() {
     return new LuaModule("struct")
-        .function("pack", StructLibrary::pack)
-        .function("unpack", StructLibrary::unpack)
+        .function("pack", this::pack)
+        .function("unpack", this::unpack)
         .function("size", StructLibrary::size);
   }
 
   /** A cursor over a format string. */
   private static final class Format {
-    private final byte[] text;
+    private final LuaBytes text;
     private int at;
     private boolean bigEndian;
     private int align = 1;
 
-    Format(byte[] text) {
+    Format(LuaBytes text) {
       this.text = text;
     }
 
     boolean hasNext() {
-      return at < text.length && text[at] != 0;
+      return text.at(at) != 0;
     }
 
     int option() {
-      int option = text[at] & 0xff;
+      int option = text.at(at);
       at++;
       return option;
     }
 
     private int number(int otherwise) {
-      if (at >= text.length || text[at] < '0' || text[at] > '9') {
+      if (text.at(at) < '0' || text.at(at) > '9') {
         return otherwise;
       }
       int value = 0;
-      while (at < text.length && text[at] >= '0' && text[at] <= '9') {
-        int digit = text[at] - '0';
+      while (text.at(at) >= '0' && text.at(at) <= '9') {
+        int digit = text.at(at) - '0';
         if (value > Integer.MAX_VALUE / 10 || value * 10 > Integer.MAX_VALUE - digit) {
           throw LuaError.positioned("integral size overflow");
         }
@@ -108,70 +111,68 @@ final class StructLibrary {
     return LuaValues.checkNumber(lua, index);
   }
 
-  private static int pack(long lua) {
-    Format format = new Format(LuaValues.checkBytes(lua, 1));
+  private int pack(long lua) {
+    Format format = new Format(LuaBytes.ofArgument(lua, 1));
     // Makes error messages report a missing argument as "nil" rather than "no value".
     LuaApi.pushNil(lua);
-    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    out.clear();
     int argument = 2;
     while (format.hasNext()) {
       int option = format.option();
       int bytes = format.sizeOf(option);
-      out.writeBytes(new byte[format.padding(out.size(), option, bytes)]);
+      write(0, format.padding(out.length(), option, bytes), false);
       switch (option) {
         case 'b', 'B', 'h', 'H', 'l', 'L', 'T', 'i', 'I' -> {
-          integer(out, numberAt(lua, argument), bytes, format.bigEndian);
+          integer(numberAt(lua, argument), bytes, format.bigEndian);
           argument++;
         }
-        case 'x' -> out.write(0);
+        case 'x' -> out.add(0);
         case 'f' -> {
           int bits = Float.floatToRawIntBits((float) numberAt(lua, argument));
-          write(out, bits, 4, format.bigEndian);
+          write(bits, 4, format.bigEndian);
           argument++;
         }
         case 'd' -> {
           long bits = Double.doubleToRawLongBits(numberAt(lua, argument));
-          write(out, bits, 8, format.bigEndian);
+          write(bits, 8, format.bigEndian);
           argument++;
         }
         case 'c', 's' -> {
-          byte[] text = LuaValues.checkBytes(lua, argument);
+          LuaBytes text = LuaBytes.ofArgument(lua, argument);
           argument++;
-          int length = bytes == 0 ? text.length : bytes;
-          if (text.length < length) {
+          int length = bytes == 0 ? text.length() : bytes;
+          if (text.length() < length) {
             throw LuaError.argument(argument, "string too short");
           }
-          LuaValues.requireHeap((long) out.size() + length);
-          out.write(text, 0, length);
+          out.add(text.slice(0, length));
           if (option == 's') {
-            out.write(0);
+            out.add(0);
           }
         }
         default -> format.control(option);
       }
     }
-    LuaValues.push(lua, out.toByteArray());
+    out.push(lua);
     return 1;
   }
 
-  private static void integer(
-      ByteArrayOutputStream out, double value, int bytes, boolean bigEndian) {
+  private void integer(double value, int bytes, boolean bigEndian) {
     long bits =
         value >= 0x1p63 ? (long) (value - 0x1p63) ^ Long.MIN_VALUE : LuaValues.toLong(value);
-    write(out, bits, bytes, bigEndian);
+    write(bits, bytes, bigEndian);
   }
 
-  private static void write(ByteArrayOutputStream out, long bits, int bytes, boolean bigEndian) {
+  private void write(long bits, int bytes, boolean bigEndian) {
     for (int i = 0; i < bytes; i++) {
       int place = bigEndian ? bytes - 1 - i : i;
-      out.write(place < 8 ? (int) (bits >>> (8 * place)) : 0);
+      out.add(place < 8 ? (int) (bits >>> (8 * place)) : 0);
     }
   }
 
-  private static long read(byte[] data, int at, int bytes, boolean bigEndian) {
+  private static long read(LuaBytes data, int at, int bytes, boolean bigEndian) {
     long bits = 0;
     for (int i = 0; i < bytes; i++) {
-      bits = (bits << 8) | (data[bigEndian ? at + i : at + bytes - 1 - i] & 0xff);
+      bits = (bits << 8) | data.at(bigEndian ? at + i : at + bytes - 1 - i);
     }
     return bits;
   }
@@ -186,15 +187,15 @@ final class StructLibrary {
     LuaApi.pushNumber(lua, (double) ((bits & mask) != 0 ? bits | mask : bits));
   }
 
-  private static void requireData(byte[] data, long at, long bytes) {
-    if (bytes > data.length || at > data.length - bytes) {
+  private static void requireData(LuaBytes data, long at, long bytes) {
+    if (at < 0 || bytes > data.length() || at > data.length() - bytes) {
       throw LuaError.argument(2, "data string too short");
     }
   }
 
-  private static int unpack(long lua) {
-    Format format = new Format(LuaValues.checkBytes(lua, 1));
-    byte[] data = LuaValues.checkBytes(lua, 2);
+  private int unpack(long lua) {
+    Format format = new Format(LuaBytes.ofArgument(lua, 1));
+    LuaBytes data = LuaBytes.ofArgument(lua, 2);
     int start = LuaApi.type(lua, 3) <= LuaApi.TYPE_NIL ? 1 : LuaValues.checkInt(lua, 3);
     if (start < 1) {
       throw LuaError.argument(3, "offset must be 1 or greater");
@@ -237,18 +238,18 @@ final class StructLibrary {
             requireData(data, at, wanted < 0 ? Long.MAX_VALUE : wanted);
             bytes = (int) wanted;
           }
-          LuaValues.push(lua, Arrays.copyOfRange(data, at, at + bytes));
+          data.slice(at, bytes).push(state, lua);
           results++;
         }
         case 's' -> {
           int end = at;
-          while (end < data.length && data[end] != 0) {
+          while (data.at(end) != 0) {
             end++;
           }
-          if (end >= data.length) {
+          if (end >= data.length()) {
             throw LuaError.positioned("unfinished string in data");
           }
-          LuaValues.push(lua, Arrays.copyOfRange(data, at, end));
+          data.slice(at, end - at).push(state, lua);
           bytes = end - at + 1;
           results++;
         }
@@ -261,7 +262,7 @@ final class StructLibrary {
   }
 
   private static int size(long lua) {
-    Format format = new Format(LuaValues.checkBytes(lua, 1));
+    Format format = new Format(LuaBytes.ofArgument(lua, 1));
     int at = 0;
     while (format.hasNext()) {
       int option = format.option();

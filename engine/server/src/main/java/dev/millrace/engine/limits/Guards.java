@@ -26,9 +26,10 @@ final class Guards implements Gatekeeper {
   @Override
   public @Nullable String refusal(Command command, Context asked) {
     String refusal = role.refusal(command, asked);
-    if (refusal == null) {
-      refusal = writes.refusal(command, asked);
+    if (refusal != null || asked == Context.TO_REPEAT) {
+      return refusal;
     }
+    refusal = writes.refusal(command, asked);
     if (refusal == null) {
       refusal = memory.refusal(command, asked);
     }

@@ -10,6 +10,8 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.MigrationLabel;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.TransactionQueues;
@@ -22,9 +24,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks and runs a decoded request. The checks follow Redis's order: unknown command, arity,
- * permissions and server state, then MULTI queueing. The command's writes enter the replication
- * stream atomically.
+ * Checks and runs a decoded request. It finds the command, checks its arity, asks {@link
+ * Admission}, and then queues or runs it. The command's writes enter the replication stream
+ * atomically.
  *
  * <p>This class is the hot path. {@link ErrorReplies} replies to a command that is rejected or
  * fails. Commands that do not come directly from a client are run by {@link TransactionDispatch}
@@ -38,25 +40,21 @@ public final class Dispatcher implements AutoCloseable {
   private final Call call;
   private final Effects effects;
   private final Effects.Sink sink;
-  private final Gatekeeper[] gatekeepers;
+  private final Admission admission;
   private final CallObserver[] observers;
   private final Statistics statistics;
   private final UnexpectedErrors unexpectedErrors;
   private final ErrorReplies errors;
+  private final InternalErrors internalErrors;
   private final WaiterDispatch waiters;
   private final TransactionDispatch transactions;
   private final ScriptDispatch scripts;
   private final StreamDispatch streams;
   private final TransactionQueues queues = new TransactionQueues();
-  private @Nullable String busyError;
 
   private long runningSinceNanos;
 
   private UnitEnd unitEnd = client -> {};
-  private AccessCheck access = AccessCheck.NONE;
-
-  /** Null outside a cluster. */
-  private @Nullable SlotCheck slots;
 
   /**
    * Notified after each command or transaction, once its writes are in the replication stream and
@@ -86,9 +84,10 @@ public final class Dispatcher implements AutoCloseable {
     this.sink = sink;
     this.statistics = statistics;
     this.unexpectedErrors = new UnexpectedErrors(statistics);
-    this.gatekeepers = gatekeepers.toArray(new Gatekeeper[0]);
+    this.admission = new Admission(call, gatekeepers);
     this.observers = observers.toArray(new CallObserver[0]);
     this.errors = new ErrorReplies(environment, call, statistics, this.observers);
+    this.internalErrors = new InternalErrors(this, call, effects, errors);
     this.waiters = new WaiterDispatch(environment, this, call, effects, sink, errors);
     this.transactions = new TransactionDispatch(this, effects, sink, errors);
     this.streams = new StreamDispatch(environment, this, call, effects);
@@ -103,7 +102,7 @@ public final class Dispatcher implements AutoCloseable {
    */
   public long dispatch(Client client, Request request, long nowMillis, long startNanos) {
     call.current(client);
-    if (busyError == null) {
+    if (!admission.isBusy()) {
       statistics.unitBegun();
     }
     long replyMark = client.reply().bytesPending();
@@ -160,22 +159,16 @@ public final class Dispatcher implements AutoCloseable {
       return null;
     }
     client.interacted(nowMillis, command);
-    String refusal = accessError(client, request, command);
-    if (refusal == null && slots != null && !client.isMasterOrInternal()) {
-      String redirection = slots.redirection(client, request, command);
-      if (redirection != null) {
-        errors.redirect(client, command, redirection);
-        return null;
-      }
-    }
+    Refusal refusal = admission.check(Route.CLIENT, client, request, command);
     if (refusal == null) {
-      refusal = refusal(client, request, command, command.resolveFlags(request));
+      return command;
     }
-    if (refusal != null) {
-      errors.refuse(client, request, command, refusal);
-      return null;
+    if (refusal.check() == Refusal.Check.SLOT) {
+      errors.redirect(client, command, refusal.text());
+    } else {
+      errors.refuse(client, request, command, refusal.text());
     }
-    return command;
+    return null;
   }
 
   private long dispatchOne(Client client, Request request, long nowMillis, long startNanos) {
@@ -196,7 +189,7 @@ public final class Dispatcher implements AutoCloseable {
       return startNanos;
     }
     long endNanos = run(client, request, command, nowMillis, startNanos);
-    if (busyError == null) {
+    if (!admission.isBusy()) {
       effects.flushTo(sink);
     }
     return endNanos;
@@ -224,12 +217,12 @@ public final class Dispatcher implements AutoCloseable {
 
   /** Sets the ACL check. Only during startup. */
   public void checkAccess(AccessCheck check) {
-    this.access = check;
+    admission.access(check);
   }
 
   /** Sets the cluster slot check. Only during startup. */
   public void checkSlots(SlotCheck check) {
-    this.slots = check;
+    admission.slots(check);
   }
 
   /** Sets the listener that is called after each command or transaction. Only during startup. */
@@ -247,11 +240,11 @@ public final class Dispatcher implements AutoCloseable {
       Client client, Request request, long nowMillis, long startNanos, String refusal) {
     Call.SavedState script = call.saveState();
     Client caller = call.current();
-    busyError = refusal;
+    admission.busy(refusal);
     try {
       return dispatch(client, request, nowMillis, startNanos);
     } finally {
-      busyError = null;
+      admission.busy(null);
       call.current(caller);
       call.restoreState(script);
     }
@@ -280,69 +273,6 @@ public final class Dispatcher implements AutoCloseable {
       return null;
     }
     return command;
-  }
-
-  /**
-   * Checks authentication, MULTI restrictions and ACLs. Returns the error, or null if the client
-   * may run the command.
-   */
-  private @Nullable String accessError(Client client, Request request, Command command) {
-    if (!client.isAuthenticated() && !command.has(CommandFlag.NO_AUTH) && !access.isOpen()) {
-      return "NOAUTH Authentication required.";
-    }
-    if (client.transaction().isOpen() && command.has(CommandFlag.NO_MULTI)) {
-      return "ERR Command not allowed inside a transaction";
-    }
-    return client.isMasterOrInternal() || client.user().mayDoAll()
-        ? null
-        : access.refusal(client, request, command);
-  }
-
-  private @Nullable String refusal(
-      Client client, Request request, Command command, Command effective) {
-    if (client.isMasterOrInternal()) {
-      return null;
-    }
-    String stateError =
-        refusal(
-            effective,
-            client.transaction().isOpen() && !command.has(Trait.ENDS_TRANSACTION)
-                ? Context.TO_QUEUE
-                : Context.TO_RUN);
-    if (stateError == null && command.has(Trait.RUNS_QUEUE)) {
-      stateError = refusalOfQueued(client.transaction());
-    }
-    if (stateError != null) {
-      return command.has(Trait.TELLS_HEALTH)
-          ? ReplicaGreeting.refusal(client, stateError)
-          : stateError;
-    }
-    if (busyError != null && !command.isAllowedWhileBusy(request)) {
-      return busyError;
-    }
-    if (client.isSubscriber()
-        && client.reply().protocol() == 2
-        && !command.has(Trait.SERVES_LISTENERS)) {
-      return "ERR Can't execute '"
-          + command.fullName()
-          + "': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this"
-          + " context";
-    }
-    if ((client.isMonitor() || client.isReplica()) && command.touchesData()) {
-      return "ERR Replica can't interact with the keyspace";
-    }
-    return null;
-  }
-
-  private @Nullable String refusalOfQueued(Transaction transaction) {
-    List<Command> kinds = transaction.kinds();
-    for (int i = 0; i < kinds.size(); i++) {
-      String refusal = refusal(kinds.get(i), Context.INDIRECTLY);
-      if (refusal != null) {
-        return refusal;
-      }
-    }
-    return null;
   }
 
   /**
@@ -449,13 +379,17 @@ public final class Dispatcher implements AutoCloseable {
     return statistics;
   }
 
-  AccessCheck access() {
-    return access;
-  }
-
   /** Null outside a cluster. */
   public @Nullable SlotCheck slots() {
-    return slots;
+    return admission.slots();
+  }
+
+  Admission admission() {
+    return admission;
+  }
+
+  InternalErrors internalErrors() {
+    return internalErrors;
   }
 
   /** Serves the clients that are blocked on keys. */
@@ -468,23 +402,9 @@ public final class Dispatcher implements AutoCloseable {
    * example, because the cluster is down. Returns null if the command may run.
    */
   public @Nullable String refusalForAll(Command command) {
+    SlotCheck slots = slots();
     String outage = slots != null && command.touchesData() ? slots.outage(command.isWrite()) : null;
-    return outage != null ? outage : refusal(command, Context.TO_RUN);
-  }
-
-  /** Why the server cannot run a command at this moment (memory, disk, replicas), or null. */
-  @Nullable String refusal(Command command, Context context) {
-    for (Gatekeeper gatekeeper : gatekeepers) {
-      String refusal = gatekeeper.refusal(command, context);
-      if (refusal != null) {
-        Client client = call.current();
-        if (client != null) {
-          gatekeeper.refused(client);
-        }
-        return refusal;
-      }
-    }
-    return null;
+    return outage != null ? outage : admission.stateError(command, Context.TO_RUN);
   }
 
   /**
@@ -508,7 +428,7 @@ public final class Dispatcher implements AutoCloseable {
   public boolean flushEffectsSoFar() {
     Client client = call.current();
     boolean insideUnit = client != null && (client.mayNotBlock() || client.runsScript());
-    boolean between = busyError == null && !insideUnit;
+    boolean between = !admission.isBusy() && !insideUnit;
     if (between) {
       effects.flushEachTo(sink);
     }

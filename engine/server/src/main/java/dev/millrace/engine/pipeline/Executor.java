@@ -58,6 +58,7 @@ public final class Executor implements Runnable {
   private final Environment environment;
   private final RequestRing ring;
   private final Dispatcher dispatcher;
+  private final InternalErrors internalErrors;
   private final Clients clients;
   private final Pauses pauses;
   private final ReplicationStream stream;
@@ -104,6 +105,7 @@ public final class Executor implements Runnable {
     this.environment = ring.environment();
     this.ring = ring;
     this.dispatcher = dispatcher;
+    this.internalErrors = dispatcher.internalErrors();
     this.rounds = dispatcher.statistics().rounds();
     this.clients = clients;
     this.pauses = clients.pauses();
@@ -292,17 +294,11 @@ public final class Executor implements Runnable {
       busyError = null;
     }
     List<Client> withOutput = clients.withOutput();
-    long offset = stream.offset();
     boolean pending = withOutput.remove(running);
-    for (int i = 0; i < withOutput.size(); i++) {
-      send(withOutput.get(i), offset);
-    }
-    withOutput.clear();
+    sendAndPublish();
     if (pending) {
       withOutput.add(running);
     }
-    stream.publish();
-    gate.order().published(offset);
     network.run();
   }
 
@@ -399,23 +395,30 @@ public final class Executor implements Runnable {
       Command command = (Command) current.command();
       long mark = client.reply().bytesPending();
       long errors = client.reply().errors();
-      Reason wait = pauses.of(client, current, command, nowMillis);
-      boolean paused = wait != Reason.NONE;
-      if (paused && !refuses(wait, client, current, nowMillis)) {
-        pauses.suspend(client);
-        return at;
-      }
-      if (!paused && command != null && mustPrepare(client, current, command)) {
-        return at;
-      }
-      if (current.argc() > FEW_ARGUMENTS && command != null) {
-        loadKeys(client, current, command);
-      }
-      client.nextCommand(next + 1);
-      long offset = stream.offset();
-      at = paused ? at : dispatch(client, current, nowMillis, at);
-      if (stream.offset() != offset) {
-        client.wroteUpTo(stream.offset());
+      long edits = internalErrors.edits();
+      try {
+        Reason wait = pauses.of(client, current, command, nowMillis);
+        boolean paused = wait != Reason.NONE;
+        if (paused && !refuses(wait, client, current, nowMillis)) {
+          pauses.suspend(client);
+          return at;
+        }
+        if (!paused && command != null && mustPrepare(client, current, command)) {
+          return at;
+        }
+        if (current.argc() > FEW_ARGUMENTS && command != null) {
+          loadKeys(client, current, command);
+        }
+        client.nextCommand(next + 1);
+        long offset = stream.offset();
+        at = paused ? at : dispatch(client, current, nowMillis, at);
+        if (stream.offset() != offset) {
+          client.wroteUpTo(stream.offset());
+        }
+      } catch (RuntimeException | Error e) {
+        if (!internalErrors.contain(e, client, edits, mark)) {
+          throw e;
+        }
       }
       if (client.isBlocked()) {
         return at;
@@ -535,18 +538,24 @@ public final class Executor implements Runnable {
     roundEnd.run();
     // Release held replies again, because a replica's ACK may just have committed more writes.
     gate.release();
+    sendAndPublish();
+    backPressure.published();
+    network.run();
+  }
+
+  private void sendAndPublish() {
     List<Client> withOutput = clients.withOutput();
-    if (!withOutput.isEmpty()) {
-      long offset = stream.offset();
+    long offset = stream.offset();
+    try {
       for (int i = 0; i < withOutput.size(); i++) {
         send(withOutput.get(i), offset);
       }
       withOutput.clear();
+    } finally {
+      // Even after an internal error, the journal must get every write that was acknowledged.
+      stream.publish();
     }
-    stream.publish();
     gate.order().published(stream.offset());
-    backPressure.published();
-    network.run();
   }
 
   private void send(Client client, long offset) {
@@ -577,10 +586,5 @@ public final class Executor implements Runnable {
     if (batch != null) {
       client.reply().flush(batch, false);
     }
-  }
-
-  /** Logs the fatal error of a thread that the process cannot run without. */
-  public static void logThreadDeath(Thread thread, Throwable cause) {
-    LOG.error("Thread {} terminated unexpectedly; shutting down", thread.getName(), cause);
   }
 }

@@ -26,6 +26,9 @@ public interface Gatekeeper {
      */
     TO_RESUME,
 
+    /** The command is the retry of a completed write, and only repeats its reply. */
+    TO_REPEAT,
+
     /** The command is run by EXEC or by a script, not directly by a client. */
     INDIRECTLY
   }

@@ -5,6 +5,8 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
@@ -42,20 +44,20 @@ final class ScriptDispatch implements ScriptRunner {
   }
 
   @Override
-  public @Nullable String refusal(Command command) {
-    return dispatcher.refusal(command, Context.INDIRECTLY);
+  public @Nullable String refusalToStart(Client caller, Command kind) {
+    return caller.isMasterOrInternal()
+        ? null
+        : dispatcher.admission().stateError(kind, Context.INDIRECTLY);
   }
 
   @Override
-  public @Nullable String denial(Client caller, Request request, Command command) {
-    String denied =
-        caller.user().mayDoAll()
-            ? null
-            : dispatcher.access().refusalInScript(caller, request, command);
-    SlotCheck slots = dispatcher.slots();
-    return denied != null || slots == null || caller.isMasterOrInternal()
-        ? denied
-        : slots.refusalInScript(caller, request, command);
+  public @Nullable Refusal check(Route route, Client caller, Request request, Command command) {
+    return dispatcher.admission().check(route, caller, request, command);
+  }
+
+  @Override
+  public void scriptEvicted() {
+    statistics.scriptEvicted();
   }
 
   @Override
@@ -71,7 +73,8 @@ final class ScriptDispatch implements ScriptRunner {
 
   @Override
   public boolean mayRun(Client caller, Request request, Command command) {
-    return caller.user().mayDoAll() || dispatcher.access().allows(caller, request, command);
+    return caller.user().mayDoAll()
+        || dispatcher.admission().access().allows(caller, request, command);
   }
 
   @Override

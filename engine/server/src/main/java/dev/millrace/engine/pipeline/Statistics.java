@@ -24,6 +24,8 @@ public final class Statistics {
   private long connections;
   private long rejectedConnections;
   private long evictedClients;
+  private long evictedScripts;
+  private long internalErrors;
   private long errorReplies;
   private long unexpectedErrorReplies;
   private final Map<String, Long> errorsByCode = new TreeMap<>();
@@ -71,6 +73,23 @@ public final class Statistics {
 
   public long evictedClients() {
     return evictedClients;
+  }
+
+  void scriptEvicted() {
+    evictedScripts++;
+  }
+
+  public long evictedScripts() {
+    return evictedScripts;
+  }
+
+  void internalError() {
+    internalErrors++;
+  }
+
+  /** The number of requests that failed with an unexpected exception. */
+  public long internalErrors() {
+    return internalErrors;
   }
 
   /**
@@ -131,6 +150,8 @@ public final class Statistics {
     connections = 0;
     rejectedConnections = 0;
     evictedClients = 0;
+    evictedScripts = 0;
+    internalErrors = 0;
     errorReplies = 0;
     unexpectedErrorReplies = 0;
     errorsByCode.clear();

@@ -5,6 +5,8 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.transaction.TransactionRunner;
 import dev.millrace.engine.protocol.Request;
@@ -69,12 +71,10 @@ final class TransactionDispatch implements TransactionRunner {
 
   private long runQueued(Client client, long nowMillis, long at) {
     Command command = Objects.requireNonNull((Command) queued.command()).resolveSubcommand(queued);
-    if (!client.user().mayDoAll()) {
-      String denied = dispatcher.access().refusalInExec(client, queued, command);
-      if (denied != null) {
-        errors.reply(client, denied);
-        return at;
-      }
+    Refusal refusal = dispatcher.admission().check(Route.TRANSACTION, client, queued, command);
+    if (refusal != null) {
+      errors.reply(client, refusal.text());
+      return at;
     }
     return dispatcher.run(client, queued, command, nowMillis, at);
   }

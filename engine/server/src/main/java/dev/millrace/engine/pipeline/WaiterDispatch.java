@@ -10,7 +10,8 @@ import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.KeyAttempt;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.KeyWaiters;
-import dev.millrace.engine.pipeline.Gatekeeper.Context;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.protocol.Request;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -95,19 +96,31 @@ final class WaiterDispatch {
    * @return whether the client got a reply
    */
   boolean serve(Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
+    long edits = dispatcher.internalErrors().edits();
+    long replyMark = client.reply().bytesPending();
+    try {
+      return resume(client, wait, attempt, argument, nowMillis);
+    } catch (RuntimeException | Error e) {
+      if (!dispatcher.internalErrors().contain(e, client, edits, replyMark)) {
+        throw e;
+      }
+      return true;
+    }
+  }
+
+  private boolean resume(
+      Client client, KeyWait wait, KeyAttempt attempt, int argument, long nowMillis) {
     long startNanos = environment.nanoTime();
     dispatcher.flushEffects(); // Propagate pending expirations separately from this command.
     client.selectBlocked(served);
     Command command = wait.command();
-    String refusal = call.repliesAsRedis70() ? null : refusalNow(client, command);
-    if (refusal != null) {
-      errors.refuse(client, served, command, refusal);
+    Refusal refusal = dispatcher.admission().check(routeOf(command), client, served, command);
+    if (refusal != null && refusal.check() != Refusal.Check.SLOT) {
+      errors.refuse(client, served, command, refusal.text());
       return true;
     }
-    SlotCheck slots = dispatcher.slots();
-    String redirection = slots == null ? null : slots.redirectionOfBlocked(client, served, command);
-    if (redirection != null) {
-      handler.begin(refusal(redirection), argument, 1);
+    if (refusal != null) {
+      handler.begin(refusal(refusal.text()), argument, 1);
     } else if (call.repliesAsRedis70()) {
       handler.begin(attempt, argument, 1);
     } else {
@@ -127,15 +140,11 @@ final class WaiterDispatch {
     return answered;
   }
 
-  /** Checks a blocked command again before it resumes. Returns the error, or null if it may run. */
-  private @Nullable String refusalNow(Client client, Command command) {
-    String denied =
-        client.user().mayDoAll() ? null : dispatcher.access().refusal(client, served, command);
-    // Check the server's state (such as loading or out of memory) only for writes. During loading,
-    // a blocked read may resume as soon as its key is loaded. That read must not fail with LOADING.
-    return denied != null || !command.isWrite()
-        ? denied
-        : dispatcher.refusal(command, Context.TO_RESUME);
+  private Route routeOf(Command command) {
+    if (call.repliesAsRedis70()) {
+      return Route.RESUMED_AS_REDIS_7_0;
+    }
+    return command.isWrite() ? Route.RESUMED_WRITE : Route.RESUMED_READ;
   }
 
   /**

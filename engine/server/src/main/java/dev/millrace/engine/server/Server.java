@@ -234,7 +234,7 @@ public final class Server {
     subsystems.storage().store().start();
     Thread thread =
         ExecutorThread.of(
-            core.environment(),
+            subsystems.storage().store(),
             () -> {
               loading.run();
               subsystems.master().loaded();

@@ -28,7 +28,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
    *
    * @param directory the data directory, or null for a temporary one that {@link #close} deletes
    */
-  ProcessPeer(String name, @Nullable Path directory) {
+  protected ProcessPeer(String name, @Nullable Path directory) {
     this.name = name;
     this.ownsDirectory = directory == null;
     this.directory = directory == null ? ServerProcess.newDirectory(name + "-") : directory;
@@ -86,7 +86,7 @@ public abstract class ProcessPeer implements Peer, AutoCloseable {
    *
    * @throws IllegalStateException with the server's output, if it does not respond
    */
-  final void launch(List<String> command) {
+  protected final void launch(List<String> command) {
     try {
       server = new ServerProcess(name, port, new ProcessBuilder(command), logFile());
       server.awaitReady();

@@ -133,6 +133,7 @@ public final class StatsInfo {
     out.field("tracking_total_prefixes", tracking.totalPrefixes());
     out.field("unexpected_error_replies", statistics.unexpectedErrorReplies());
     out.field("total_error_replies", statistics.errorReplies());
+    out.field("internal_errors", statistics.internalErrors());
     out.field("dump_payload_sanitizations", 0);
     out.field("total_reads_processed", server.networkReads());
     out.field("total_writes_processed", server.networkWrites());
@@ -166,8 +167,7 @@ public final class StatsInfo {
     out.field("expired_keys_active", keys.activelyExpiredKeys());
     out.field("expired_subkeys_active", keys.activelyExpiredFields());
     out.field("client_query_buffer_limit_disconnections", statistics.queryBufferDisconnections());
-    // Scripts are never evicted; only SCRIPT FLUSH removes them.
-    out.field("evicted_scripts", 0);
+    out.field("evicted_scripts", statistics.evictedScripts());
     out.field(
         "client_output_buffer_limit_disconnections",
         messaging.outbox().closedCount() - closedBeforeReset);

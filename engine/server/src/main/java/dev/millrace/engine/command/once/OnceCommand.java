@@ -12,11 +12,14 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Deduplicating;
 import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.command.KeySpec;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.memory.SlotHashing;
-import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.DroppedReplies;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -42,13 +45,13 @@ import org.jspecify.annotations.Nullable;
  * record: a promoted replica, a restarted server, or the slot's new owner.
  *
  * <p>Memory is bounded (law L7): a session keeps the replies for its last {@value #KEPT} sequence
- * numbers, each up to {@value #REPLY_BYTES_MAX} bytes.
+ * numbers, each up to {@value Records#REPLY_BYTES_MAX} bytes.
  *
  * <p>Owned by: executor thread.
  */
-public final class OnceCommand implements AutoCloseable {
+public final class OnceCommand implements Deduplicating, AutoCloseable {
   static final int KEPT = 128;
-  static final int REPLY_BYTES_MAX = 64 << 10;
+
   private static final long SESSION_MILLIS = TimeUnit.HOURS.toMillis(24);
 
   /**
@@ -62,13 +65,13 @@ public final class OnceCommand implements AutoCloseable {
   private static final int SESSION = 2;
   private static final int SEQUENCE = 3;
   private static final int NESTED = 4;
+  private static final int NAME_BYTES_MAX = 128;
   private static final String LAST = "last";
-  private static final byte[] TOO_LONG = {'-'};
 
   private static final CommandError BAD_SEQUENCE =
       new CommandError("ERR sequence must be a positive integer");
 
-  private final CommandLookup commands;
+  private final CommandTable commands;
   private final Supplier<ScriptRunner> runner;
   private final BooleanSupplier evicts;
   private final Client internalClient;
@@ -84,7 +87,7 @@ public final class OnceCommand implements AutoCloseable {
    *     deduplication records
    */
   public OnceCommand(
-      CommandLookup commands,
+      CommandTable commands,
       ReplyPool replies,
       Supplier<ScriptRunner> runner,
       BooleanSupplier evicts) {
@@ -124,14 +127,14 @@ public final class OnceCommand implements AutoCloseable {
             Argument.of("sequence", "integer"),
             Argument.of("command", "string"),
             Argument.of("arg", "string").multiple())
-        .handledBy(this::run);
+        .handledBy(this);
   }
 
   private List<KeyFinder.Key> keys(Request original, int at) {
     Command nested = commandAt(original, at + NESTED);
     // MILLRACE ONCE refuses to wrap a NOSCRIPT command, so report no keys for one. This also
     // prevents recursion, because MILLRACE ONCE is itself a NOSCRIPT command.
-    return nested == null || nested.has(NOSCRIPT)
+    return nested == null || nested.has(NOSCRIPT) || !nested.accepts(original.argc() - at - NESTED)
         ? List.of()
         : KeyFinder.find(nested, original, at + NESTED);
   }
@@ -140,15 +143,29 @@ public final class OnceCommand implements AutoCloseable {
     if (argument >= original.argc()) {
       return null;
     }
-    Command named = (Command) commands.find(original.address(argument), original.length(argument));
+    Command named = commands.typed().find(original.address(argument), original.length(argument));
     if (named == null || !named.isContainer() || argument + 1 >= original.argc()) {
       return named;
     }
-    String child = original.text(argument + 1).toLowerCase(Locale.ROOT);
+    String child = original.text(argument + 1, NAME_BYTES_MAX).toLowerCase(Locale.ROOT);
     return named.subcommands().getOrDefault(child, named);
   }
 
-  private void run(Call call) {
+  @Override
+  public boolean hasCompleted(Client client, Request original) {
+    SessionId session = SessionId.of(original.text(SESSION));
+    internalClient.select(client.database());
+    try {
+      return session != null
+          && !keys(original, 0).isEmpty()
+          && runRead("HGET", recordsKey(original, session), original.text(SEQUENCE)) != null;
+    } catch (CommandError malformed) {
+      return false;
+    }
+  }
+
+  @Override
+  public void run(Call call) {
     SessionId session = SessionId.of(call.text(SESSION));
     if (session == null) {
       throw new CommandError(
@@ -173,6 +190,7 @@ public final class OnceCommand implements AutoCloseable {
     try {
       runOnce(client, original, command, recordsKey(original, session), sequence, session);
     } finally {
+      internalClient.reply().truncate(0);
       call.restoreState(outer);
     }
   }
@@ -194,19 +212,10 @@ public final class OnceCommand implements AutoCloseable {
       throw new CommandError(
           "ERR MILLRACE ONCE supports only non-blocking write commands that name their keys");
     }
-    Request wrapped = nested(call.request());
-    if (!runner.get().mayRun(call.client(), wrapped, command)) {
-      throw new CommandError(
-          "NOPERM this user has no permissions to run the '" + command.fullName() + "' command");
-    }
-    String clusterError = runner.get().denial(call.client(), wrapped, command);
-    if (clusterError != null) {
-      throw new CommandError(clusterError);
-    }
-    if (evicts.getAsBoolean()) {
-      throw new CommandError(
-          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication"
-              + " records are never evicted");
+    Refusal refusal =
+        runner.get().check(Route.ONCE, call.client(), nested(call.request()), command);
+    if (refusal != null) {
+      throw new CommandError(refusal.text());
     }
     return command;
   }
@@ -216,7 +225,7 @@ public final class OnceCommand implements AutoCloseable {
     for (int i = NESTED; i < original.argc(); i++) {
       buffer.argument(original.address(i), original.length(i));
     }
-    buffer.endGenerated(commands);
+    buffer.endGenerated(commands.typed());
     buffer.select(0, request);
     return request;
   }
@@ -246,11 +255,15 @@ public final class OnceCommand implements AutoCloseable {
     internalClient.user(client.user());
     byte[] stored = runRead("HGET", recordsKey, Long.toString(sequence));
     if (stored != null) {
-      replay(reply, stored);
+      reply.raw(Records.reply(stored, reply.protocol()));
       return;
     }
+    if (evicts.getAsBoolean()) {
+      throw new CommandError(
+          "ERR MILLRACE ONCE requires maxmemory-policy noeviction, so that deduplication records are never evicted");
+    }
     byte[] storedLast = runRead("HGET", recordsKey, LAST);
-    long last = storedLast == null ? 0 : Long.parseLong(text(storedLast));
+    long last = storedLast == null ? 0 : Records.sequence(storedLast);
     if (sequence <= last - KEPT) {
       throw new CommandError(
           "ERR sequence number "
@@ -267,39 +280,18 @@ public final class OnceCommand implements AutoCloseable {
     running.run(internalClient, nested(original), command, serverMillis, true);
     ReplyBuffer result =
         Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
-    byte[] recorded = result.chainBytes() > REPLY_BYTES_MAX ? TOO_LONG : result.chainToArray();
+    byte[] recorded = Records.of(result, reply.protocol());
     for (ReplyBuffer piece = result; piece != null; piece = piece.next()) {
       reply.raw(piece.address(), piece.length());
     }
-    boolean failed = recorded.length > 1 && recorded[0] == '-';
+    boolean failed = Records.isError(recorded);
     result.discardChain();
     if (failed && running.effects() == effects) {
       // The command failed without changing anything, so store no deduplication record and allow a
       // retry.
       return;
     }
-    storeRecord(recordsKey, sequence, last, withProtocol(recorded, reply.protocol()), session);
-  }
-
-  private static byte[] withProtocol(byte[] recorded, int protocol) {
-    byte[] marked = Arrays.copyOf(recorded, recorded.length + 1);
-    marked[recorded.length] = (byte) ('0' + protocol);
-    return marked;
-  }
-
-  private static void replay(ReplyWriter reply, byte[] stored) {
-    int protocol = stored[stored.length - 1] - '0';
-    byte[] result = Arrays.copyOf(stored, stored.length - 1);
-    if (result.length == TOO_LONG.length) {
-      throw new CommandError(
-          "ERR the command was already executed, but its reply was too long to record");
-    }
-    if (protocol != reply.protocol()) {
-      throw new CommandError(
-          "ERR the command was already executed, and its reply is available only in RESP"
-              + protocol);
-    }
-    reply.raw(result);
+    storeRecord(recordsKey, sequence, last, recorded, session);
   }
 
   private void storeRecord(
@@ -349,9 +341,11 @@ public final class OnceCommand implements AutoCloseable {
     runner.get().run(internalClient, request, command, serverMillis, true);
     ReplyBuffer result =
         Objects.requireNonNull(internalClient.reply().take(), "a command without a reply");
-    byte[] all = result.chainToArray();
-    result.discardChain();
-    return all;
+    try {
+      return Records.copyOf(result);
+    } finally {
+      result.discardChain();
+    }
   }
 
   private static byte[] bytes(String text) {

@@ -6,6 +6,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.glob.GlobPattern;
+import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.snapshot.FunctionsPayload;
@@ -143,7 +144,13 @@ public final class FunctionCommands implements CommandGroup {
       }
       replace = true;
     }
-    String name = libraries.load(call.request().bytes(source), replace);
+    Libraries.Origin origin = Libraries.Origin.of(call);
+    // The server that accepted the library may have had a larger heap.
+    byte[] code =
+        origin == Libraries.Origin.CLIENT
+            ? call.request().bytes(source)
+            : Memory.bytes(call.address(source), call.length(source));
+    String name = libraries.load(code, replace, origin);
     call.changed();
     call.reply().bulk(name);
   }
@@ -193,7 +200,7 @@ public final class FunctionCommands implements CommandGroup {
     } catch (FunctionsPayload.BadPayloadException bad) {
       throw new CommandError("ERR " + bad.text());
     }
-    libraries.restore(sources, policy);
+    libraries.restore(sources, policy, Libraries.Origin.of(call));
     call.changed();
     call.reply().ok();
   }

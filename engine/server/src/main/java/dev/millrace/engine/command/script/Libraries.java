@@ -11,7 +11,6 @@ import dev.millrace.engine.script.LuaState;
 import dev.millrace.engine.script.LuaValues;
 import dev.millrace.engine.script.Sandbox;
 import java.io.IOException;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashMap;
@@ -19,6 +18,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -38,17 +38,28 @@ public final class Libraries implements AutoCloseable {
     REPLACE
   }
 
+  /** Where a library comes from. */
+  enum Origin {
+    /** A client. The library's code must finish within a time limit. */
+    CLIENT,
+    /** A master or a file. The library was accepted once, so it loads however long that takes. */
+    DATASET;
+
+    static Origin of(Call call) {
+      return call.client().isMasterOrInternal() ? DATASET : CLIENT;
+    }
+  }
+
   private static final long LOAD_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(500);
   private static final String LOAD_TIMEOUT = "ERR FUNCTION LOAD timeout";
-  private static final int FIRST_FUNCTION = 1 << 22;
+
   private static final int OVERHEAD_BYTES = 200;
 
   private final Environment environment;
   private final ScriptEngine engine;
   private final Map<String, Library> libraries = new LinkedHashMap<>();
   private final Map<String, Library.Function> functions = new HashMap<>();
-  private final ArrayDeque<Integer> freeReferences = new ArrayDeque<>();
-  private int nextReference = FIRST_FUNCTION;
+
   private final ScriptState state;
   private @Nullable Library loading;
   private long loadingSince;
@@ -91,10 +102,8 @@ public final class Libraries implements AutoCloseable {
     if (library.functions.containsKey(registration.name())) {
       throw Registration.refused("Function already exists in the library");
     }
-    Integer free = freeReferences.poll();
-    int reference = free == null ? nextReference++ : free;
     LuaApi.pushValue(lua, registration.callback());
-    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, reference);
+    int reference = state.retain(lua);
     library.functions.put(
         registration.name(),
         new Library.Function(
@@ -106,6 +115,11 @@ public final class Libraries implements AutoCloseable {
     return 0;
   }
 
+  /** Loads a library of an RDB file. */
+  public String load(byte[] source, boolean replace) {
+    return load(source, replace, Origin.DATASET);
+  }
+
   /**
    * Loads a library.
    *
@@ -113,13 +127,13 @@ public final class Libraries implements AutoCloseable {
    * @return the library name
    * @throws CommandError if loading fails, in which case nothing is changed
    */
-  public String load(byte[] source, boolean replace) {
+  String load(byte[] source, boolean replace, Origin origin) {
     Shebang shebang = Shebang.ofLibrary(source);
     Library old = libraries.get(shebang.name());
     if (old != null && !replace) {
       throw CommandError.ofData("ERR Library '" + shebang.name() + "' already exists");
     }
-    Library library = compile(shebang, source);
+    Library library = compile(shebang, source, origin);
     try {
       requireNew(library, old);
     } catch (CommandError taken) {
@@ -133,7 +147,7 @@ public final class Libraries implements AutoCloseable {
     return library.name;
   }
 
-  private Library compile(Shebang shebang, byte[] source) {
+  private Library compile(Shebang shebang, byte[] source, Origin origin) {
     LuaState lua = state.get().lua();
     Sandbox box = state.get().sandbox();
     long main = lua.main();
@@ -148,13 +162,13 @@ public final class Libraries implements AutoCloseable {
     box.restrictGlobals();
     String error = null;
     try {
-      if (!lua.call(0, 0, true)) {
+      if (!lua.call(0, 0, origin == Origin.CLIENT)) {
         error = errorText(main);
       }
     } finally {
       box.restoreGlobals();
       loading = null;
-      LuaApi.setTop(main, LuaState.BASE);
+      lua.endCall();
     }
     if (error != null) {
       release(library);
@@ -194,23 +208,18 @@ public final class Libraries implements AutoCloseable {
   }
 
   private void remove(Library library) {
+    unlist(library);
+    release(library);
+  }
+
+  private void unlist(Library library) {
     libraries.remove(library.name, library);
     library.functions.keySet().forEach(name -> functions.remove(folded(name)));
-    release(library);
   }
 
   /** Releases a library's functions to Lua's garbage collector. */
   private void release(Library library) {
-    ScriptState.Instance made = state.current();
-    if (made == null) {
-      return;
-    }
-    LuaState lua = made.lua();
-    for (Library.Function function : library.functions.values()) {
-      LuaApi.pushNil(lua.main());
-      LuaApi.rawSetAt(lua.main(), LuaApi.REGISTRY, function.reference());
-      freeReferences.add(function.reference());
-    }
+    library.functions.values().forEach(function -> state.release(function.reference()));
   }
 
   /** FUNCTION DELETE. */
@@ -226,8 +235,7 @@ public final class Libraries implements AutoCloseable {
   public void flush() {
     libraries.clear();
     functions.clear();
-    freeReferences.clear();
-    nextReference = FIRST_FUNCTION;
+
     state.discard();
   }
 
@@ -236,25 +244,26 @@ public final class Libraries implements AutoCloseable {
    *
    * @throws CommandError if any library fails to load, in which case nothing is changed
    */
-  void restore(List<byte[]> sources, Policy policy) {
-    List<byte[]> before = sources();
-    if (policy == Policy.FLUSH) {
-      flush();
+  void restore(List<byte[]> sources, Policy policy, Origin origin) {
+    List<String> names = sources.stream().map(source -> Shebang.ofLibrary(source).name()).toList();
+    List<Library> replaced =
+        policy == Policy.FLUSH
+            ? List.copyOf(all())
+            : names.stream().distinct().map(libraries::get).filter(Objects::nonNull).toList();
+    if (policy == Policy.APPEND && !replaced.isEmpty()) {
+      // FUNCTION RESTORE reports the library name without quotes, unlike FUNCTION LOAD.
+      throw CommandError.ofData("ERR Library " + replaced.getFirst().name + " already exists");
     }
+    // The old libraries stay compiled until the end, so that undoing a failure runs no Lua code.
+    replaced.forEach(this::unlist);
     try {
-      for (byte[] source : sources) {
-        String name = Shebang.ofLibrary(source).name();
-        if (policy == Policy.APPEND && libraries.containsKey(name)) {
-          // FUNCTION RESTORE reports the library name without quotes, unlike FUNCTION LOAD.
-          throw CommandError.ofData("ERR Library " + name + " already exists");
-        }
-        load(source, policy == Policy.REPLACE);
-      }
-    } catch (CommandError refused) {
-      flush();
-      before.forEach(source -> load(source, false));
-      throw refused;
+      sources.forEach(source -> load(source, policy == Policy.REPLACE, origin));
+    } catch (RuntimeException | Error e) {
+      names.stream().filter(libraries::containsKey).forEach(this::delete);
+      replaced.forEach(this::add);
+      throw e;
     }
+    replaced.forEach(this::release);
   }
 
   /**
@@ -274,7 +283,7 @@ public final class Libraries implements AutoCloseable {
       throw new CommandError("ERR Function not found");
     }
     int keys = ScriptEngine.keyCount(call, BAD_KEY_COUNT);
-    engine.checkAllowed(function.flags(), readOnly);
+    engine.checkAllowed(call.client(), function.flags(), readOnly);
     LuaState lua = state.get().lua();
     long main = lua.main();
     LuaApi.rawGetAt(main, LuaApi.REGISTRY, function.reference());

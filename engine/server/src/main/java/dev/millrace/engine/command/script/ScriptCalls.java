@@ -3,6 +3,8 @@ package dev.millrace.engine.command.script;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
@@ -149,6 +151,7 @@ final class ScriptCalls implements AutoCloseable {
 
   /** Runs a command and pushes its reply; returns false if the reply is an error. */
   private boolean invoke(LuaState state, long lua) {
+    state.requireNoFailure();
     ScriptRun script = current();
     takeArguments(lua);
     arguments.endGenerated(commands);
@@ -157,8 +160,15 @@ final class ScriptCalls implements AutoCloseable {
     checkAllowed(command, script);
     ReplyWriter reply = client.reply();
     assert reply.bytesPending() == 0;
-    Objects.requireNonNull(runner)
-        .run(client, request, command, script.nowMillis, script.propagates);
+    try {
+      Objects.requireNonNull(runner)
+          .run(client, request, command, script.nowMillis, script.propagates);
+    } catch (RuntimeException | Error e) {
+      reply.truncate(0);
+      // Wrap it, or a command that overflows the stack halfway would pass for an error of the
+      // script.
+      throw new IllegalStateException(command.fullName() + " failed", e);
+    }
     callsMade++;
     if (callsMade % CALLS_PER_INTERRUPT_CHECK == 0) {
       state.pollInterrupt(lua);
@@ -166,7 +176,7 @@ final class ScriptCalls implements AutoCloseable {
     ReplyBuffer first = Objects.requireNonNull(reply.take(), "a command without a reply");
     if (!state.hasRoom(first.chainBytes())) {
       first.discardChain();
-      throw LuaError.plain("not enough memory");
+      throw LuaError.NO_MEMORY;
     }
     return replies.push(lua, first);
   }
@@ -239,9 +249,11 @@ final class ScriptCalls implements AutoCloseable {
     if (command.has(CommandFlag.NOSCRIPT) && !(unrestricted && isNonBlockingAdmin(command))) {
       throw refused(command, NOT_ALLOWED);
     }
-    String denial = Objects.requireNonNull(runner).denial(script.caller, request, command);
-    if (denial != null) {
-      throw refused(command, denial);
+    Route route = script.wrote ? Route.SCRIPT_AFTER_WRITE : Route.SCRIPT;
+    Refusal refusal = Objects.requireNonNull(runner).check(route, script.caller, request, command);
+    // As in Redis, a violation of the script's own flags is reported before the server's state.
+    if (refusal != null && refusal.check() != Refusal.Check.STATE) {
+      throw refused(command, refusal.text());
     }
     requireSlot(command, script);
     // Since Redis 7.2 a blocking command replies at once in a script, as in a transaction.
@@ -258,13 +270,8 @@ final class ScriptCalls implements AutoCloseable {
       // so it must not write.
       throw refused(command, script.killText);
     }
-    // Check server state (such as OOM) only before the script's first write, so that a script is
-    // never left half applied.
-    if (!script.wrote) {
-      String refusal = Objects.requireNonNull(runner).refusal(command);
-      if (refusal != null && !(script.allowOom && refusal.startsWith("OOM "))) {
-        throw refused(command, refusal.startsWith("MASTERDOWN ") ? STALE : refusal);
-      }
+    if (refusal != null && !(script.allowOom && refusal.text().startsWith("OOM "))) {
+      throw refused(command, refusal.text().startsWith("MASTERDOWN ") ? STALE : refusal.text());
     }
     script.wrote |= command.isWrite();
   }

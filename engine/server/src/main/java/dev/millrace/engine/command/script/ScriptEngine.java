@@ -44,7 +44,6 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
    */
   public static final long STACK_BYTES = 64L << 20;
 
-  private static final int SCRIPTS_PER_COLLECTION = 50;
   private static final String KILLED_BY_USER = "ERR Script killed by user with SCRIPT KILL...";
   private static final String KILLED_BY_SHUTDOWN =
       "ERR Script killed because the server is shutting down";
@@ -57,7 +56,6 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   private final Supplier<List<Path>> directories;
   private OtherClients others = OtherClients.NONE;
   private volatile boolean shuttingDown;
-  private int untilCollection = SCRIPTS_PER_COLLECTION;
 
   /**
    * Creates the engine.
@@ -109,6 +107,10 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
 
   ScriptCalls calls() {
     return calls;
+  }
+
+  ScriptRunner runner() {
+    return runner.get();
   }
 
   /** Whether a script is running. */
@@ -190,12 +192,12 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   }
 
   /** Rejects a script whose flags conflict with the calling command or the server state. */
-  void checkAllowed(@Nullable Set<ScriptFlag> flags, boolean readOnly) {
+  void checkAllowed(Client caller, @Nullable Set<ScriptFlag> flags, boolean readOnly) {
     if (flags != null && flags.contains(ScriptFlag.NO_CLUSTER) && runner.get().isInCluster()) {
       throw new CommandError("ERR Can not run script on cluster, 'no-cluster' flag is set.");
     }
     Command kind = flags == null ? ScriptKinds.withoutShebang() : ScriptKinds.of(flags);
-    String refusal = runner.get().refusal(kind);
+    String refusal = runner.get().refusalToStart(caller, kind);
     if (refusal == null || flags == null) {
       checkReadOnly(kind, readOnly);
     }
@@ -278,8 +280,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     } else {
       replyWithError(lua, client.reply(), name, scriptRunner);
     }
-    LuaApi.setTop(lua, LuaState.BASE);
-    collect(state);
+    state.endCall();
   }
 
   private static void replyWithError(
@@ -310,14 +311,6 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       scriptRunner.errorReplied(text.toString());
     }
     reply.error(text.toString());
-  }
-
-  private void collect(LuaState state) {
-    untilCollection--;
-    if (untilCollection == 0) {
-      untilCollection = SCRIPTS_PER_COLLECTION;
-      state.collectSome();
-    }
   }
 
   /** Pushes a range of command arguments as a Lua table. */

@@ -2,6 +2,8 @@ package dev.millrace.engine.command.script;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.Refusal;
+import dev.millrace.engine.command.Route;
 import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
 
@@ -11,14 +13,11 @@ import org.jspecify.annotations.Nullable;
  * <p>Runs on: executor thread.
  */
 public interface ScriptRunner {
-  /**
-   * Returns an error if the server cannot accept the command now, for example for lack of memory,
-   * disk space or replicas. Otherwise returns null.
-   */
-  @Nullable String refusal(Command command);
+  /** Why the server cannot start a script with the flags of {@code kind} now, or null. */
+  @Nullable String refusalToStart(Client caller, Command kind);
 
-  /** The ACL or cluster error if the script's caller may not run the command, or null. */
-  @Nullable String denial(Client caller, Request request, Command command);
+  /** Why a command may not run for this caller, or null. */
+  @Nullable Refusal check(Route route, Client caller, Request request, Command command);
 
   /** Whether the ACL allows the script's caller to run the command. */
   boolean mayRun(Client caller, Request request, Command command);
@@ -35,6 +34,9 @@ public interface ScriptRunner {
    * command that the script ran.
    */
   void errorReplied(String error);
+
+  /** Counts a script that was evicted from the cache. */
+  void scriptEvicted();
 
   /**
    * Returns how many writes are waiting to be propagated for the current command or transaction.

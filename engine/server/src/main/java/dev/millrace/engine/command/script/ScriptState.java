@@ -5,11 +5,11 @@ import dev.millrace.backlog.Mappings;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Preparation;
-import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.script.LuaApi;
 import dev.millrace.engine.script.LuaState;
 import dev.millrace.engine.script.Sandbox;
 import java.io.IOException;
+import java.util.ArrayDeque;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.TimeUnit;
@@ -30,6 +30,7 @@ import org.slf4j.LoggerFactory;
 final class ScriptState implements Preparation, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ScriptState.class);
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
+  private static final int FIRST_REFERENCE = 1 << 22;
 
   /** A Lua state and its sandbox. */
   record Instance(LuaState lua, Sandbox sandbox) {}
@@ -48,6 +49,8 @@ final class ScriptState implements Preparation, AutoCloseable {
 
   private final Environment environment;
   private final Factory factory;
+  private final ArrayDeque<Integer> freeReferences = new ArrayDeque<>();
+  private int nextReference = FIRST_REFERENCE;
   private @Nullable Attempt attempt;
   private @Nullable Instance current;
 
@@ -129,37 +132,40 @@ final class ScriptState implements Preparation, AutoCloseable {
     return instance;
   }
 
-  /**
-   * Wraps a handler so that a failure caused by a user's script becomes an error reply instead of
-   * crashing the server.
-   */
+  /** Wraps a handler that uses the state, so that no failure leaves values on Lua's stack. */
   CommandHandler guarded(CommandHandler work) {
     return call -> {
-      long replied = call.reply().bytesPending();
       try {
         work.run(call);
-      } catch (CommandError expected) {
-        throw expected;
-      } catch (MemoryRefusedError refused) {
-        clear();
-        throw refused;
       } catch (RuntimeException | Error e) {
-        LOG.error("{} failed", call.command().fullName(), e);
-        call.reply().truncate(replied);
-        clear();
-        throw new CommandError("ERR The script cannot run: " + e);
+        if (current != null) {
+          current.lua.endCall();
+        }
+        throw e;
       }
     };
   }
 
-  private void clear() {
-    if (current != null) {
-      LuaApi.setTop(current.lua.main(), LuaState.BASE);
-    }
+  /** Pops a function and keeps it in Lua's registry. Returns its index there. */
+  int retain(long lua) {
+    Integer free = freeReferences.poll();
+    int reference = free == null ? nextReference++ : free;
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, reference);
+    return reference;
+  }
+
+  /** Leaves a retained function to Lua's garbage collector. */
+  void release(int reference) {
+    long lua = get().lua.main();
+    LuaApi.pushNil(lua);
+    LuaApi.rawSetAt(lua, LuaApi.REGISTRY, reference);
+    freeReferences.add(reference);
   }
 
   /** Discards the state and its contents. The next use creates a new state. */
   void discard() {
+    freeReferences.clear();
+    nextReference = FIRST_REFERENCE;
     Instance old = current;
     current = null;
     if (old != null) {

@@ -3,6 +3,7 @@ package dev.millrace.engine.command.script;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.memory.HeapShare;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.protocol.Request;
@@ -16,12 +17,15 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cache of compiled scripts from EVAL and SCRIPT LOAD, keyed by SHA-1.
+ * The cache of compiled scripts from EVAL and SCRIPT LOAD, keyed by SHA-1. As in Redis 7.4, only
+ * the {@value #EVICTABLE_MAX} most recently used scripts of EVAL are kept. Those of SCRIPT LOAD
+ * stay.
  *
  * <p>Owned by: executor thread.
  */
@@ -32,7 +36,7 @@ public final class Scripts implements AutoCloseable {
   private static final LuaText KEYS = new LuaText("KEYS");
   private static final LuaText ARGV = new LuaText("ARGV");
   private static final int SHA_DIGITS = 40;
-  private static final int FIRST_FUNCTION = 1 << 22;
+  private static final int EVICTABLE_MAX = 500;
   private static final int OVERHEAD_BYTES = 160;
 
   /**
@@ -42,15 +46,23 @@ public final class Scripts implements AutoCloseable {
     final String sha;
     final byte[] shaBytes;
     final byte[] source;
+    final long sourceHash;
     final @Nullable Set<ScriptFlag> flags;
     final int function;
 
-    Script(String sha, byte[] source, @Nullable Set<ScriptFlag> flags, int function) {
+    Script(
+        String sha, byte[] source, long sourceHash, @Nullable Set<ScriptFlag> flags, int function) {
       this.sha = sha;
       this.shaBytes = sha.getBytes(StandardCharsets.US_ASCII);
       this.source = source;
       this.flags = flags;
+      this.sourceHash = sourceHash;
       this.function = function;
+    }
+
+    long shaPrefix() {
+      ByteBuffer digits = ByteBuffer.wrap(shaBytes).order(ByteOrder.LITTLE_ENDIAN);
+      return prefix(digits.getLong(0), digits.getLong(Long.BYTES));
     }
   }
 
@@ -59,6 +71,11 @@ public final class Scripts implements AutoCloseable {
   private final Map<Long, Script> bySha = new HashMap<>();
   private final ScriptState state;
   private long sourceBytes;
+
+  /** The scripts that SCRIPT LOAD has not seen, least recently used first. */
+  private final LinkedHashSet<Script> evictable = new LinkedHashSet<>();
+
+  private long evictableBytes;
 
   public Scripts(ScriptEngine engine) {
     this.engine = engine;
@@ -98,7 +115,22 @@ public final class Scripts implements AutoCloseable {
   void eval(Call call, boolean readOnly) {
     requireNoDebugger(call);
     int keys = ScriptEngine.keyCount(call, CommandError.NOT_AN_INTEGER);
-    run(call, script(call, 1), keys, readOnly);
+    Script script = script(call, 1);
+    evictExcess();
+    run(call, script, keys, readOnly);
+  }
+
+  /** Sources are on the Java heap, so their size is limited as well as their number. */
+  private void evictExcess() {
+    while (evictable.size() > EVICTABLE_MAX || !HeapShare.fits(evictableBytes)) {
+      Script oldest = evictable.removeFirst();
+      bySource.remove(oldest.sourceHash, oldest);
+      bySha.remove(oldest.shaPrefix(), oldest);
+      evictableBytes -= oldest.source.length;
+      sourceBytes -= oldest.source.length;
+      state.release(oldest.function);
+      engine.runner().scriptEvicted();
+    }
   }
 
   /** Implements EVALSHA and EVALSHA_RO. */
@@ -126,7 +158,10 @@ public final class Scripts implements AutoCloseable {
   }
 
   private void run(Call call, Script script, int keys, boolean readOnly) {
-    engine.checkAllowed(script.flags, readOnly);
+    if (evictable.contains(script)) {
+      evictable.addLast(script);
+    }
+    engine.checkAllowed(call.client(), script.flags, readOnly);
     LuaState lua = state.get().lua();
     Sandbox box = state.get().sandbox();
     long main = lua.main();
@@ -214,19 +249,22 @@ public final class Scripts implements AutoCloseable {
       LuaApi.setTop(main, LuaState.BASE);
       throw new CommandError("ERR Error compiling script (new function): " + why);
     }
-    int function = FIRST_FUNCTION + bySha.size();
-    LuaApi.rawSetAt(main, LuaApi.REGISTRY, function);
-    Script script = new Script(sha, source, shebang.flags(), function);
+    Script script = new Script(sha, source, hash, shebang.flags(), state.retain(main));
     bySource.put(hash, script);
-    ByteBuffer digits = ByteBuffer.wrap(script.shaBytes).order(ByteOrder.LITTLE_ENDIAN);
-    bySha.put(prefix(digits.getLong(0), digits.getLong(Long.BYTES)), script);
+    bySha.put(script.shaPrefix(), script);
+    evictable.add(script);
+    evictableBytes += source.length;
     sourceBytes += source.length;
     return script;
   }
 
   /** Implements SCRIPT LOAD. */
   String load(Call call) {
-    return script(call, 2).sha;
+    Script script = script(call, 2);
+    if (evictable.remove(script)) {
+      evictableBytes -= script.source.length;
+    }
+    return script.sha;
   }
 
   /** Whether the script with the given SHA-1 is cached, for SCRIPT EXISTS. */
@@ -238,6 +276,8 @@ public final class Scripts implements AutoCloseable {
   void flush() {
     bySource.clear();
     bySha.clear();
+    evictable.clear();
+    evictableBytes = 0;
     sourceBytes = 0;
     state.discard();
   }

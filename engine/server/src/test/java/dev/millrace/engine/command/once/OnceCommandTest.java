@@ -3,10 +3,12 @@ package dev.millrace.engine.command.once;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import java.io.UncheckedIOException;
+import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -52,6 +54,52 @@ class OnceCommandTest {
     assertThat(once(2, "INCR", "n")).isEqualTo(":2");
     assertThat(once(3, "APPEND", "text", "x")).isEqualTo(":1");
     assertThat(client.text("MGET", "n", "text")).isEqualTo("[2, x]");
+  }
+
+  @Test
+  void aRetryShouldGetItsReplyWhileNewWritesAreRefused() {
+    assertThat(once(1, "INCR", "n")).isEqualTo(":1");
+    client.text("CONFIG", "SET", "maxmemory", 1);
+    assertThat(once(1, "INCR", "n")).isEqualTo(":1");
+    assertThat(once(2, "INCR", "n")).startsWith("-OOM");
+    client.text("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru");
+    assertThat(once(1, "INCR", "n")).isEqualTo(":1");
+    client.text("CONFIG", "SET", "maxmemory", 0, "min-replicas-to-write", 1);
+    assertThat(once(1, "INCR", "n")).isEqualTo(":1");
+    assertThat(once(2, "INCR", "n")).startsWith("-NOREPLICAS");
+    assertThat(client.text("GET", "n")).isEqualTo("1");
+  }
+
+  @Test
+  void anEditedRecordShouldBeReportedAsCorrupt() {
+    String records = "millrace:once:" + session;
+    for (String edited :
+        List.of(
+            "",
+            "2",
+            "-7",
+            ":1\r\n",
+            ":1\r\n:2\r\n2",
+            "*2\r\n:1\r\n2",
+            "$9\r\nab\r\n2",
+            "x".repeat(200_000))) {
+      client.text("HSET", records, 1, edited, "last", edited + "x");
+      assertThat(once(1, "INCR", "n")).contains("are corrupt");
+      assertThat(once(2, "INCR", "n")).contains("are corrupt");
+    }
+    assertThat(client.text("EXISTS", "n")).isEqualTo("0");
+  }
+
+  @Test
+  void shouldKnowCommandsByTheNamesThatClientsUse() {
+    try (InProcessServer renamed = InProcessServer.start("--rename-command", "INCR", "count")) {
+      client = renamed.client();
+      assertThat(once(1, "INCR", "n")).startsWith("-ERR unknown command");
+      assertThat(once(1, "count", "n")).isEqualTo(":1");
+      renamed.stop();
+      renamed.restart();
+      assertThat(renamed.client().text("GET", "n")).isEqualTo("1");
+    }
   }
 
   @Test

@@ -300,7 +300,7 @@ class ScriptServerTest {
       for (int i = 0; i < 500; i++) {
         client.call("EVAL", "return " + i, 0);
       }
-      assertThat(field(client, "number_of_cached_scripts")).isEqualTo(502);
+      assertThat(field(client, "number_of_cached_scripts")).isEqualTo(500);
       client.call("SCRIPT", "FLUSH");
       assertThat(field(client, "number_of_cached_scripts")).isZero();
       assertThat(field(client, "used_memory_lua")).isZero();

@@ -74,7 +74,7 @@ class ScriptStateTest {
   }
 
   @Test
-  void shouldReplyWithAnErrorAndRecoverAfterAnUnexpectedException() {
+  void shouldClearLuasStackAfterAnUnexpectedException() {
     try (CommandRunner runner = new CommandRunner(1)) {
       ScriptState state = runner.scripts().state();
       runner
@@ -85,14 +85,11 @@ class ScriptStateTest {
                   .handledBy(
                       state.guarded(call -> {
                         LuaApi.pushNil(state.get().lua().main());
-                        call.reply().begin();
-                        call.reply().bulk("half of a reply");
+
                         throw new IllegalStateException("nobody expects this");
                       })));
-      assertThat(runner.wire("BROKEN"))
-          .isEqualTo(
-              "-ERR The script cannot run: java.lang.IllegalStateException: nobody expects"
-                  + " this\r\n");
+      assertThatThrownBy(() -> runner.wire("BROKEN")).hasMessage("nobody expects this");
+      assertThat(LuaApi.top(state.get().lua().main())).isEqualTo(LuaState.BASE);
       assertThat(runner.wire("EVAL", "return 'fine'", 0)).isEqualTo("$4\r\nfine\r\n");
       assertThat(LuaApi.top(state.get().lua().main())).isEqualTo(LuaState.BASE);
     }
