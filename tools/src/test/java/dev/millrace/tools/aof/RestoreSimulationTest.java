@@ -88,7 +88,15 @@ class RestoreSimulationTest {
   public record DefaultSeeds(Path scratch) implements Runnable {
     @Override
     public void run() {
-      simulate(0, DEFAULT_SEEDS, scratch);
+      // Plugins are loaded through the context class loader.
+      Thread thread = Thread.currentThread();
+      ClassLoader former = thread.getContextClassLoader();
+      thread.setContextClassLoader(getClass().getClassLoader());
+      try {
+        simulate(0, DEFAULT_SEEDS, scratch);
+      } finally {
+        thread.setContextClassLoader(former);
+      }
     }
   }
 
