@@ -16,7 +16,6 @@ import java.nio.file.OpenOption;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
-import java.util.Locale;
 
 /**
  * A file accessed by positional reads and writes.
@@ -259,8 +258,7 @@ public final class FileSegmentFile implements SegmentFile {
     if (e instanceof NoSuchFileException || e instanceof FileAlreadyExistsException) {
       return e;
     }
-    String message = String.valueOf(e.getMessage()).toLowerCase(Locale.ROOT);
-    boolean full = message.contains("no space left") || message.contains("quota exceeded");
+    boolean full = FileErrors.isLackOfSpace(e.getMessage());
     if (!full) {
       // The OS error message may not be in English, so also check whether the volume is full.
       Path parent = path.toAbsolutePath().getParent();

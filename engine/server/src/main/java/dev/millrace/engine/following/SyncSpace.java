@@ -36,13 +36,16 @@ final class SyncSpace {
   IOException ranOut(MasterLink link, IOException cause) {
     shortage =
         new Shortage(link, link.rdbBytesRead() + MARGIN_BYTES, disk.environment().nanoTime());
+    if (aofOnDisk() == null) {
+      saved.deleteOne();
+    }
     return new IOException(cause.getMessage() + saved.advice(), cause);
   }
 
   /** Throws if a full sync on this link would fail where the last one did. */
   void require(MasterLink link) throws IOException {
     Shortage last = shortage;
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aofOnDisk();
     if (last != null
         && last.link == link
         && log != null
@@ -60,12 +63,19 @@ final class SyncSpace {
 
   /** Makes room for another attempt to save the old dataset, and returns advice for the error. */
   String saveRanOut() throws IOException {
-    SegmentedLog log = disk.log();
-    if (log != null) {
+    SegmentedLog log = aofOnDisk();
+    if (log == null) {
+      saved.deleteOne();
+    } else {
       // The size of the file is unknown, so ask for more after each failure.
       log.retention()
           .makeRoom(log.retention().freeBytes() + Math.max(MARGIN_BYTES, disk.baseBytes() / 4));
     }
     return saved.advice();
+  }
+
+  private @Nullable SegmentedLog aofOnDisk() {
+    SegmentedLog log = disk.log();
+    return log == null || log.isInMemory() ? null : log;
   }
 }

@@ -49,6 +49,11 @@ public record ReplacedFiles(Supplier<Path> rdbFile) implements SpareFiles {
     }
   }
 
+  /** Frees space in {@code dir} itself, for a server without an AOF. */
+  public void deleteOne() {
+    deleteOne(WholeFile.directoryOf(rdbFile.get()));
+  }
+
   @Override
   public long deleteOne(Path aofDirectory) {
     try {

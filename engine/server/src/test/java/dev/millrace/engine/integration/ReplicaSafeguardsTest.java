@@ -9,6 +9,8 @@ import dev.millrace.engine.simulation.machine.SimulatedServer;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a replica's safeguards hold, and cause no outage of their own. */
 @Tag("server")
@@ -47,8 +49,8 @@ class ReplicaSafeguardsTest {
   }
 
   /** A replica that has saved datasets of 4, 3 and 1 MB, in that order. */
-  private static SimulatedServer withSavedDatasets(SimulatedServer master) {
-    SimulatedServer replica = replicaOf(master, "appendonly yes", "rdbcompression no");
+  private static SimulatedServer withSavedDatasets(SimulatedServer master, String persistence) {
+    SimulatedServer replica = replicaOf(master, persistence, "rdbcompression no");
     for (int megabytes : new int[] {4, 3, 1, 0}) {
       becomeUnrelated(master, megabytes * MB);
       awaitSync(master, replica);
@@ -62,7 +64,7 @@ class ReplicaSafeguardsTest {
   @Simulated
   void aSavedDatasetGivesWayToTheAof() {
     SimulatedServer master = SimulatedServer.start();
-    SimulatedServer replica = withSavedDatasets(master);
+    SimulatedServer replica = withSavedDatasets(master, "appendonly yes");
     replica.disk.fillUpTo(0);
     master.client().text("SET", "more", "x".repeat(100_000));
     eventually(() -> replica.infoNumber("everything", "log_durable_offset") == master.offset());
@@ -74,7 +76,7 @@ class ReplicaSafeguardsTest {
   @Simulated
   void aFullSyncWaitsForSpaceOnceOnlyTheLargestAndNewestDatasetsAreLeft() {
     SimulatedServer master = SimulatedServer.start("rdbcompression no");
-    SimulatedServer replica = withSavedDatasets(master);
+    SimulatedServer replica = withSavedDatasets(master, "appendonly yes");
     master.client().text("FLUSHALL");
     awaitSync(master, replica);
     long syncs = master.infoNumber("stats", "sync_full");
@@ -87,6 +89,20 @@ class ReplicaSafeguardsTest {
         .contains("not enough disk space", "/data/replaced-");
     replica.disk.freeForeignSpace();
     awaitSync(master, replica);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"appendonly yes", "appendonly no"})
+  @Simulated
+  void aSavedDatasetGivesWayToTheNextOne(String persistence) {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = withSavedDatasets(master, persistence);
+    master.client().text("SETRANGE", "k", 2 * MB, "x");
+    awaitSync(master, replica);
+    replica.disk.fillUpTo(MB);
+    becomeUnrelated(master, 0);
+    awaitSync(master, replica);
+    assertThat(savedMegabytes(replica)).containsExactlyInAnyOrder(4L, 1L, 2L);
   }
 
   @Test
