@@ -30,7 +30,7 @@ record PageState(
           + " instantaneous_ops_per_sec connected_clients used_memory aof_enabled"
           + " log_plain_bytes log_stored_bytes log_oldest_restorable_time"
           + " master_data_age_ms master_data_stale master_catch_up_seconds"
-          + " consensus_state consensus_epoch consensus_leader consensus_members consensus_nodes"
+          + " consensus_state consensus_epoch consensus_members consensus_nodes"
           + " consensus_tolerated_node_failures consensus_tolerated_voter_failures"
           + " voter_state voter_count voter_raft_term voter_lag_entries";
 
