@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,38 @@ class LinearizabilityTest {
     assertThat(
             Linearizability.holds(List.of(write(1, 9, "a"), write(1, 9, "b"), read(10, 11, "a"))))
         .isTrue();
+  }
+
+  @Test
+  void shouldAgreeWithASearchOfAllOrders() {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int run = 0; run < 20_000; run++) {
+      List<Operation> history = new ArrayList<>();
+      for (int i = 0; i < 7; i++) {
+        long from = random.nextInt(12);
+        long to = from + random.nextInt(1, 9);
+        int seen = random.nextInt(4);
+        history.add(
+            i < 3 ? write(from, to, "v" + i) : read(from, to, seen < 3 ? "v" + seen : null));
+      }
+      assertThat(Linearizability.holds(history))
+          .as(history::toString)
+          .isEqualTo(search(history, null));
+    }
+  }
+
+  private static boolean search(List<Operation> left, @Nullable String value) {
+    for (Operation next : left) {
+      List<Operation> rest = new ArrayList<>(left);
+      rest.remove(next);
+      if (rest.stream().allMatch(other -> other.returned() > next.invoked())
+          && (next.written() != null
+              ? search(rest, next.written())
+              : Objects.equals(next.read(), value) && search(rest, value))) {
+        return true;
+      }
+    }
+    return left.isEmpty();
   }
 
   @Test
