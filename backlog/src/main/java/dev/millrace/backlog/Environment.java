@@ -3,6 +3,7 @@ package dev.millrace.backlog;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -56,6 +57,9 @@ public interface Environment {
   default ExecutorService newWorker(String name) {
     return newPool(1, new LinkedBlockingQueue<>(), task -> newThread(name, task));
   }
+
+  /** As {@link java.util.concurrent.CompletableFuture#delayedExecutor}. */
+  Executor delayed(long nanos, Executor target);
 
   /** As {@link Runtime#availableProcessors}. */
   int cores();

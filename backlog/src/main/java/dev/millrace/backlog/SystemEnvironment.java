@@ -3,7 +3,9 @@ package dev.millrace.backlog;
 import java.time.Instant;
 import java.util.SplittableRandom;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
@@ -56,6 +58,11 @@ public class SystemEnvironment implements Environment {
         new ThreadPoolExecutor(threads, threads, IDLE_SECONDS, TimeUnit.SECONDS, waiting, factory);
     pool.allowCoreThreadTimeOut(true);
     return pool;
+  }
+
+  @Override
+  public Executor delayed(long nanos, Executor target) {
+    return CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, target);
   }
 
   @Override

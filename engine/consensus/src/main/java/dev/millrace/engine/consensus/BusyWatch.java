@@ -1,9 +1,9 @@
 package dev.millrace.engine.consensus;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.consensus.member.Message;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
@@ -59,16 +59,17 @@ final class BusyWatch implements AutoCloseable {
     sentAt = now - NOTICE_NANOS;
   }
 
-  void start(LongSupplier clock) {
-    Thread.ofPlatform()
-        .daemon()
-        .name("consensus-busy")
-        .start(() -> {
-          while (!isClosed) {
-            LockSupport.parkNanos(CHECK_NANOS);
-            check(clock.getAsLong());
-          }
-        });
+  void start(Environment environment, LongSupplier clock) {
+    environment
+        .newThread(
+            "consensus-busy",
+            () -> {
+              while (!isClosed) {
+                environment.parkNanos(CHECK_NANOS);
+                check(clock.getAsLong());
+              }
+            })
+        .start();
   }
 
   /** Returns the time since the executor's last tick, or 0 if the next tick is not overdue. */

@@ -73,8 +73,8 @@ final class ConsensusNode
     voters = new VoterClient(server, check);
     voterAdmin = new VoterClient(server, check);
     voterWatch = new VoterWatch(voterAdmin, config.consensus.voters.value());
-    files = new BackgroundThread(server.executor());
-    file = new NodeIdentityFile(config.persistence.logDirectory());
+    files = new BackgroundThread(server.machine().environment(), server.executor());
+    file = new NodeIdentityFile(config.persistence.logDirectory(), server.machine().environment());
     clients =
         new LeaderClients(
             server.clients(),
@@ -130,7 +130,7 @@ final class ConsensusNode
 
   private void begin(NodeIdentity identity) {
     host.identify(identity);
-    busy.start(host::nanos);
+    busy.start(server.machine().environment(), host::nanos);
     member =
         new Member(
             config.consensus.group.value(),
@@ -218,6 +218,7 @@ final class ConsensusNode
       });
       throw new IOException("not syncing with this server: " + verdict.reason());
     }
+    betweenRounds(() -> Objects.requireNonNull(member).peers().accepted());
   }
 
   @Override

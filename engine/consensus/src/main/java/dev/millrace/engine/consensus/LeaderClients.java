@@ -2,6 +2,7 @@ package dev.millrace.engine.consensus;
 
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.Command;
 import java.util.List;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -99,8 +100,14 @@ final class LeaderClients {
     } else if (reads == Reads.SERVED) {
       reads = Reads.STOPPED;
       // Subscribers still get their messages, and a cluster redirects its readers.
-      disconnect(client -> !client.isSubscriber() && !isInCluster);
+      disconnect(client -> !client.isSubscriber() && !isInCluster && !isConnecting(client));
     }
+  }
+
+  /** Such a client may be another node, about to announce a change of leader. */
+  private static boolean isConnecting(Client client) {
+    Command last = client.lastCommand();
+    return last == null || last.name().equals("auth");
   }
 
   boolean hasStoppedReads() {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.consensus;
 
 import dev.millrace.aof.files.WholeFile;
+import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.consensus.member.Committed;
 import dev.millrace.engine.consensus.member.NodeIdentity;
@@ -9,8 +10,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.security.SecureRandom;
-import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +26,10 @@ final class NodeIdentityFile {
   private static final long INCARNATION_STEP_MAX = 1_000_000_000;
 
   private final Path path;
+  private final Environment environment;
 
-  NodeIdentityFile(Path logDirectory) {
+  NodeIdentityFile(Path logDirectory, Environment environment) {
+    this.environment = environment;
     path = logDirectory.resolve(NAME);
   }
 
@@ -42,13 +43,14 @@ final class NodeIdentityFile {
     NodeIdentity before = isAofComplete ? read() : null;
     NodeIdentity now =
         (before == null ? new NodeIdentity(newName(), 0, "", 0) : before)
-            .restarted(new SecureRandom().nextLong(1, INCARNATION_STEP_MAX), leaseMillis);
+            .restarted(environment.newRandom().nextLong(1, INCARNATION_STEP_MAX), leaseMillis);
     write(now);
     return now;
   }
 
-  static String newName() {
-    return ReplicationId.random(new SplittableRandom(new SecureRandom().nextLong())).toString();
+  /** Any thread. */
+  String newName() {
+    return ReplicationId.random(environment.newRandom()).toString();
   }
 
   private @Nullable NodeIdentity read() throws IOException {

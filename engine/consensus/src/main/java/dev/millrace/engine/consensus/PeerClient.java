@@ -54,13 +54,16 @@ final class PeerClient {
   }
 
   private <T> void runAsync(String address, Exchange<T> exchange, T unreachable, Consumer<T> then) {
-    Thread.ofPlatform()
-        .daemon()
-        .name("to-node")
-        .start(() -> {
-          T result = run(address, exchange, unreachable);
-          server.executor().execute(() -> then.accept(result));
-        });
+    server
+        .machine()
+        .environment()
+        .newThread(
+            "to-node",
+            () -> {
+              T result = run(address, exchange, unreachable);
+              server.executor().execute(() -> then.accept(result));
+            })
+        .start();
   }
 
   private <T> T run(String address, Exchange<T> exchange, T unreachable) {

@@ -35,7 +35,8 @@ final class ReadConfirmations implements AutoCloseable {
   ReadConfirmations(PartContext server, String address) {
     this.server = server;
     this.address = address;
-    thread = Thread.ofPlatform().daemon().name("consensus-reads").start(this::run);
+    thread = server.machine().environment().newThread("consensus-reads", this::run);
+    thread.start();
   }
 
   String address() {

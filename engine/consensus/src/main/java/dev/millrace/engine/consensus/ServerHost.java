@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.OffExecutor;
 import dev.millrace.engine.config.Config;
@@ -23,7 +24,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.WeakHashMap;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -50,7 +50,8 @@ final class ServerHost implements Host {
   private final Supplier<String> localHost;
   private final NodeIdentityFile file;
   private final OffExecutor files;
-  private final long startNanos = System.nanoTime();
+  private final Environment environment;
+  private final long startNanos;
   private final PeerClient peers;
   private final Runnable tick;
   private final RecentChanges changes = new RecentChanges();
@@ -94,6 +95,8 @@ final class ServerHost implements Host {
     this.files = files;
     this.tick = tick;
     peers = new PeerClient(server);
+    environment = server.machine().environment();
+    startNanos = environment.nanoTime();
   }
 
   /** This node's name; empty until its identity is read. Any thread. */
@@ -258,8 +261,7 @@ final class ServerHost implements Host {
     if (nanos == 0) {
       server.executor().execute(task);
     } else {
-      CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS, server.executor())
-          .execute(task);
+      environment.delayed(nanos, server.executor()).execute(task);
     }
   }
 
@@ -307,7 +309,7 @@ final class ServerHost implements Host {
 
   @Override
   public long nanos() {
-    return System.nanoTime() - startNanos;
+    return environment.nanoTime() - startNanos;
   }
 
   @Override
@@ -445,7 +447,7 @@ final class ServerHost implements Host {
 
   @Override
   public String newName() {
-    return NodeIdentityFile.newName();
+    return file.newName();
   }
 
   @Override

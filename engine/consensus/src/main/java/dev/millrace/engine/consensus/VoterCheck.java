@@ -66,7 +66,11 @@ final class VoterCheck {
         configured.stream().filter(each -> !each.equals(voter)).distinct().toList();
     BlockingQueue<Optional<VoterIdentity>> arriving = new ArrayBlockingQueue<>(configured.size());
     for (ReplicaOf other : others) {
-      Thread.ofPlatform().daemon().name("check-voter").start(() -> arriving.add(ask(other)));
+      server
+          .machine()
+          .environment()
+          .newThread("check-voter", () -> arriving.add(ask(other)))
+          .start();
     }
     for (int pending = others.size(); pending > 0; pending--) {
       if (trust.isBacked(identity, replies, false)) {

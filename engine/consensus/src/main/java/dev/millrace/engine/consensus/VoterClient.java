@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Proposal;
@@ -11,7 +12,6 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
 final class VoterClient implements Voters, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(VoterClient.class);
   private static final int REQUESTS_MAX = 64;
-  private static final long HEDGE_MILLIS = 150;
+  private static final long HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(150);
   private static final long MAJORITY_VALID_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /** Callback for a voter's reply, or for the failure to get one. */
@@ -38,12 +38,18 @@ final class VoterClient implements Voters, AutoCloseable {
     void answered(@Nullable List<String> tokens, @Nullable IOException failure);
   }
 
-  private record Request(List<String> tokens, long hedgeMillis, ReplyCallback then) {}
+  private enum Pace {
+    HEDGED,
+    ONE_AT_A_TIME
+  }
+
+  private record Request(List<String> tokens, Pace pace, ReplyCallback then) {}
 
   /** A reply, or a failure if {@code tokens} is null. */
   private record Result(Lane from, @Nullable List<String> tokens, String failure) {}
 
   private final PartContext server;
+  private final Environment environment;
   private final VoterCheck check;
   private final List<Lane> lanes;
   private final BlockingQueue<Request> requests = new ArrayBlockingQueue<>(REQUESTS_MAX);
@@ -58,8 +64,10 @@ final class VoterClient implements Voters, AutoCloseable {
   VoterClient(PartContext server, VoterCheck check) {
     this.server = server;
     this.check = check;
+    environment = server.machine().environment();
     lanes = server.config().consensus.voters.value().stream().map(Lane::new).toList();
-    thread = Thread.ofPlatform().daemon().name("to-voters").start(this::run);
+    thread = environment.newThread("to-voters", this::run);
+    thread.start();
   }
 
   /** The local address of the connections to the voters; empty before the first one. */
@@ -69,14 +77,14 @@ final class VoterClient implements Voters, AutoCloseable {
 
   @Override
   public void poll(String group, Consumer<@Nullable Answer> then) {
-    submit(new Request(List.of("VOTER", "ASK", group), HEDGE_MILLIS, answer(then)));
+    submit(new Request(List.of("VOTER", "ASK", group), Pace.HEDGED, answer(then)));
   }
 
   @Override
   public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
     List<String> tokens = new ArrayList<>(List.of("VOTER", "PUT"));
     tokens.addAll(proposal.tokens());
-    submit(new Request(tokens, HEDGE_MILLIS, answer(then)));
+    submit(new Request(tokens, Pace.HEDGED, answer(then)));
   }
 
   private static ReplyCallback answer(Consumer<@Nullable Answer> then) {
@@ -88,7 +96,7 @@ final class VoterClient implements Voters, AutoCloseable {
    * once if the request queue is full.
    */
   void ask(List<String> tokens, ReplyCallback then) {
-    submit(new Request(tokens, Long.MAX_VALUE, then));
+    submit(new Request(tokens, Pace.ONE_AT_A_TIME, then));
   }
 
   private void submit(Request request) {
@@ -135,8 +143,10 @@ final class VoterClient implements Voters, AutoCloseable {
         }
         pending++;
       }
-      long waitMillis = tried < lanes.size() ? request.hedgeMillis() : Long.MAX_VALUE;
-      Result result = results.poll(waitMillis, TimeUnit.MILLISECONDS);
+      Result result =
+          tried < lanes.size() && request.pace() == Pace.HEDGED
+              ? environment.poll(results, HEDGE_NANOS)
+              : results.take();
       if (result != null) {
         List<String> tokens = result.tokens();
         if (tokens != null) {
@@ -149,7 +159,7 @@ final class VoterClient implements Voters, AutoCloseable {
       }
     }
     // The callers of ask() report their own failures.
-    if (request.hedgeMillis() == HEDGE_MILLIS && !failure.equals(lastFailure)) {
+    if (request.pace() == Pace.HEDGED && !failure.equals(lastFailure)) {
       lastFailure = failure;
       LOG.warn("No voter is reachable: {}", failure);
     }
@@ -160,8 +170,7 @@ final class VoterClient implements Voters, AutoCloseable {
   private final class Lane {
     private final ReplicaOf voter;
     private final AtomicBoolean isBusy = new AtomicBoolean();
-    private final ExecutorService worker =
-        Executors.newSingleThreadExecutor(Thread.ofPlatform().daemon().name("to-voter").factory());
+    private final ExecutorService worker = environment.newWorker("to-voter");
     private @Nullable VoterConnection open;
     private VoterCheck.Basis basis = VoterCheck.Basis.MAJORITY;
     private long verifiedNanos;
@@ -197,7 +206,7 @@ final class VoterClient implements Voters, AutoCloseable {
       // check every few seconds. Reconnecting resolves the voter's host name and verifies the voter
       // again.
       if (basis == VoterCheck.Basis.MAJORITY
-          && System.nanoTime() - verifiedNanos > MAJORITY_VALID_NANOS) {
+          && environment.nanoTime() - verifiedNanos > MAJORITY_VALID_NANOS) {
         disconnect();
       }
       VoterConnection to = open;
@@ -205,7 +214,7 @@ final class VoterClient implements Voters, AutoCloseable {
         to = VoterConnection.to(voter, server);
         open = to;
         basis = check.verify(voter, to);
-        verifiedNanos = System.nanoTime();
+        verifiedNanos = environment.nanoTime();
         localHost = to.localHost();
       }
       return to;

@@ -3,7 +3,6 @@ package dev.millrace.engine.consensus;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
-import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
@@ -29,7 +28,7 @@ public final class VoterConnection implements AutoCloseable {
     Config config = server.config();
     connection =
         new MasterConnection(
-            Machine.SYSTEM,
+            server.machine(),
             voter,
             config.network.bindSourceAddr.value(),
             () -> timeoutSeconds,

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.consensus.member.Committed;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import java.io.IOException;
@@ -15,7 +16,7 @@ class NodeIdentityFileTest {
   @Test
   void shouldOpenTheFileOfAnEarlierRelease(@TempDir Path directory) throws IOException {
     Files.writeString(directory.resolve("consensus.node"), "abc 3 abc.1 7\n");
-    NodeIdentity read = new NodeIdentityFile(directory).begin(true, 500);
+    NodeIdentity read = new NodeIdentityFile(directory, Environment.SYSTEM).begin(true, 500);
     assertThat(read.incarnation()).isGreaterThan(3);
     assertThat(read)
         .isEqualTo(new NodeIdentity("abc", read.incarnation(), "abc.1", 7, 500, Committed.NOTHING));
@@ -24,7 +25,7 @@ class NodeIdentityFileTest {
   @Test
   void leaseDurationAndCommitOffsetShouldSurviveARestart(@TempDir Path directory)
       throws IOException {
-    NodeIdentityFile file = new NodeIdentityFile(directory);
+    NodeIdentityFile file = new NodeIdentityFile(directory, Environment.SYSTEM);
     file.write(new NodeIdentity("abc", 3, "g", 7, 20_000, new Committed(6, 99)));
     NodeIdentity read = file.begin(true, 500);
     assertThat(read.leaseMillis()).isEqualTo(20_000);
@@ -35,7 +36,7 @@ class NodeIdentityFileTest {
   @Test
   void shouldRefuseACorruptFile(@TempDir Path directory) throws IOException {
     Files.writeString(directory.resolve("consensus.node"), "abc 3 g 7 500\n");
-    assertThatThrownBy(() -> new NodeIdentityFile(directory).begin(true, 500))
+    assertThatThrownBy(() -> new NodeIdentityFile(directory, Environment.SYSTEM).begin(true, 500))
         .hasMessageContaining("valid node identity");
   }
 }

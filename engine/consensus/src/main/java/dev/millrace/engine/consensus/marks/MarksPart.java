@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus.marks;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.command.Call;
@@ -47,16 +48,19 @@ public final class MarksPart implements ServerPart {
     if (!isOn) {
       return;
     }
-    GroupClock clock = new GroupClock(System::nanoTime);
+    Environment environment = server.machine().environment();
+    GroupClock clock = new GroupClock(environment::nanoTime);
     ClockFile file = ClockFile.in(server.config().persistence.directory());
     savedLagMillis = file.read();
     if (savedLagMillis > 0) {
-      clock.set(System.currentTimeMillis() - savedLagMillis);
+      clock.set(environment.currentTimeMillis() - savedLagMillis);
     }
 
     Marks marks = new Marks(new MarkedServer(server), clock);
     server.clock().keyspaceLag(marks::lagMillis);
-    running = new Running(server, clock, marks, file, new BackgroundThread(server.executor()));
+    running =
+        new Running(
+            server, clock, marks, file, new BackgroundThread(environment, server.executor()));
   }
 
   private Running running() {

@@ -25,6 +25,9 @@ final class LeaderWatch {
   /** Until this time, the leader's silence is tolerated because it has reported a long command. */
   private long busyUntil;
 
+  /** Until this time, the link may still be in its handshake; 0 if no handshake was accepted. */
+  private long connectingUntil;
+
   LeaderWatch(Affiliation self, Host host, long timeout) {
     this.self = self;
     this.host = host;
@@ -105,6 +108,7 @@ final class LeaderWatch {
   void reset() {
     lostSince = -1;
     busyUntil = 0;
+    connectingUntil = 0;
   }
 
   /**
@@ -112,6 +116,17 @@ final class LeaderWatch {
    */
   void markBusy() {
     busyUntil = host.nanos() + timeout;
+  }
+
+  /**
+   * Called when the leader has accepted this node. A dozen more round trips follow, during which a
+   * distant follower must not replace the leader. The delay is granted once, in case the link never
+   * comes up.
+   */
+  void accepted() {
+    if (connectingUntil == 0) {
+      connectingUntil = host.nanos() + timeout;
+    }
   }
 
   boolean isLost() {
@@ -122,6 +137,7 @@ final class LeaderWatch {
   boolean check(long now) {
     long silence = host.leaderIdleNanos();
     if ((silence >= 0 && silence < timeout) || now < busyUntil) {
+      connectingUntil = 0;
       lostSince = -1;
     } else if (lostSince < 0) {
       lostSince = now;
@@ -144,6 +160,7 @@ final class LeaderWatch {
    */
   boolean hasWaitedEnough(long now, long votersReplied, long leaseEnd) {
     return isLost()
+        && now >= connectingUntil
         && votersReplied > lostSince
         && (host.leaderIdleNanos() >= 0 || (now - lostSince >= timeout / 2 && now >= leaseEnd));
   }

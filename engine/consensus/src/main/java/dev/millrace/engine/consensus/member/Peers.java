@@ -73,6 +73,11 @@ public final class Peers {
     return (verdict == Verdict.OK || verdict == Verdict.LEASED) && member.committed() < reads.to();
   }
 
+  /** Called when the leader has accepted this node's handshake. */
+  public void accepted() {
+    watch.accepted();
+  }
+
   /** Called when a follower has sent an ACK. */
   public void acknowledged() {
     Leadership leadership = member.leadership();

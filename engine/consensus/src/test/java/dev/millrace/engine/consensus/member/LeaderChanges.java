@@ -19,58 +19,6 @@ final class LeaderChanges {
   }
 
   /**
-   * Slows one follower down temporarily. It must be removed from the in-sync replicas exactly once,
-   * and rejoin when it is fast again.
-   */
-  Simulation slowFollowerDown() {
-    world.voters.isReliable = true;
-    world.begin();
-    SimulatedNode slow = node(1);
-    slow.fsyncNanos = 100 * MILLI;
-    world.advance(6_000);
-    world.require(!world.isInSync(slow), "the slow follower is dismissed");
-    world.advance(20_000);
-    world.require(world.count("Dismissed") == 1, "it does not return while it is slow");
-    slow.fsyncNanos = 0;
-    world.advance(6_000);
-    world.require(world.isInSync(slow), "it returns when it is fast");
-
-    // Change the leader, and slow the follower down again. The new leader must also remove it from
-    // the in-sync replicas.
-    SimulatedNode first = node(0);
-    node(2).takeOver();
-    world.advance(2_000);
-    slow.fsyncNanos = 100 * MILLI;
-    world.advance(20_000);
-    world.require(!first.leads() && world.count("is slow") == 2, "it is dismissed once more");
-    return world;
-  }
-
-  /**
-   * Checks that a slow follower counts as an in-sync replica whenever it is needed. At first,
-   * {@code min-replicas-to-write} requires both followers, so the leader must keep the slow one.
-   * Then the setting is lowered, and the leader must remove the slow one. Finally the fast follower
-   * dies, and the slow one must rejoin to restore a majority.
-   */
-  Simulation needSlowFollower() {
-    world.voters.isReliable = true;
-    world.minReplicas = 2;
-    world.begin();
-    SimulatedNode slow = node(1);
-    SimulatedNode fast = node(2);
-    slow.fsyncNanos = 100 * MILLI;
-    world.advance(8_000);
-    world.require(world.isInSync(slow), "min-replicas-to-write keeps the slow follower");
-    world.minReplicas = 0;
-    world.advance(6_000);
-    world.require(!world.isInSync(slow), "the slow follower is dismissed");
-    fast.kill();
-    world.advance(2_500);
-    world.require(world.isInSync(slow), "it returns at once when the majority needs it");
-    return world;
-  }
-
-  /**
    * Runs commands that last several times the consensus timeout, first on the leader and then on
    * all followers. There must be no failover.
    */

@@ -9,8 +9,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Checks that histories are linearizable under all simulated faults. Also checks that disabling any
- * one of the {@link Rules} causes a violation.
+ * Runs {@link Member} on a model of the server, for what the simulation of real servers lacks:
+ * clock drift, lost, restored and cloned volumes, and exact sequences of faults. Disabling any one
+ * of the {@link Rules} must cause a violation.
  */
 class MemberSimulationTest {
   /**
@@ -58,8 +59,7 @@ class MemberSimulationTest {
 
   private static void simulateScenarios(long firstSeed, long endSeed) {
     for (long seed = firstSeed; seed < endSeed; seed++) {
-      assertLinearizable(new Situations(new Simulation(seed, Rules.ALL)).partitionLeaders());
-      assertLinearizable(new LeaderChanges(new Simulation(seed, Rules.ALL)).needSlowFollower());
+
       assertLinearizable(new LeaderChanges(new Simulation(seed, Rules.ALL)).rankFollowers());
       assertLinearizable(
           new LeaderChanges(new Simulation(seed, Rules.ALL)).restartBehindUnelectableNodes());

@@ -3,7 +3,6 @@ package dev.millrace.engine.consensus.member;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
-import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -38,14 +37,13 @@ enum Rules {
   A_CLONE_TAKES_ANOTHER_NAME(run -> new Situations(run).cloneLeader()),
   WAITING_WRITES_NEED_THEIR_COPIES(run -> new Situations(run).loseFollowers()),
   A_LEASE_HAS_THE_FOLLOWERS_LENGTH(run -> new Situations(run).mixTimeouts()),
-  A_LEASE_NEEDS_AN_FSYNC(run -> new Situations(run).stallDisk(1)),
-  A_LEADER_WITH_A_STALLED_DISK_RESIGNS(run -> new Situations(run).stallDisk(0)),
+
   A_PLANNED_STOP_HANDS_OVER(run -> new Situations(run).rollingRestart()),
-  A_FOLLOWERS_READ_WAITS(run -> new LeaderChanges(run).readOnFollowers()),
+
   A_FOLLOWERS_READ_WAITS_FOR_THE_COMMIT(run -> new LeaderChanges(run).readOnFollowers()),
   ONLY_AN_AWAITED_FOLLOWER_READS(run -> new LeaderChanges(run).readOnDismissedFollower()),
   A_DISMISSAL_WAITS_FOR_THE_READ_LEASE(run -> new LeaderChanges(run).readOnDismissedFollower()),
-  A_SLOW_FOLLOWER_IS_DISMISSED(run -> new LeaderChanges(run).slowFollowerDown()),
+
   A_BUSY_NODE_IS_EXCUSED(run -> new LeaderChanges(run).runLongCommands());
 
   @SuppressWarnings("ImmutableEnumChecker") // The lambdas above have no state.
@@ -111,11 +109,6 @@ enum Rules {
       }
 
       @Override
-      boolean hasBadDisk() {
-        return Rules.this != A_LEADER_WITH_A_STALLED_DISK_RESIGNS && super.hasBadDisk();
-      }
-
-      @Override
       InSync newInSync(Host of, long timeout, Group led) {
         return inSync(of, timeout, led, peers().profiles());
       }
@@ -145,11 +138,6 @@ enum Rules {
       }
 
       @Override
-      boolean isTimeToProbe(List<Follower> followers, long now) {
-        return Rules.this != A_SLOW_FOLLOWER_IS_DISMISSED && super.isTimeToProbe(followers, now);
-      }
-
-      @Override
       long committed(long now) {
         return switch (Rules.this) {
           case TOLD_WHAT_ALL_HAVE -> super.committed(now) == NOTHING ? NOTHING : host.durable();
@@ -166,14 +154,11 @@ enum Rules {
 
       @Override
       long confirmed(Follower follower) {
-        // Make the leader skip the wait for the follower's fsync. For A_LEASE_NEEDS_AN_FSYNC, this
-        // is the injected bug itself. The other two cases test what happens if a follower with a
-        // slow disk joins the in-sync replicas too early. Waiting for the fsync would keep that
-        // follower out.
+        // Make the leader skip the wait for the follower's fsync. These cases test what happens if
+        // a
+        // follower with a slow disk joins too early, and waiting for the fsync would keep it out.
         return switch (Rules.this) {
-          case A_LEASE_NEEDS_AN_FSYNC,
-              WAITED_FOR_BEFORE_IT_IS_A_MEMBER,
-              A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED ->
+          case WAITED_FOR_BEFORE_IT_IS_A_MEMBER, A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED ->
               follower.applied();
           default -> super.confirmed(follower);
         };

@@ -542,9 +542,7 @@ final class SimulatedNode extends SimulatedProcess implements PlainHost {
   @Override
   public void confirmReads(String address, Message.Reads reads, Consumer<Verdict> then) {
     SimulatedNode to = world.node(address);
-    if (world.rules == Rules.A_FOLLOWERS_READ_WAITS) {
-      after(0, () -> then.accept(Verdict.OK));
-    } else if (world.reaches(number, to.number)) {
+    if (world.reaches(number, to.number)) {
       Consumer<@Nullable Verdict> reply =
           once(verdict -> then.accept(Objects.requireNonNull(verdict)));
       to.after(

@@ -32,24 +32,6 @@ final class Situations {
   }
 
   /**
-   * Partitions the leader from the other nodes and the voters, but not from its clients. The leader
-   * detects the partition as late as possible.
-   */
-  Simulation partitionLeaders() {
-    world.begin();
-    node(1).kill();
-    world.advance(2_000);
-    for (int i = 0; i < 6; i++) {
-      world.partition(List.of(world.leader()));
-      world.nodes().forEach(SimulatedNode::breakConnections);
-      world.advance(1_200);
-      world.partition(List.of());
-      world.advance(1_500);
-    }
-    return world;
-  }
-
-  /**
    * Partitions one follower and kills the leader. When the other follower has become the leader,
    * kills that node too. The partition then heals, and the only surviving node becomes the leader.
    */
@@ -278,14 +260,6 @@ final class Situations {
     world.partition(List.of(0));
     world.advance(4_000);
     return recover();
-  }
-
-  /** Makes fsync hang on one node, without any error. The group must still serve clients. */
-  Simulation stallDisk(int afterLeader) {
-    world.begin();
-    node(afterLeader).slowDisk(60_000 * SimulatedNode.MILLI, false);
-    world.advance(6_000);
-    return world.requireService();
   }
 
   /** A rolling restart on a healthy network must pause writes only briefly. */

@@ -6,6 +6,7 @@ import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutionException;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.ThreadFactory;
@@ -78,6 +79,18 @@ final class SimulatedEnvironment implements Environment {
   public ExecutorService newPool(
       int threads, BlockingQueue<Runnable> waiting, ThreadFactory factory) {
     return new ThreadPoolExecutor(threads, threads, 0, TimeUnit.SECONDS, waiting, factory);
+  }
+
+  @Override
+  public Executor delayed(long nanos, Executor target) {
+    return task ->
+        newThread(
+                "timer",
+                () -> {
+                  scheduler.sleep(nanos);
+                  target.execute(task);
+                })
+            .start();
   }
 
   /** Reports a single core, so that the server never busy-polls. */

@@ -1,0 +1,85 @@
+package dev.millrace.engine.consensus.simulation;
+
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.consensus.VoterIdentity;
+import dev.millrace.engine.consensus.group.Answer;
+import dev.millrace.engine.consensus.group.Group;
+import dev.millrace.engine.consensus.group.Proposal;
+import dev.millrace.engine.consensus.group.Register;
+import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.simulation.scenario.Draw;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Stands in for a quorum of voters: the real {@link Register} without Raft. As with a lagging
+ * voter, a query may return the state before the last proposal.
+ */
+final class ModelVoter implements ServerPart {
+  private final Register register = new Register();
+  private final Draw draw;
+  private final String address;
+  private @Nullable Group earlier;
+
+  ModelVoter(Draw draw, String address) {
+    this.draw = draw;
+    this.address = address;
+  }
+
+  @Nullable Group group() {
+    return register.find("main");
+  }
+
+  @Override
+  public boolean appliesTo(Mode mode) {
+    return mode == Mode.VOTER;
+  }
+
+  @Override
+  public List<CommandGroup> commands() {
+    return List.of(table ->
+        table.add(
+            Command.named("voter")
+                .arity(-2)
+                .group("sentinel")
+                .since("7.0.0")
+                .traits(Trait.FOR_SENTINEL)
+                .complexity("O(1)")
+                .summary("Answers a node.")
+                .handledBy(this::run)));
+  }
+
+  private void run(Call call) {
+    Group current = group();
+    switch (call.text(1)) {
+      case "IDENTITY" ->
+          call.reply()
+              .simple(
+                  new VoterIdentity("model", current == null ? "" : current.id(), Set.of(address))
+                      .line());
+      case "STATUS" -> reply(call, List.of(address + " state=leader lag=0"));
+      case "ASK" -> {
+        reply(call, new Answer(true, draw.oneIn(4) ? earlier : current).tokens());
+        earlier = current;
+      }
+      default -> {
+        earlier = current;
+        Proposal proposal =
+            Proposal.of(IntStream.range(2, call.argc()).mapToObj(call::text).toList());
+        reply(call, register.decide(Objects.requireNonNull(proposal)).tokens());
+      }
+    }
+  }
+
+  private static void reply(Call call, List<String> tokens) {
+    call.reply().array(tokens.size());
+    tokens.forEach(call.reply()::bulk);
+  }
+}
