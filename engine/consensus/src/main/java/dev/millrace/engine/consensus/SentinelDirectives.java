@@ -46,6 +46,7 @@ final class SentinelDirectives {
         unlessDefault(
             replication.replicaIgnoreDiskWriteErrors,
             "a follower whose disk fails is dismissed, or exits"),
+        unlessDefault(replication.replicaIgnoreMaxmemory, "only the leader evicts keys"),
         unlessDefault(
             replication.minReplicasMaxLag,
             "min-replicas-to-write counts the in-sync replicas, which consensus-timeout decides"),

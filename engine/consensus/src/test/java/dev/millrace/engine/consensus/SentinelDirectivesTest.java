@@ -15,6 +15,7 @@ class SentinelDirectivesTest {
     "replica-announced, no",
     "replica-read-only, no",
     "replica-ignore-disk-write-errors, yes",
+    "replica-ignore-maxmemory, no",
     "min-replicas-max-lag, 0",
     "repl-keep-replaced-datasets, 1",
     "cluster-replica-no-failover, yes",

@@ -73,10 +73,13 @@ final class MemoryRoom {
 
   /**
    * The effective {@code maxmemory}, or 0 if none applies. By default a replica ignores the limit
-   * and leaves eviction to its master.
+   * and leaves eviction to its master. With voters it always does, because an in-sync replica must
+   * have every key.
    */
   private long limitBytes() {
-    boolean ignored = isReplica.getAsBoolean() && config.replication.replicaIgnoreMaxmemory.value();
+    boolean ignored =
+        isReplica.getAsBoolean()
+            && (config.replication.replicaIgnoreMaxmemory.value() || config.consensus.isOn());
     return ignored || loading.isBlocking() ? 0 : config.memory.maxmemory.value();
   }
 }

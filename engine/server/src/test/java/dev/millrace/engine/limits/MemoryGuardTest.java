@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
@@ -145,6 +146,22 @@ class MemoryGuardTest {
     assertThat(room.bytes()).isEqualTo(Long.MAX_VALUE);
     loading.end();
     assertThat(room.bytes()).isLessThanOrEqualTo(1);
+  }
+
+  @Test
+  void withVotersOnlyTheLeaderShouldEvict() throws ConfigException {
+    fixture.config.consensus.voters.value(List.of(new ReplicaOf("voter", 26379)));
+    replica = true;
+    set("replica-ignore-maxmemory", "no");
+    set("maxmemory-policy", "allkeys-random");
+    set("maxmemory", used() / 2);
+    finish();
+    assertThat(fixture.keys().size()).isEqualTo(KEYS);
+
+    replica = false;
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).isNull();
+    finish();
+    assertThat(fixture.keys().size()).isLessThan(KEYS);
   }
 
   private void finish() {

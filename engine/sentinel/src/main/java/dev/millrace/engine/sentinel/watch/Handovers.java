@@ -115,7 +115,7 @@ final class Handovers {
    *
    * <p>After a restart, the process at the old master's address may be an unrelated server. Making
    * it a replica would destroy its dataset. So a restarted server qualifies only if it backs up its
-   * dataset before replacing it.
+   * dataset before replacing it, or is a Millrace server without persistence.
    */
   private static boolean mayConvertAtOnce(Master master) {
     return master.restart == null || master.report.origin().savesReplacedData();

@@ -37,8 +37,7 @@ final class Recognition {
       // This server started empty at the old master's address. Its keys were probably written by
       // clients that missed the failover. Accept it, so that it becomes a replica. If this guess is
       // wrong, a server with persistence loses no data: it saves its keys before it syncs. Do not
-      // record
-      // its replication IDs, which are unrelated to the master's.
+      // record its replication IDs, which are unrelated to the master's.
       server.membership = Membership.OURS;
     } else {
       server.membership =
