@@ -56,6 +56,9 @@ public final class Backlog implements AutoCloseable {
     }
   }
 
+  /** More than any machine has, and small enough that sums with it do not overflow. */
+  private static final long RETAIN_BYTES_MAX = 1L << 56;
+
   private final int blockBytes;
   private final int blockShift;
   private final BlockStore store;
@@ -106,7 +109,7 @@ public final class Backlog implements AutoCloseable {
         blockBytes);
     this.blockBytes = blockBytes;
     this.blockShift = Integer.numberOfTrailingZeros(blockBytes);
-    this.retainBytes = retainBytes;
+    this.retainBytes = Math.min(retainBytes, RETAIN_BYTES_MAX);
     this.headroomBytes = Math.max(limitBytes - retainBytes, 2L * blockBytes);
     this.index = new BlockIndex(retainBytes / blockBytes + 2);
     this.store = new BlockStore(blockBytes, Math.clamp(headroomBytes / blockBytes / 4, 2, 64));
@@ -203,7 +206,7 @@ public final class Backlog implements AutoCloseable {
   public void retain(long bytes) {
     assert isWriter();
     Check.that(bytes >= 0, "cannot retain %d bytes", bytes);
-    retainBytes = bytes;
+    retainBytes = Math.min(bytes, RETAIN_BYTES_MAX);
     trim();
   }
 

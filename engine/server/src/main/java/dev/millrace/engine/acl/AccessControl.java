@@ -303,10 +303,21 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return lines;
   }
 
+  /** Refuses CONFIG REWRITE if a user that was quoted by hand would not read back. */
+  public void requireStorable() {
+    users.values().forEach(this::requireStorable);
+  }
+
   /** Refuses a user that the next start would misread, because an ACL file has no quotes. */
   private void requireStorable(AclUser user) {
     if (usesAclFile && user.name().isEmpty()) {
       throw new CommandError("ERR Usernames in an ACL file can't be empty");
+    }
+    if (user.all().stream()
+        .flatMap(selector -> selector.commands.rules().stream())
+        .anyMatch(Rules::hasBlanks)) {
+      throw new CommandError(
+          "ERR A first argument in an ACL rule can't contain spaces or null characters");
     }
     if (user.selectors.stream().anyMatch(selector -> text.of(selector).contains(") "))) {
       throw new CommandError("ERR A pattern in a selector can't end with ')'. Write '[)]' instead");

@@ -299,7 +299,7 @@ final class Rules {
     if (command.isContainer()) {
       selector.commands.set(lookUp(name), true);
     } else {
-      selector.commands.allowFirstArgument(command, requireNoBlanks(token));
+      selector.commands.allowFirstArgument(command, token);
     }
   }
 

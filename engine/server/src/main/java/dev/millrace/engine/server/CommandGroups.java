@@ -111,7 +111,10 @@ final class CommandGroups {
             config,
             core.clients(),
             files,
-            () -> Users.lines(config, access),
+            () -> {
+              access.requireStorable();
+              return Users.lines(config, access);
+            },
             List.of(statistics::reset),
             core.loading()::isInProgress);
     return table ->
