@@ -31,6 +31,8 @@ final class RangeCommands implements CommandGroup {
   private static final byte[] REV = ascii("rev");
   private static final byte[] BYLEX = ascii("bylex");
   private static final byte[] BYSCORE = ascii("byscore");
+  private static final byte[] ZRANGESTORE = ascii("ZRANGESTORE");
+  private static final byte[] ZREMRANGEBYRANK = ascii("ZREMRANGEBYRANK");
 
   private final SortedSetKeys keys;
   private final SortedSetType type;
@@ -174,6 +176,7 @@ final class RangeCommands implements CommandGroup {
     reverse = false;
     readOptions(call, 5, true, false);
     long entry = keys.find(call, 2);
+    boolean isUndefined = by == By.LEX && entry != 0 && hasDifferentScores(entry);
     long members = entry == 0 ? 0 : begin(entry);
     stored.begin(members);
     // As in Redis, the result's size is known in advance only for a range by rank. This affects a
@@ -185,6 +188,26 @@ final class RangeCommands implements CommandGroup {
     }
     stored.order();
     keys.store(call, 1, stored, "zrangestore");
+    if (isUndefined && call.changes() > 0) {
+      long first = members == 0 ? 1 : reverse ? range.to - offset - members : range.from + offset;
+      call.effect(5)
+          .argument(ZRANGESTORE)
+          .argument(call.address(1), call.length(1))
+          .argument(call.address(2), call.length(2))
+          .argument(first)
+          .argument(first + members - 1);
+    }
+  }
+
+  /**
+   * A lexicographic range over such a set depends on the shape of its tree, which differs between
+   * servers. A write then propagates the ranks that it found.
+   */
+  private boolean hasDifferentScores(long entry) {
+    type.at(entry, 0, cursor);
+    double lowest = cursor.score();
+    type.at(entry, type.size(entry) - 1, cursor);
+    return cursor.score() != lowest;
   }
 
   private void count(Call call, By rangeType) {
@@ -208,6 +231,13 @@ final class RangeCommands implements CommandGroup {
     range.apply(entry, false);
     long members = range.to - range.from;
     if (members > 0) {
+      if (rangeType == By.LEX && hasDifferentScores(entry)) {
+        call.effect(4)
+            .argument(ZREMRANGEBYRANK)
+            .argument(call.address(1), call.length(1))
+            .argument(range.from)
+            .argument(range.to - 1);
+      }
       keys.removeRange(call, 1, entry, range.from, members, event);
     }
     call.reply().integer(Math.max(0, members));
