@@ -434,6 +434,8 @@ public final class Executor implements Runnable {
       if (busyError == null && dispatcher.hasReady()) {
         serveReady();
         at = environment.nanoTime();
+        // Serving has advanced the clock, and a TTL must not start before that time.
+        nowMillis = clock.getAsLong();
       }
     }
     ProtocolError error = batch.error();
