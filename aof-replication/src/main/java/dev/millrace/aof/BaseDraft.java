@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.files.SegmentFile;

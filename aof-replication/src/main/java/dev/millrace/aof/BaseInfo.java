@@ -1,5 +1,8 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.BaseName;
+import java.io.IOException;
 import java.nio.file.Path;
 
 /**
@@ -9,4 +12,8 @@ import java.nio.file.Path;
  * @param path location of the file
  * @param bytes length of the file
  */
-public record BaseInfo(long offset, Path path, long bytes) {}
+public record BaseInfo(long offset, Path path, long bytes) {
+  public static BaseInfo of(SegmentStore store, BaseName name, long bytes) throws IOException {
+    return new BaseInfo(name.offset(), store.path(name.fileName()), bytes);
+  }
+}

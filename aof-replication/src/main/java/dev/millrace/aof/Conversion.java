@@ -1,5 +1,8 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.CompressedIndex;
+import dev.millrace.aof.directory.CompressedSegment;
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.check.TailCheck;
 import dev.millrace.aof.files.FileStamp;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;

@@ -113,7 +113,7 @@ final class HeldBases {
         new LedgerRecord.BaseAdopted(
             offset, draft.bytesWritten(), clockMillis.getAsLong(), draft.crc32c()));
     ledger.syncUnlessDiskFull();
-    BaseInfo info = LogFiles.baseInfo(store, name, draft.bytesWritten());
+    BaseInfo info = BaseInfo.of(store, name, draft.bytesWritten());
     add(Base.trusted(info, draft.crc32c(), draft.stamp(), clockMillis.getAsLong()));
   }
 

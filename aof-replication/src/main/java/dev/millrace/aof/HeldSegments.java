@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;

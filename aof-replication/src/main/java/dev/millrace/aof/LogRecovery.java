@@ -1,5 +1,12 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.check.CompressedAtStart;
+import dev.millrace.aof.check.LostTail;
+import dev.millrace.aof.check.ProvisionalSegments;
+import dev.millrace.aof.check.SegmentChain;
+import dev.millrace.aof.check.SegmentCheck;
+import dev.millrace.aof.directory.CompressedIndex;
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -218,7 +225,8 @@ final class LogRecovery {
       listed = withoutLost(lost, listed);
       files = LogFiles.list(store);
     }
-    SegmentChain chain = SegmentChain.of(store, options, files, compressed.older(), listed, base);
+    SegmentChain chain =
+        SegmentChain.of(store, options.name(), files, compressed.older(), listed, base);
     List<SegmentCheck> checks = new ArrayList<>();
     // Read the needed segments. This is slow, so do it while the ledger is still opening.
     for (SegmentChain.Link link : chain.needed()) {
@@ -539,7 +547,7 @@ final class LogRecovery {
         continue;
       }
       try (SegmentFile file = store.openToRead(name.fileName())) {
-        BaseInfo info = LogFiles.baseInfo(store, name, file.size());
+        BaseInfo info = BaseInfo.of(store, name, file.size());
         LedgerRecord.BaseAdopted recorded = state.base(name.offset());
         Integer crc32c = recorded == null ? null : recorded.crc32c();
         kept.add(

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * later crash, recovery finds the rollback-* file and finishes the rollback.
  */
 final class LogRollback {
-  private static final String PREFIX = "rollback-";
+  private static final String PREFIX = LogFiles.ROLLBACK_PREFIX;
   private static final String SUFFIX = ".aof";
 
   private LogRollback() {}

@@ -1,5 +1,7 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -41,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * would start with an empty dataset.
  */
 final class LogStart {
-  private static final String RESTART_PREFIX = "restart-";
+
   private static final String RESTART_SUFFIX = ".rdb";
 
   private LogStart() {}
@@ -49,19 +51,20 @@ final class LogStart {
   /** An RDB file that will replace the AOF. */
   record Replacement(String file, long offset, ReplicationId id) {
     static Replacement of(long offset, ReplicationId id) {
-      return new Replacement(RESTART_PREFIX + offset + '-' + id + RESTART_SUFFIX, offset, id);
+      return new Replacement(
+          LogFiles.RESTART_PREFIX + offset + '-' + id + RESTART_SUFFIX, offset, id);
     }
 
     static @Nullable Replacement parse(String name) {
-      if (!name.startsWith(RESTART_PREFIX) || !name.endsWith(RESTART_SUFFIX)) {
+      if (!name.startsWith(LogFiles.RESTART_PREFIX) || !name.endsWith(RESTART_SUFFIX)) {
         return null;
       }
-      int dash = name.indexOf('-', RESTART_PREFIX.length());
+      int dash = name.indexOf('-', LogFiles.RESTART_PREFIX.length());
       int end = name.length() - RESTART_SUFFIX.length();
       if (dash < 0 || dash >= end) {
         return null;
       }
-      long offset = SegmentName.parseOffset(name, RESTART_PREFIX.length(), dash);
+      long offset = SegmentName.parseOffset(name, LogFiles.RESTART_PREFIX.length(), dash);
       ReplicationId id = ReplicationId.tryParse(name.substring(dash + 1, end));
       return offset < 0 || id == null ? null : new Replacement(name, offset, id);
     }
@@ -184,7 +187,7 @@ final class LogStart {
     store.rename(replacement.file(), base.fileName());
     store.syncDirectory();
     try (SegmentFile file = store.openToRead(base.fileName())) {
-      return LogFiles.baseInfo(store, base, file.size());
+      return BaseInfo.of(store, base, file.size());
     }
   }
 

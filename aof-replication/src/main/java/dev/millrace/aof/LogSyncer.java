@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * manifest lists a segment only after the previous one is complete.
  *
  * <p>A crash before step 4 can leave segments that the manifest does not list. Recovery keeps those
- * that continue the AOF without a gap ({@link ProvisionalSegments}), and recomputes any missing
+ * that continue the AOF without a gap ({@code ProvisionalSegments}), and recomputes any missing
  * segment checksums.
  *
  * <p>Threads: requests come from the journal thread; {@link #complete} and {@link #close} run on

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
@@ -73,7 +74,7 @@ final class ManifestFile {
    * manifest is already in place, and only the final fsync failed.
    */
   void setBase(BaseName base, Segment[] segments) throws IOException {
-    Manifest updated = LogFiles.manifestOf(manifest, base, segments);
+    Manifest updated = manifestOf(manifest, base, segments);
     try {
       write(updated);
     } catch (IOException e) {
@@ -89,6 +90,21 @@ final class ManifestFile {
       store.delete(LogFiles.REPLICAS_ONLY);
       listed = true;
     }
+  }
+
+  /**
+   * Returns a copy of the manifest that lists the given base and every segment from the base's
+   * offset on.
+   */
+  private static Manifest manifestOf(Manifest old, BaseName base, Segment[] segments) {
+    Manifest updated = old.withBase(base);
+    for (Segment segment : segments) {
+      boolean known = updated.segments().stream().anyMatch(e -> e.segment().equals(segment.name()));
+      if (segment.start() >= base.offset() && !known) {
+        updated = updated.plus(segment.name());
+      }
+    }
+    return updated;
   }
 
   /** Reads the manifest file; returns an empty manifest if it is missing or invalid. */

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DiskStep;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
@@ -43,8 +44,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class PartialBase implements WritableByteChannel {
   private static final Logger LOG = LoggerFactory.getLogger(PartialBase.class);
-  private static final String PREFIX = LogFiles.TEMPORARY_PREFIX + "partial-";
-  private static final String SUFFIX = ".rdb";
+
   private static final int FSYNCS_PER_BASE = 32;
   private static final long FSYNC_BYTES_MIN = 256 << 10;
   private static final long FSYNC_BYTES_MAX = 64 << 20;
@@ -87,9 +87,10 @@ public final class PartialBase implements WritableByteChannel {
   /** Creates an empty partial base in a directory, and deletes any other partial base there. */
   public static PartialBase createIn(SegmentStore store, BaseIdentity base) throws IOException {
     for (BaseIdentity other : listed(store)) {
-      store.delete(nameOf(other));
+      store.delete(TemporaryNames.ofPartial(other));
     }
-    return new PartialBase(store, base, Lifetime.UNTIL_DELETED, store.create(nameOf(base)));
+    return new PartialBase(
+        store, base, Lifetime.UNTIL_DELETED, store.create(TemporaryNames.ofPartial(base)));
   }
 
   /**
@@ -130,10 +131,11 @@ public final class PartialBase implements WritableByteChannel {
     }
     BaseIdentity base = found.getLast();
     for (BaseIdentity older : found.subList(0, found.size() - 1)) {
-      store.delete(nameOf(older));
+      store.delete(TemporaryNames.ofPartial(older));
     }
     PartialBase partial =
-        new PartialBase(store, base, Lifetime.UNTIL_DELETED, store.open(nameOf(base)));
+        new PartialBase(
+            store, base, Lifetime.UNTIL_DELETED, store.open(TemporaryNames.ofPartial(base)));
     partial.orDiscard(partial::truncateToLastFsync);
     return partial;
   }
@@ -149,25 +151,10 @@ public final class PartialBase implements WritableByteChannel {
 
   private static List<BaseIdentity> listed(SegmentStore store) throws IOException {
     return store.list().stream()
-        .flatMap(name -> Stream.ofNullable(identityOf(name)))
-        .sorted(Comparator.comparingLong(BaseIdentity::offset).thenComparing(PartialBase::nameOf))
+        .flatMap(name -> Stream.ofNullable(TemporaryNames.parsePartial(name)))
+        .sorted(
+            Comparator.comparingLong(BaseIdentity::offset).thenComparing(TemporaryNames::ofPartial))
         .toList();
-  }
-
-  private static String nameOf(BaseIdentity base) {
-    return PREFIX + base + SUFFIX;
-  }
-
-  /**
-   * Parses the base's identity from a file name. Returns null if the file is not a partial base.
-   */
-  public static @Nullable BaseIdentity identityOf(String name) {
-    BaseIdentity base =
-        name.startsWith(PREFIX) && name.endsWith(SUFFIX)
-            ? BaseIdentity.tryParse(
-                name.substring(PREFIX.length(), name.length() - SUFFIX.length()))
-            : null;
-    return base != null && nameOf(base).equals(name) ? base : null;
   }
 
   private long fsyncBytes() {
@@ -228,9 +215,11 @@ public final class PartialBase implements WritableByteChannel {
   /** Throws if another program has deleted the file or changed its length. */
   public void requireInPlace() throws IOException {
     orDiscard(() -> {
-      boolean isMissing = lifetime == Lifetime.UNTIL_DELETED && !store.exists(nameOf(base));
+      boolean isMissing =
+          lifetime == Lifetime.UNTIL_DELETED && !store.exists(TemporaryNames.ofPartial(base));
       if (isMissing || openFile().size() != position) {
-        throw new IOException(nameOf(base) + " was deleted or changed by another program");
+        throw new IOException(
+            TemporaryNames.ofPartial(base) + " was deleted or changed by another program");
       }
     });
   }
@@ -272,7 +261,8 @@ public final class PartialBase implements WritableByteChannel {
     requireComplete();
     orDiscard(() -> {
       openFile().sync();
-      Files.move(store.path(nameOf(base)), target, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(
+          store.path(TemporaryNames.ofPartial(base)), target, StandardCopyOption.ATOMIC_MOVE);
     });
     close();
   }
@@ -300,10 +290,13 @@ public final class PartialBase implements WritableByteChannel {
     try (SegmentFile open = file) {
       file = null;
       if (open != null && lifetime == Lifetime.UNTIL_DELETED) {
-        store.delete(nameOf(base));
+        store.delete(TemporaryNames.ofPartial(base));
       }
     } catch (IOException e) {
-      LOG.warn("Cannot delete {}: {}", store.directory().resolve(nameOf(base)), FileErrors.of(e));
+      LOG.warn(
+          "Cannot delete {}: {}",
+          store.directory().resolve(TemporaryNames.ofPartial(base)),
+          FileErrors.of(e));
     }
   }
 

@@ -1,5 +1,6 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentStore;
 import java.io.IOException;
 import java.util.ArrayList;

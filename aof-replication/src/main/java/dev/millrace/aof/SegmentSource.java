@@ -1,5 +1,7 @@
 package dev.millrace.aof;
 
+import dev.millrace.aof.directory.CompressedSegment;
+import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.CorruptFrameException;

@@ -41,6 +41,17 @@ class ArchitectureTest {
   }
 
   @Test
+  void checksShouldNotDependOnAnOpenAof() {
+    noClasses()
+        .that()
+        .resideInAnyPackage("..aof.check", "..aof.directory")
+        .should()
+        .dependOnClassesThat()
+        .resideInAnyPackage("dev.millrace.aof", "..aof.repair")
+        .check(MODULE);
+  }
+
+  @Test
   void shouldOpenFilesOnlyInTheSegmentStore() {
     noClasses()
         .that()

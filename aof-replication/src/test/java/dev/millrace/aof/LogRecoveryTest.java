@@ -8,6 +8,7 @@ import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.Ledger;
+import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

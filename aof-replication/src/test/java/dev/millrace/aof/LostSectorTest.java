@@ -3,6 +3,7 @@ package dev.millrace.aof;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.integrity.SuspectCommands;
+import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
 import java.io.IOException;

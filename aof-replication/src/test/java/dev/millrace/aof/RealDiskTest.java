@@ -9,6 +9,7 @@ import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.aof.resync.ResyncPolicy;
 import dev.millrace.aof.resync.ResyncRequest;
 import dev.millrace.aof.resync.ResyncSources;

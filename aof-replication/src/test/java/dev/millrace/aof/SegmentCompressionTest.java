@@ -4,11 +4,15 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.directory.CompressedIndex;
+import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.repair.LogInspector;
+import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.SeekTable;

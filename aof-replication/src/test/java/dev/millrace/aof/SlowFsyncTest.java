@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.lmax.disruptor.EventPoller;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.integrity.LogDamagedException;
+import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.Environment;

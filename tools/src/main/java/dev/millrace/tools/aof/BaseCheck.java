@@ -1,8 +1,8 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.LogInspector.Finding;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.repair.LogInspector.Finding;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.engine.snapshot.RdbReader;

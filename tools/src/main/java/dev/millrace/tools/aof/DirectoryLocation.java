@@ -2,7 +2,7 @@ package dev.millrace.tools.aof;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.millrace.aof.PartialBase;
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
@@ -151,7 +151,7 @@ public record DirectoryLocation(Path path) implements Location {
     try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
       for (Path entry : entries) {
         String name = String.valueOf(entry.getFileName());
-        if (!isIgnored(name) && PartialBase.identityOf(name) == null) {
+        if (!isIgnored(name) && TemporaryNames.parsePartial(name) == null) {
           bytes +=
               Files.isDirectory(entry)
                   ? new DirectoryLocation(entry).bytes()

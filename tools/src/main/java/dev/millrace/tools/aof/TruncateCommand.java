@@ -1,7 +1,7 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.LogTruncation;
 import dev.millrace.aof.files.DirectoryLock;
+import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;

@@ -1,11 +1,11 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.BaseInfo;
-import dev.millrace.aof.LogInspector;
-import dev.millrace.aof.LogInspector.Finding;
-import dev.millrace.aof.LogInspector.SegmentReport;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.repair.LogInspector;
+import dev.millrace.aof.repair.LogInspector.Finding;
+import dev.millrace.aof.repair.LogInspector.SegmentReport;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.UncheckedIOException;

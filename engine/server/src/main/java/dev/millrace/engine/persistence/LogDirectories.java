@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.TemporaryNames;
+import dev.millrace.aof.directory.TemporaryNames;
 import dev.millrace.aof.files.DirectoryInUseException;
 import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.backlog.Environment;

@@ -1,9 +1,9 @@
 package dev.millrace.engine.startup;
 
-import dev.millrace.aof.LogInspector;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;

@@ -3,7 +3,7 @@ package dev.millrace.engine.replication.transfer;
 import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.aof.StoredFrames;
+import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.retention.Pin;

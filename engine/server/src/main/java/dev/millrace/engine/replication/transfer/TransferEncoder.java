@@ -1,7 +1,7 @@
 package dev.millrace.engine.replication.transfer;
 
 import dev.millrace.aof.SegmentPiece;
-import dev.millrace.aof.StoredFrames;
+import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.FrameEncoder;

@@ -1,5 +1,6 @@
-package dev.millrace.aof;
+package dev.millrace.aof.check;
 
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -21,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * @param empty the segments whose files have no data. They count as lost only if the segment before
  *     them is incomplete
  */
-record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
-  static LostTail of(
+public record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
+  public static LostTail of(
       SegmentStore store, LogFiles files, @Nullable Manifest listed, @Nullable BaseName base)
       throws IOException {
     long from = base == null ? 0 : base.offset();
@@ -54,18 +55,18 @@ record LostTail(List<SegmentName> missing, List<SegmentName> empty) {
         : missing + " are missing" + (empty.isEmpty() ? "" : ", " + empty + " are empty");
   }
 
-  boolean isNone() {
+  public boolean isNone() {
     return missing.isEmpty() && empty.isEmpty();
   }
 
   /** The lost segment with the lowest offset. */
-  SegmentName first() {
+  public SegmentName first() {
     SegmentName first = missing.isEmpty() ? empty.getFirst() : missing.getFirst();
     return !empty.isEmpty() && empty.getFirst().compareTo(first) < 0 ? empty.getFirst() : first;
   }
 
   /** Returns the manifest without the lost segments. */
-  @Nullable Manifest without(@Nullable Manifest listed) {
+  public @Nullable Manifest without(@Nullable Manifest listed) {
     if (listed == null) {
       return null;
     }

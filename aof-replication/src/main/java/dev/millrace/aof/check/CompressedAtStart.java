@@ -1,5 +1,8 @@
-package dev.millrace.aof;
+package dev.millrace.aof.check;
 
+import dev.millrace.aof.directory.CompressedIndex;
+import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
@@ -24,18 +27,18 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the thread that starts the server.
  */
-final class CompressedAtStart {
+public final class CompressedAtStart {
   private final SegmentStore store;
   private final List<String> report;
   private final Map<SegmentName, CompressedIndex> older = new HashMap<>();
 
-  CompressedAtStart(SegmentStore store, List<String> report) {
+  public CompressedAtStart(SegmentStore store, List<String> report) {
     this.store = store;
     this.report = report;
   }
 
   /** Returns the segments that stay compressed, all of which are older than the base snapshot. */
-  Map<SegmentName, CompressedIndex> older() {
+  public Map<SegmentName, CompressedIndex> older() {
     return older;
   }
 
@@ -45,7 +48,8 @@ final class CompressedAtStart {
    * @param from the offset of the base
    * @param ledger null if the ledger is lost
    */
-  void reconcile(LogFiles files, boolean hasManifest, long from, @Nullable LedgerState ledger)
+  public void reconcile(
+      LogFiles files, boolean hasManifest, long from, @Nullable LedgerState ledger)
       throws IOException {
     for (SegmentName name : files.compressed()) {
       boolean isNeeded = name.startOffset() >= from;
@@ -112,7 +116,7 @@ final class CompressedAtStart {
    * Deletes the compressed segments before {@code offset}, which is where the contiguous part of
    * the AOF starts. The server does not track them, so they would otherwise stay on disk forever.
    */
-  void removeBefore(long offset) throws IOException {
+  public void removeBefore(long offset) throws IOException {
     for (SegmentName name : older.keySet().stream().sorted().toList()) {
       if (name.startOffset() < offset) {
         remove(name, "is not contiguous with the AOF");

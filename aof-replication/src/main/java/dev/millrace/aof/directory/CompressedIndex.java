@@ -1,4 +1,4 @@
-package dev.millrace.aof;
+package dev.millrace.aof.directory;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -16,7 +16,7 @@ import java.util.List;
  * uncompressed segment, and is also in the ledger. It is followed by one checksum for each
  * compressed frame, in frame order.
  */
-final class CompressedIndex {
+public final class CompressedIndex {
   private final SeekTable table;
   private final ByteBuffer checksums;
 
@@ -25,13 +25,13 @@ final class CompressedIndex {
     this.checksums = ByteBuffer.wrap(checksums);
   }
 
-  static CompressedIndex read(SegmentStore store, SegmentName name) throws IOException {
+  public static CompressedIndex read(SegmentStore store, SegmentName name) throws IOException {
     try (SegmentFile file = store.openToRead(name.compressedFileName())) {
       return read(file);
     }
   }
 
-  static CompressedIndex read(SegmentFile file) throws IOException {
+  public static CompressedIndex read(SegmentFile file) throws IOException {
     SeekTable table = SeekTable.read(file.name(), file::readFully, file.size());
     byte[] checksums = table.readMetadata(file.name(), file::readFully);
     if (checksums.length != (1 + table.frames()) * Integer.BYTES) {
@@ -40,18 +40,18 @@ final class CompressedIndex {
     return new CompressedIndex(table, checksums);
   }
 
-  static byte[] metadata(int plainCrc32c, List<Integer> storedCrc32cs) {
+  public static byte[] metadata(int plainCrc32c, List<Integer> storedCrc32cs) {
     ByteBuffer bytes = ByteBuffer.allocate((1 + storedCrc32cs.size()) * Integer.BYTES);
     bytes.putInt(plainCrc32c);
     storedCrc32cs.forEach(bytes::putInt);
     return bytes.array();
   }
 
-  SeekTable table() {
+  public SeekTable table() {
     return table;
   }
 
-  int plainCrc32c() {
+  public int plainCrc32c() {
     return checksums.getInt(0);
   }
 

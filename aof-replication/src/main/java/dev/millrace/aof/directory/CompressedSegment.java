@@ -1,4 +1,4 @@
-package dev.millrace.aof;
+package dev.millrace.aof.directory;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: one thread at a time, never the executor.
  */
-final class CompressedSegment implements SegmentFile {
+public final class CompressedSegment implements SegmentFile {
   private final SegmentFile stored;
   private final CompressedIndex index;
   private final SeekTable table;
@@ -34,7 +34,7 @@ final class CompressedSegment implements SegmentFile {
     this.reader = new SeekableReader(stored.name(), stored::readFully, table);
   }
 
-  static CompressedSegment open(SegmentStore store, String fileName) throws IOException {
+  public static CompressedSegment open(SegmentStore store, String fileName) throws IOException {
     SegmentFile stored = store.openToRead(fileName);
     try {
       return new CompressedSegment(stored);
@@ -44,7 +44,7 @@ final class CompressedSegment implements SegmentFile {
     }
   }
 
-  CompressedIndex index() {
+  public CompressedIndex index() {
     return index;
   }
 
@@ -52,15 +52,15 @@ final class CompressedSegment implements SegmentFile {
    * Decodes the frame that contains {@code position}. Returns the number of bytes left in the frame
    * from that position.
    */
-  long decodeFrameAt(long position) throws IOException {
+  public long decodeFrameAt(long position) throws IOException {
     read(ByteBuffer.allocate(0), position);
     return table.plainOffset(table.frameAt(position) + 1) - position;
   }
 
   /**
-   * Implements {@link SegmentSource#nextFrames}. Both positions refer to the uncompressed segment.
+   * Implements {@code SegmentSource.nextFrames}. Both positions refer to the uncompressed segment.
    */
-  @Nullable StoredFrames framesAt(long position, long endPosition, long storedBytesMax)
+  public @Nullable StoredFrames framesAt(long position, long endPosition, long storedBytesMax)
       throws IOException {
     int first = table.frameAt(position);
     if (table.plainOffset(first) != position) {

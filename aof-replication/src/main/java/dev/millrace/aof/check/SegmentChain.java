@@ -1,5 +1,7 @@
-package dev.millrace.aof;
+package dev.millrace.aof.check;
 
+import dev.millrace.aof.directory.CompressedIndex;
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -20,32 +22,32 @@ import org.jspecify.annotations.Nullable;
  * @param needed the segments that a restart needs; never empty, and the last is open
  * @param from offset at which replay starts: the base snapshot's offset, or 0 without a base
  */
-record SegmentChain(List<Link> older, List<Link> needed, long from) {
+public record SegmentChain(List<Link> older, List<Link> needed, long from) {
   /**
    * A segment and its end offset, derived from the file length.
    *
    * @param end replication offset just past its last byte
    */
-  record Link(SegmentName name, long end) {}
+  public record Link(SegmentName name, long end) {}
 
   /** The offset of the oldest segment. */
-  long start() {
+  public long start() {
     return older.isEmpty() ? from : older.getFirst().name().startOffset();
   }
 
-  Link last() {
+  public Link last() {
     return needed.getLast();
   }
 
-  static SegmentChain of(
+  public static SegmentChain of(
       SegmentStore store,
-      LogOptions options,
+      String logName,
       LogFiles files,
       Map<SegmentName, CompressedIndex> compressed,
       @Nullable Manifest listed,
       @Nullable BaseName base)
       throws IOException {
-    requireListed(store, options, files, listed);
+    requireListed(store, logName, files, listed);
     if (base == null && !files.segments().isEmpty()) {
       long first = files.segments().getFirst().startOffset();
       if (first != 0) {
@@ -78,7 +80,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
   }
 
   private static void requireListed(
-      SegmentStore store, LogOptions options, LogFiles files, @Nullable Manifest listed)
+      SegmentStore store, String logName, LogFiles files, @Nullable Manifest listed)
       throws LogDamagedException {
     if (listed == null) {
       return;
@@ -93,7 +95,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
         throw new LogDamagedException(
             entry.segment().fileName(),
             entry.segment().startOffset(),
-            "a segment listed in " + Manifest.fileName(options.name()) + " is missing",
+            "a segment listed in " + Manifest.fileName(logName) + " is missing",
             "millrace aof truncate " + store.directory() + " " + entry.segment().startOffset());
       }
     }
@@ -158,7 +160,7 @@ record SegmentChain(List<Link> older, List<Link> needed, long from) {
    * Returns a manifest that lists exactly the files that a restart needs. Files that were already
    * listed keep their sequence numbers.
    */
-  Manifest manifest(@Nullable Manifest listed, @Nullable BaseName base, SegmentName open) {
+  public Manifest manifest(@Nullable Manifest listed, @Nullable BaseName base, SegmentName open) {
     Manifest updated = listed;
     if (updated == null) {
       updated = new Manifest(base, base == null ? 0 : 1, List.of());

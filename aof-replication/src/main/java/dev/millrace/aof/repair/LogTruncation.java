@@ -1,5 +1,8 @@
-package dev.millrace.aof;
+package dev.millrace.aof.repair;
 
+import dev.millrace.aof.LogOptions;
+import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -17,6 +20,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Discards the tail of an AOF so that a server can start from the rest: {@code millrace aof
@@ -33,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * first. Recovery decompresses any other segments that it needs.
  */
 public final class LogTruncation {
+  private static final Logger LOG = LoggerFactory.getLogger(LogTruncation.class);
+
   private LogTruncation() {}
 
   /**
@@ -110,7 +117,7 @@ public final class LogTruncation {
       ledger.sync();
     } catch (IOException e) {
       // Safe to continue: recovery replaces an unreadable ledger.
-      SegmentedLog.LOGGER.warn("Cannot record the truncation in the ledger: {}", e.toString());
+      LOG.warn("Cannot record the truncation in the ledger: {}", e.toString());
     }
   }
 

@@ -1,5 +1,6 @@
-package dev.millrace.aof;
+package dev.millrace.aof.check;
 
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -21,9 +22,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.zip.CRC32C;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /** Validates one segment against the ledger at startup. Owned by: the recovery thread. */
-final class SegmentCheck {
+public final class SegmentCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentCheck.class);
+
   private static final int REWRITTEN_BYTES = 1 << 20;
 
   private final SegmentStore store;
@@ -48,7 +53,7 @@ final class SegmentCheck {
    * Reads a segment in one pass. For a sealed segment, computes the checksum. For the open segment,
    * finds the end of the last complete command.
    */
-  static SegmentCheck read(
+  public static SegmentCheck read(
       SegmentStore store, SegmentChain.Link link, StreamScanner scanner, boolean open)
       throws IOException {
     long start = link.name().startOffset();
@@ -83,16 +88,16 @@ final class SegmentCheck {
     }
   }
 
-  SegmentName name() {
+  public SegmentName name() {
     return link.name();
   }
 
   /** Returns the replication offset at which the file ends. */
-  long fileEnd() {
+  public long fileEnd() {
     return link.end();
   }
 
-  int wholeCrc() {
+  public int wholeCrc() {
     return wholeCrc;
   }
 
@@ -100,7 +105,7 @@ final class SegmentCheck {
    * Throws if this segment is corrupt. Do not call this for the last segment, where a crash may
    * have left a partly written command.
    */
-  void requireIntact(LedgerState state, StreamScanner scanner) throws IOException {
+  public void requireIntact(LedgerState state, StreamScanner scanner) throws IOException {
     LedgerRecord.Sealed seal = state.sealed(name().startOffset());
     if (seal != null && seal.end() == link.end() && seal.crc32c() == wholeCrc) {
       return;
@@ -152,7 +157,8 @@ final class SegmentCheck {
    * If fsynced data is missing, the result is less than {@link LedgerState#durable}, and the caller
    * decides whether to accept the loss.
    */
-  long openEnd(LedgerState state, StreamScanner scanner, List<String> report) throws IOException {
+  public long openEnd(LedgerState state, StreamScanner scanner, List<String> report)
+      throws IOException {
     long start = name().startOffset();
     long end = wholeUnitsEnd;
     LedgerRecord.Checkpoint mismatch = firstMismatch(state.checkpoints(start)).orElse(null);
@@ -184,7 +190,7 @@ final class SegmentCheck {
    * Returns the offsets of the commands that a power cut may have corrupted: they have no checksum,
    * and contain zeros that look like a lost disk sector. Searches only up to {@code end}.
    */
-  List<Long> doubtfulCommands(LedgerState state, StreamScanner scanner, long end)
+  public List<Long> doubtfulCommands(LedgerState state, StreamScanner scanner, long end)
       throws IOException {
     return tail(Math.max(checksummedEnd(state), durableEnd(state)), end, scanner).doubtful();
   }
@@ -227,7 +233,7 @@ final class SegmentCheck {
   }
 
   /** Adds the segment's bytes before {@code end} to the given checksum. */
-  void wholeCrcUpTo(long end, CRC32C into) throws IOException {
+  public void wholeCrcUpTo(long end, CRC32C into) throws IOException {
     withContent(
         store,
         new SegmentChain.Link(name(), end),
@@ -244,7 +250,7 @@ final class SegmentCheck {
    *
    * @param durable the offset up to which the bytes are known to be fsynced
    */
-  void rewriteAndFsync(long durable, long end) throws IOException {
+  public void rewriteAndFsync(long durable, long end) throws IOException {
     try (SegmentFile file = store.open(name().fileName())) {
       ByteBuffer bytes = ByteBuffer.allocateDirect(REWRITTEN_BYTES);
       long at = Math.max(0, durable - name().startOffset());
@@ -266,16 +272,17 @@ final class SegmentCheck {
    * #rewriteAndFsync}. If even the fsync fails for lack of space, logs a warning instead of
    * throwing.
    */
-  void fsyncIfPossible() throws IOException {
+  public void fsyncIfPossible() throws IOException {
     try {
       store.sync(name().fileName());
     } catch (DiskFullException e) {
-      SegmentedLog.LOGGER.warn("Cannot fsync {} until disk space is freed", name());
+      LOG.warn("Cannot fsync {} until disk space is freed", name());
     }
   }
 
   /** Appends a checkpoint for the bytes between the last checkpoint and {@code end}. */
-  void checkpointTail(Ledger ledger, LedgerState state, long end, long now) throws IOException {
+  public void checkpointTail(Ledger ledger, LedgerState state, long end, long now)
+      throws IOException {
     long from = checksummedEnd(state);
     if (from >= end) {
       return;

@@ -1,4 +1,4 @@
-package dev.millrace.aof;
+package dev.millrace.aof.directory;
 
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -35,7 +35,7 @@ public final class SegmentFiles {
     }
   }
 
-  static void delete(SegmentStore store, SegmentName name) throws IOException {
+  public static void delete(SegmentStore store, SegmentName name) throws IOException {
     store.delete(name.compressedFileName());
     store.delete(name.fileName());
   }
@@ -53,7 +53,8 @@ public final class SegmentFiles {
    * @param bytesMax maximum bytes to decode. With 0 the result is an empty file, even if the
    *     compressed file is corrupt
    */
-  static void expand(SegmentStore store, SegmentName name, long bytesMax) throws IOException {
+  public static void expand(SegmentStore store, SegmentName name, long bytesMax)
+      throws IOException {
     store.delete(EXPANDING);
     try {
       try (SegmentFile plain = store.create(EXPANDING)) {

@@ -1,8 +1,7 @@
-package dev.millrace.aof;
+package dev.millrace.aof.directory;
 
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
-import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -15,19 +14,25 @@ import java.util.stream.Stream;
  *
  * @param segments the uncompressed segments
  */
-record LogFiles(
+public record LogFiles(
     List<SegmentName> segments,
     List<SegmentName> compressed,
     List<BaseName> bases,
     List<String> leftovers,
     boolean replicasOnly) {
   /** Name prefix of all unfinished files. */
-  static final String TEMPORARY_PREFIX = "temp-";
+  public static final String TEMPORARY_PREFIX = "temp-";
+
+  /** Name prefix of the base that is replacing the AOF. */
+  public static final String RESTART_PREFIX = "restart-";
+
+  /** Name prefix of the file that marks an unfinished rollback. */
+  public static final String ROLLBACK_PREFIX = "rollback-";
 
   /** Marker file for an AOF that only serves replicas and is not loaded on restart. */
-  static final String REPLICAS_ONLY = "replicas-only";
+  public static final String REPLICAS_ONLY = "replicas-only";
 
-  static LogFiles list(SegmentStore store) throws IOException {
+  public static LogFiles list(SegmentStore store) throws IOException {
     List<SegmentName> segments = new ArrayList<>();
     List<SegmentName> compressed = new ArrayList<>();
     List<BaseName> bases = new ArrayList<>();
@@ -37,7 +42,7 @@ record LogFiles(
       boolean isPlain = SegmentName.parse(name).isPresent();
       SegmentName.parseStored(name).ifPresent(isPlain ? segments::add : compressed::add);
       BaseName.parse(name).ifPresent(bases::add);
-      if (TemporaryNames.matches(name) && PartialBase.identityOf(name) == null) {
+      if (TemporaryNames.matches(name) && TemporaryNames.parsePartial(name) == null) {
         leftovers.add(name);
       }
       replicasOnly |= name.equals(REPLICAS_ONLY);
@@ -50,26 +55,7 @@ record LogFiles(
   }
 
   /** Returns the names of all segments, compressed or not, without duplicates. */
-  List<SegmentName> allSegments() {
+  public List<SegmentName> allSegments() {
     return Stream.concat(segments.stream(), compressed.stream()).distinct().sorted().toList();
-  }
-
-  static BaseInfo baseInfo(SegmentStore store, BaseName name, long bytes) throws IOException {
-    return new BaseInfo(name.offset(), store.path(name.fileName()), bytes);
-  }
-
-  /**
-   * Returns a copy of the manifest that lists the given base and every segment from the base's
-   * offset on.
-   */
-  static Manifest manifestOf(Manifest old, BaseName base, Segment[] segments) {
-    Manifest updated = old.withBase(base);
-    for (Segment segment : segments) {
-      boolean known = updated.segments().stream().anyMatch(e -> e.segment().equals(segment.name()));
-      if (segment.start() >= base.offset() && !known) {
-        updated = updated.plus(segment.name());
-      }
-    }
-    return updated;
   }
 }

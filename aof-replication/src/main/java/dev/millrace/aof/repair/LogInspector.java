@@ -1,5 +1,14 @@
-package dev.millrace.aof;
+package dev.millrace.aof.repair;
 
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.LogOptions;
+import dev.millrace.aof.SegmentInfo;
+import dev.millrace.aof.check.ProvisionalSegments;
+import dev.millrace.aof.check.SegmentChain;
+import dev.millrace.aof.check.SegmentCheck;
+import dev.millrace.aof.directory.CompressedSegment;
+import dev.millrace.aof.directory.LogFiles;
+import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
@@ -15,6 +24,7 @@ import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.zstd.CorruptFrameException;
+import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
 import java.io.IOException;
 import java.nio.file.NoSuchFileException;
@@ -78,7 +88,7 @@ public final class LogInspector {
     List<BaseInfo> bases = new ArrayList<>();
     for (BaseName name : LogFiles.list(store).bases()) {
       try (SegmentFile file = store.openToRead(name.fileName())) {
-        bases.add(LogFiles.baseInfo(store, name, file.size()));
+        bases.add(BaseInfo.of(store, name, file.size()));
       } catch (NoSuchFileException deleted) {
         // A newer base has replaced it.
       }
@@ -120,23 +130,18 @@ public final class LogInspector {
         reports.clear();
         continue;
       }
-      long end = extent.end();
+      OffsetRange range = new OffsetRange(name.startOffset(), extent.end());
+      boolean isSealed = i + 1 < names.size();
+      long storedBytes = isSealed ? extent.storedBytes() : range.lengthBytes();
       LedgerRecord.Sealed seal = state.sealed(name.startOffset());
-      Segment segment = new Segment(name);
-      if (i + 1 < names.size()) {
-        if (seal != null && seal.end() == end) {
-          segment.seal(end, seal.crc32c(), seal.millis());
-        } else {
-          segment.seal(end, null, 0);
-        }
-      }
-      if (extent.storedBytes() != end - name.startOffset() && segment.isSealed()) {
-        segment = segment.compressed(extent.storedBytes());
-      }
+      SegmentInfo info =
+          isSealed && seal != null && seal.end() == range.end()
+              ? new SegmentInfo(name, range, storedBytes, true, seal.crc32c(), seal.millis(), false)
+              : new SegmentInfo(name, range, storedBytes, isSealed, null, 0, false);
       List<LedgerRecord.Checkpoint> checkpoints = state.checkpoints(name.startOffset());
       long first = checkpoints.isEmpty() ? 0 : checkpoints.getFirst().millis();
       long last = checkpoints.isEmpty() ? 0 : checkpoints.getLast().millis();
-      reports.add(new SegmentReport(segment.info(end), first, last, checkpoints.size()));
+      reports.add(new SegmentReport(info, first, last, checkpoints.size()));
     }
     return reports;
   }
@@ -345,6 +350,6 @@ public final class LogInspector {
   public boolean isBeingReplaced() throws IOException {
     return store.list().stream()
         .anyMatch(name ->
-            LogStart.Replacement.parse(name) != null || LogRollback.Step.parse(name) != null);
+            name.startsWith(LogFiles.RESTART_PREFIX) || name.startsWith(LogFiles.ROLLBACK_PREFIX));
   }
 }

@@ -1,5 +1,6 @@
-package dev.millrace.aof;
+package dev.millrace.aof.check;
 
+import dev.millrace.aof.directory.LogFiles;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.Manifest;
@@ -13,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The newest AOF segments, which the manifest does not list yet. The server writes to a new segment
- * at once, but {@link LogSyncer} lists it only after fsyncing the previous segment.
+ * at once, but {@code LogSyncer} lists it only after fsyncing the previous segment.
  *
  * <p>After a process crash, these segments are a valid part of the AOF. After a power cut, a
  * segment may be torn. Recovery then discards all segments after the torn one, which is safe
@@ -22,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param unsealed the manifest's last segment and all newer segments; empty if there are no newer
  *     segments
  */
-record ProvisionalSegments(List<SegmentName> unsealed) {
-  static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {
+public record ProvisionalSegments(List<SegmentName> unsealed) {
+  public static ProvisionalSegments of(LogFiles files, @Nullable Manifest listed) {
     List<SegmentName> all = files.segments();
     int last =
         listed == null || listed.segments().isEmpty()
@@ -33,7 +34,7 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
         last < 0 || last == all.size() - 1 ? List.of() : all.subList(last, all.size()));
   }
 
-  boolean isNone() {
+  public boolean isNone() {
     return unsealed.isEmpty();
   }
 
@@ -42,7 +43,7 @@ record ProvisionalSegments(List<SegmentName> unsealed) {
    * the segments that were not fully fsynced, according to the ledger. A crash cannot tear an
    * fsynced segment, so a defect in one must be treated as corruption instead.
    */
-  List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
+  public List<SegmentName> afterTorn(SegmentStore store, StreamScanner scanner, LedgerState state)
       throws IOException {
     for (int next = 1; next < unsealed.size(); next++) {
       long end = unsealed.get(next).startOffset();
