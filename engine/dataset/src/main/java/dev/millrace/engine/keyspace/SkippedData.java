@@ -60,6 +60,7 @@ public final class SkippedData {
 
   private Map<Category, Tally> tallies = new LinkedHashMap<>();
   private boolean allowed;
+  private boolean predatesLaterTypes;
 
   /** Sets whether unsupported types may be skipped. Call before loading any data. */
   public void allow(boolean value) {
@@ -68,6 +69,26 @@ public final class SkippedData {
 
   public boolean isAllowed() {
     return allowed;
+  }
+
+  /**
+   * Whether an earlier release stored the base, and no {@link LaterType} has been admitted since.
+   */
+  public boolean predatesLaterTypes() {
+    return predatesLaterTypes;
+  }
+
+  public void predatesLaterTypes(boolean value) {
+    predatesLaterTypes = value;
+  }
+
+  /**
+   * Whether the {@link LaterType}s in the base and the stream count as unsupported, because an
+   * earlier release may have skipped some. Applying the rest would create partial values.
+   */
+  public boolean withholdsLaterTypes() {
+    return predatesLaterTypes
+        && (allowed || tallies.keySet().stream().anyMatch(each -> LaterType.isNamed(each.type())));
   }
 
   /** Counts one skipped item. {@code keyLength} is 0 if the item has no key. */
@@ -116,6 +137,9 @@ public final class SkippedData {
                     Long.toString(tally.count),
                     String.join(" ", tally.examples))
                 .strip()));
+    if (!predatesLaterTypes) {
+      fields.put(LaterType.MARK, "1");
+    }
     return fields;
   }
 
@@ -194,7 +218,10 @@ public final class SkippedData {
           && tally.count > tally.logged
           && tally.count >= tally.logged * factor) {
         tally.logged = tally.count;
-        LOG.warn("Skipped because of {}: {}", DIRECTIVE, line(category, tally));
+        LOG.warn(
+            "Skipped because of {}: {}",
+            allowed ? DIRECTIVE : "an earlier load",
+            line(category, tally));
       }
     });
   }
@@ -204,5 +231,8 @@ public final class SkippedData {
     Map<Category, Tally> ours = tallies;
     tallies = other.tallies;
     other.tallies = ours;
+    boolean predated = predatesLaterTypes;
+    predatesLaterTypes = other.predatesLaterTypes;
+    other.predatesLaterTypes = predated;
   }
 }

@@ -3,6 +3,7 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Inspection;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.LaterType;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.value.ModuleTypes;
@@ -40,6 +41,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   private long keysExpired;
   private long keysEmpty;
   private boolean hasSkipped;
+  private boolean isStored;
   private Consumer<byte[]> libraries = source -> {};
   private Runnable afterKey = () -> {};
   private long maxKeys;
@@ -98,6 +100,16 @@ public final class KeyspaceLoader implements RdbVisitor {
     return this;
   }
 
+  /**
+   * Declares the file a base that Millrace has stored. Earlier releases stored a stock master's RDB
+   * with module data that they dropped, so such data is counted instead of refused.
+   */
+  public KeyspaceLoader ofStoredBase() {
+    isStored = true;
+    keyspace.skipped().predatesLaterTypes(true);
+    return this;
+  }
+
   /** Loads only the keys that match the predicate. */
   public KeyspaceLoader only(Predicate<RdbEntry> test) {
     wanted = test;
@@ -134,6 +146,9 @@ public final class KeyspaceLoader implements RdbVisitor {
   @Override
   public void aux(String name, String value) {
     aux.put(name, value);
+    if (name.startsWith("millrace-")) {
+      keyspace.skipped().predatesLaterTypes(!aux.containsKey(LaterType.MARK));
+    }
     if (name.equals(RdbHeader.ReplicationPoint.LOCAL_WRITES)) {
       keyspace.localWrites(true);
     } else if (ModuleTypes.SOURCE_FACTS.stream().anyMatch(fact -> fact.auxField().equals(name))) {
@@ -206,11 +221,16 @@ public final class KeyspaceLoader implements RdbVisitor {
   }
 
   @Override
-  public void moduleData(String name) {
-    if (keyspace.skipped().isAllowed()) {
-      keyspace.skipped().count(SkippedData.Kind.MODULE_DATA, name, 0, 0);
-      hasSkipped = true;
+  public void moduleData(String name) throws ValueFormatException {
+    if (!isStored && !keyspace.skipped().isAllowed()) {
+      throw ValueFormatException.skippableType(
+          "unsupported module data "
+              + name
+              + (name.startsWith("ft_") ? ", which defines a search index" : ""),
+          name);
     }
+    keyspace.skipped().count(SkippedData.Kind.MODULE_DATA, name, 0, 0);
+    hasSkipped = true;
   }
 
   private void load(RdbEntry entry, int rdbType, ValueSource from) throws IOException {

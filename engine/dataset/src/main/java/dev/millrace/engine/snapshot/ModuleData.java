@@ -9,11 +9,18 @@ final class ModuleData {
 
   private ModuleData() {}
 
-  /** Skips a module's aux data, which belongs to no key. Returns the name of the module type. */
-  static String skipAux(RdbInput in) throws IOException {
+  /**
+   * Skips a module's aux data, which belongs to no key, and reports it if it defines anything. A
+   * module without definitions writes no fields, or counts of zero.
+   */
+  static void skipAux(RdbInput in, RdbVisitor visitor) throws IOException {
     long id = in.readNumber("a module's identity");
-    skip(in);
-    return ModuleRdb.name(id);
+    // The first field only says whether the data precedes or follows the keys.
+    in.skipLength("module data");
+    in.skipLength("module data");
+    if (skip(in)) {
+      visitor.moduleData(ModuleRdb.name(id));
+    }
   }
 
   /** Skips the module metadata of the next key (Redis 8.6 and later). */
@@ -24,14 +31,17 @@ final class ModuleData {
     }
   }
 
-  private static void skip(RdbInput in) throws IOException {
+  /** Skips fields, and returns whether any is not the integer 0. */
+  private static boolean skip(RdbInput in) throws IOException {
+    boolean hasContent = false;
     while (true) {
       long at = in.offset();
       long opcode = in.readLength("module data");
       if (opcode == RdbFormat.MODULE_EOF) {
-        return;
+        return hasContent;
       } else if (opcode == RdbFormat.MODULE_SIGNED || opcode == RdbFormat.MODULE_UNSIGNED) {
-        in.skipLength("module data");
+        hasContent |= in.readNumber("module data") != 0;
+        continue;
       } else if (opcode == RdbFormat.MODULE_FLOAT) {
         in.skip(Float.BYTES, "module data");
       } else if (opcode == RdbFormat.MODULE_DOUBLE) {
@@ -41,6 +51,7 @@ final class ModuleData {
       } else {
         throw new RdbFormatException("unknown module opcode " + opcode, at);
       }
+      hasContent = true;
     }
   }
 }

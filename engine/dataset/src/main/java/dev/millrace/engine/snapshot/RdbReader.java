@@ -108,7 +108,7 @@ public final class RdbReader implements AutoCloseable {
           value.clear();
         }
         case RdbFormat.OPCODE_FUNCTION_PRE_RELEASE -> readPreReleaseFunction(visitor);
-        case RdbFormat.OPCODE_MODULE_AUX -> visitor.moduleData(ModuleData.skipAux(in));
+        case RdbFormat.OPCODE_MODULE_AUX -> skipModuleData(opcode, visitor, at);
         case RdbFormat.OPCODE_SLOT_INFO -> {
           in.readLength("a slot");
           in.readLength("a slot's size");
@@ -118,8 +118,7 @@ public final class RdbReader implements AutoCloseable {
           if (RdbFormat.isValkey(version)) {
             readSlotImport(visitor, at);
           } else {
-            ModuleData.skipKeyMetadata(in);
-            visitor.moduleData("key-metadata");
+            skipModuleData(opcode, visitor, at);
           }
         }
         default -> {
@@ -229,6 +228,22 @@ public final class RdbReader implements AutoCloseable {
       ranges.add(in.readLength("a slot") + "-" + in.readLength("a slot"));
     }
     visitor.aux(SLOT_IMPORT_FIELD + name, ranges.toString());
+  }
+
+  private void skipModuleData(int opcode, RdbVisitor visitor, long at) throws IOException {
+    try {
+      if (opcode == RdbFormat.OPCODE_MODULE_AUX) {
+        ModuleData.skipAux(in, visitor);
+      } else {
+        ModuleData.skipKeyMetadata(in);
+        visitor.moduleData("key-metadata");
+      }
+    } catch (ValueFormatException e) {
+      RdbFormatException located =
+          new RdbFormatException(e.getMessage() + " (" + SkippedData.HINT + ")", at);
+      located.initCause(e);
+      throw located;
+    }
   }
 
   private void readAux(RdbVisitor visitor) throws IOException {

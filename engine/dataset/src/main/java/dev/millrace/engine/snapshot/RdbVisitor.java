@@ -1,5 +1,6 @@
 package dev.millrace.engine.snapshot;
 
+import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
@@ -26,7 +27,7 @@ public interface RdbVisitor {
   default void prefetch(int database, long hash, boolean expires) {}
 
   /** Reports that a module's aux data was skipped. */
-  default void moduleData(String name) {}
+  default void moduleData(String name) throws ValueFormatException {}
 
   /** Receives the source code of a function library. */
   default void functionLibrary(long address, long bytes) {}

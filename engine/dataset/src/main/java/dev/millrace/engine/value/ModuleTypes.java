@@ -3,6 +3,8 @@ package dev.millrace.engine.value;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.keyspace.LaterType;
+import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.SlabAllocator;
 import java.io.IOException;
@@ -75,6 +77,13 @@ public final class ModuleTypes implements ValueLoader {
     if (id >>> Integer.SIZE == 0) {
       // A module type ID holds the type name in its high bits, so they cannot all be zero.
       throw new ValueFormatException("a module value without a valid type ID");
+    }
+    SkippedData skipped = keyspace.skipped();
+    if (skipped.predatesLaterTypes() && LaterType.isNamed(ModuleRdb.name(id))) {
+      if (skipped.withholdsLaterTypes()) {
+        throw ValueFormatException.skippableType(unsupported(id), ModuleRdb.name(id));
+      }
+      skipped.predatesLaterTypes(false);
     }
     int version = ModuleRdb.version(id);
     for (int i = Entry.FIRST_MODULE_TYPE; i < Keyspace.TYPES; i++) {

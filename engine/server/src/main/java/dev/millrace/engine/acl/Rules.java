@@ -2,6 +2,7 @@ package dev.millrace.engine.acl;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.keyspace.LaterType;
 import dev.millrace.engine.pipeline.AbsentFeatures;
 import java.util.ArrayList;
 import java.util.List;
@@ -311,7 +312,8 @@ final class Rules {
     String command = name.replaceFirst("[|].*", "");
     return !commands.version().isRedis70()
         && commands.find(command) == null
-        && AbsentFeatures.of(command) != null;
+        && (AbsentFeatures.of(command) != null
+            || LaterType.ofCommand(command.toLowerCase(Locale.ROOT)) != null);
   }
 
   private Command lookUp(String name) throws RuleException {

@@ -77,7 +77,9 @@ public final class CommandTable implements CommandLookup {
     if (!version.isRedis70()) {
       LaterDeclarations.update(declaration);
     }
-    Command command = declaration.build(interception);
+    Command command =
+        declaration.build(
+            (name, handler) -> interception.around(name, LaterTypeGuard.around(name, handler)));
     if (!mode.hasDataset() && !command.has(Trait.FOR_SENTINEL)) {
       return;
     }

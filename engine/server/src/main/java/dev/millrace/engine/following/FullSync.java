@@ -8,6 +8,7 @@ import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.UnloadableRdbException;
+import dev.millrace.engine.keyspace.LaterType;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.RdbAux;
@@ -106,9 +107,7 @@ final class FullSync implements MasterLink.Copy {
   public void receive(ReadableByteChannel sent) throws IOException, InterruptedException {
     SourceFacts facts = offer.stockFacts();
     ReadableByteChannel rdb =
-        facts == null || facts.equals(SourceFacts.NONE)
-            ? sent
-            : new RdbWithAux(sent, facts.auxFields());
+        facts == null ? sent : new RdbWithAux(sent, facts.with(LaterType.MARK, "1").auxFields());
     try {
       boolean isSmall =
           offer.expectedBytes() >= 0 && !Loading.isVisibleToClients(config, offer.expectedBytes());
@@ -221,6 +220,9 @@ final class FullSync implements MasterLink.Copy {
             .reservingFor(Math.max(0, bytes))
             .onFunctionLibrary(libraries::add)
             .afterEachKey(() -> KeyLoadDelay.pause(environment, config));
+    if (offer.stockFacts() == null) {
+      loader.ofStoredBase();
+    }
     try {
       read(from, into, loader);
     } catch (RdbFormatException | RuntimeException e) {

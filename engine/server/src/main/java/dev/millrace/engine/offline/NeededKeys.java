@@ -4,6 +4,7 @@ import dev.millrace.aof.ReplayTarget;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeyFinder;
+import dev.millrace.engine.command.LaterTypeGuard;
 import dev.millrace.engine.following.StreamDecoder;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.Request;
@@ -177,6 +178,7 @@ final class NeededKeys {
     if (request.command() instanceof Command command) {
       // MULTI and EXEC are never needed, because the replay never stops inside a transaction.
       return ALWAYS_NEEDED.contains(command.fullName())
+          || LaterTypeGuard.isMark(request)
           || usesUndeclaredKeys(command, request)
           || KeyFinder.find(command.resolveSubcommand(request), request, 0).stream()
               .anyMatch(key ->

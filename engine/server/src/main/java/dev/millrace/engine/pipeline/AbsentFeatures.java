@@ -2,26 +2,12 @@ package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.protocol.Request;
 import java.util.Locale;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Maps unknown commands to the features that Millrace deliberately omits, such as search. */
 public final class AbsentFeatures {
-  private static final Map<String, String> BY_PREFIX =
-      Map.of(
-          "ft",
-          "search",
-          "ts",
-          "time series",
-          "cf",
-          "cuckoo filters",
-          "cms",
-          "count-min sketches",
-          "topk",
-          "top-k lists",
-          "tdigest",
-          "t-digests");
+
   private static final Set<String> VECTOR_SETS =
       Set.of(
           "vadd",
@@ -90,7 +76,7 @@ public final class AbsentFeatures {
 
   /**
    * Decides whether an unsupported command is safe to skip. Returns the name of its feature, such
-   * as "time series", or null if skipping is unsafe.
+   * as "vector sets", or null if skipping is unsafe.
    *
    * <p>Skipping is safe if the command is known to modify only that feature's own data. A command
    * of an unknown module is never skipped, because it could write any key.
@@ -126,9 +112,8 @@ public final class AbsentFeatures {
   /** Returns the unsupported feature that the named command belongs to, or null. */
   public static @Nullable String of(String command) {
     String name = publicName(command);
-    int dot = name.indexOf('.');
-    if (dot > 0) {
-      return BY_PREFIX.get(name.substring(0, dot));
+    if (name.startsWith("ft.")) {
+      return "search";
     }
     if (VECTOR_SETS.contains(name)) {
       return "vector sets";

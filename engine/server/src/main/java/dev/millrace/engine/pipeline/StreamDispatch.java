@@ -6,6 +6,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.LaterTypeGuard;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.protocol.Request;
 import org.jspecify.annotations.Nullable;
@@ -57,6 +58,9 @@ public final class StreamDispatch {
    */
   public long replay(
       Client client, Request request, long nowMillis, long startNanos, boolean inBulk) {
+    if (LaterTypeGuard.isMark(request)) {
+      call.keyspace().skipped().predatesLaterTypes(false);
+    }
     effects.discard(true);
     isInBulk = inBulk;
     try {

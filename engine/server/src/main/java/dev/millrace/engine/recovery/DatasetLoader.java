@@ -25,6 +25,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.function.Consumer;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -107,7 +108,14 @@ public final class DatasetLoader {
           long keys = 0;
           long baseBytes = from == null ? 0 : from.bytes();
           if (from != null) {
-            KeyspaceLoader base = loadBase(from.path(), progress).loader();
+            KeyspaceLoader base =
+                load(
+                        from.path(),
+                        KeyspaceLoader.KEEP_EXPIRED,
+                        dataset::loadLibrary,
+                        progress,
+                        KeyspaceLoader::ofStoredBase)
+                    .loader();
             keys = base.keysLoaded();
             // Restore the selected database. A stream received from a master may have no SELECT
             // after the base snapshot.
@@ -185,7 +193,8 @@ public final class DatasetLoader {
     }
     long started = environment.nanoTime();
 
-    KeyspaceLoader loaded = load(file, expiredBefore, onLibrary, progress).loader();
+    KeyspaceLoader loaded =
+        load(file, expiredBefore, onLibrary, progress, UnaryOperator.identity()).loader();
     dataset.keyspace.skipped().logTotals();
     if (loaded.hasSkipped()) {
       OriginalRdb.keep(file);
@@ -200,14 +209,24 @@ public final class DatasetLoader {
 
   /** Loads a file's RDB preamble. Expired keys are kept, because later commands may use them. */
   LoadedRdb loadBase(Path file, LoadProgress fileProgress) throws IOException {
-    return load(file, KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary, fileProgress);
+    return load(
+        file,
+        KeyspaceLoader.KEEP_EXPIRED,
+        dataset::loadLibrary,
+        fileProgress,
+        UnaryOperator.identity());
   }
 
   private LoadedRdb load(
-      Path file, long expiredBefore, Consumer<byte[]> onLibrary, LoadProgress fileProgress)
+      Path file,
+      long expiredBefore,
+      Consumer<byte[]> onLibrary,
+      LoadProgress fileProgress,
+      UnaryOperator<KeyspaceLoader> origin)
       throws IOException {
     KeyspaceLoader loader =
-        new KeyspaceLoader(dataset.keyspace, expiredBefore)
+        origin
+            .apply(new KeyspaceLoader(dataset.keyspace, expiredBefore))
             .countingExpiredAt(dataset.clock.refresh())
             .reservingFor(Files.size(file))
             .onFunctionLibrary(onLibrary)

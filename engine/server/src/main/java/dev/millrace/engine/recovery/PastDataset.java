@@ -95,6 +95,7 @@ public final class PastDataset implements AutoCloseable {
               if (base != null) {
                 KeyspaceLoader loader =
                     new KeyspaceLoader(dataset.keyspace, KeyspaceLoader.KEEP_EXPIRED)
+                        .ofStoredBase()
                         .only(wanted)
                         .onFunctionLibrary(dataset::loadLibrary);
                 try (FileChannel file = FileChannel.open(base);

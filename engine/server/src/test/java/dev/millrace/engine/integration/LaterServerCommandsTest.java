@@ -263,7 +263,7 @@ class LaterServerCommandsTest {
 
   @Test
   void errorsForUnimplementedCommandsShouldNameTheFeature() {
-    assertThat(run("TS.ADD k 1 1")).contains("ERR unknown command 'TS.ADD'", "time series");
+    assertThat(run("ARSET k 1 1")).contains("ERR unknown command 'ARSET'", "arrays");
     assertThat(run("vadd k")).contains("vector sets");
     assertThat(run("ARSET k 0 v")).contains("arrays");
   }

@@ -95,7 +95,7 @@ class UnsupportedCommandTest {
   void l5_anUnsupportedCommandShouldNotBeSkippedIfItMayChangeTheDataset() {
     String skipped =
         GOOD
-            + ";FT.CREATE i SCHEMA f TEXT;TS.ADD series 1 1;FT.DROPINDEX i"
+            + ";FT.CREATE i SCHEMA f TEXT;ARSET series 1 1;FT.DROPINDEX i"
             + ";_FT._CREATEIFNX i SCHEMA f TEXT;_FT._DROPINDEXIFX i _FORCEKEEPDOCS"
             + ";FT._DROPIFX i KEEPDOCS;FT.INTERNAL_UPDATE i a b";
     for (String command :
@@ -220,7 +220,7 @@ class UnsupportedCommandTest {
   void anAofImportShouldReportFailedWrites() throws IOException {
     Files.write(
         directory.resolve("appendonly.aof"),
-        bytes(GOOD + ";MULTI;INCR k;SET a b;EXEC;TS.ADD series 1 1"));
+        bytes(GOOD + ";MULTI;INCR k;SET a b;EXEC;ARSET series 1 1"));
     assertThatThrownBy(() -> InProcessServer.start(directory).close())
         .hasStackTraceContaining("'INCR' that succeeded on its source and fails here");
 
@@ -233,7 +233,7 @@ class UnsupportedCommandTest {
       assertThat(server.info("persistence").values())
           .contains(
               "kind=failed_writes,type=incr,count=1,examples=k",
-              "kind=commands,type=time-series,count=1,examples=series");
+              "kind=commands,type=arrays,count=1,examples=series");
     }
   }
 

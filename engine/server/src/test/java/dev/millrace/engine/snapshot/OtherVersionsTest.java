@@ -113,6 +113,7 @@ class OtherVersionsTest {
   @Test
   void shouldSkipUnusedMetadataOpcodes() throws IOException {
     Rdb redis = new Rdb(15).octets(243, 1, 'm', 'e', 't', 'a', 2, 5, 5).string("xy").octets(0);
+    runner.keyspace().skipped().allow(true);
     load(redis.octets(0).string("k").string("with metadata"));
     assertThat(call("GET k")).isEqualTo("with metadata");
     Rdb valkey = new Rdb(80).octets(243).string("job").octets(2, 0, 5, 7, 7);

@@ -12,6 +12,7 @@ import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.LaterTypeGuard;
 import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.command.Trait;
@@ -265,6 +266,7 @@ final class DumpCommands implements CommandGroup {
       }
       throw unsupported(call, unsupportedType() + hint(call, array), false);
     }
+    LaterTypeGuard.beforeRestore(call, call.address(3), call.length(3));
     Database scratch = call.keyspace().scratchDatabase();
     if (old != 0) {
       database.moves().move(old, hash, scratch);
