@@ -11,7 +11,7 @@
   </parent>
 
   <artifactId>millrace-bloom</artifactId>
-  <name>Millrace: Bloom filters</name>
+  <name>Millrace: Bloom filters and other sketches</name>
 
   <dependencies>
     <dependency>

@@ -31,7 +31,8 @@ class PluginArchitectureTest {
       plugin("json", "backlog command config keyspace memory protocol struct value");
 
   @ArchTest
-  static final ArchRule BLOOM = plugin("bloom", "command keyspace memory protocol struct value");
+  static final ArchRule BLOOM =
+      plugin("bloom", "command config keyspace memory protocol struct value");
 
   @ArchTest
   static final ArchRule SENTINEL =

@@ -1,26 +1,20 @@
 package dev.millrace.engine.bloom;
 
-import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.BlockWalks;
 import dev.millrace.engine.struct.MurmurHash;
 
 /**
  * The sub-filters of one scalable Bloom filter, each larger and with a lower error rate than the
- * previous one. Their metadata is one block:
+ * previous one. Each is one array of a {@link Layout}, with these fields:
  *
  * <pre>
- *  0              8         12        16        24
- *  | items added  | filters | options | growth  | filter | filter | …
- *
- *  filter:  0          8       16               24      32     40            48
- *           | capacity | error | bits per item  | hashes| bits | items added | bit array |
+ *  head:  items added 8 | options 4 | growth 4
+ *  slot:  capacity 8 | error 8 | bits per item 8 | hashes 8 | items added 8
  * </pre>
  *
- * Each bit array is a separate block. The fields and the hashing match RedisBloom's RDB format: an
- * item sets bit {@code (a + i * b) mod bits} for each i below the number of hashes, where hash b is
- * seeded with hash a.
+ * The fields and the hashing match RedisBloom's RDB format: an item sets bit {@code (a + i * b) mod
+ * bits} for each i below the number of hashes, where hash b is seeded with hash a.
  *
  * <p>Static functions over addresses; executor thread.
  */
@@ -29,22 +23,18 @@ final class BloomChain {
   static final int OPTION_64_BIT = 4;
   static final int OPTION_NO_SCALING = 8;
 
-  /** The maximum size of one bit array, in bytes. */
-  static final long BITS_BYTES_MAX = 1L << 33;
-
   static final int FILTERS_MAX = 1000;
 
-  private static final int HEAD_BYTES = 24;
-  private static final int FILTER_BYTES = 56;
-  private static final int COUNT = 8;
-  private static final int OPTIONS = 12;
-  private static final int GROWTH = 16;
-  private static final int ERROR = 8;
-  private static final int BITS_PER_ITEM = 16;
-  private static final int HASHES = 24;
-  private static final int BITS = 32;
-  private static final int ITEMS = 40;
-  private static final int ARRAY = 48;
+  private static final int TOTAL_ITEMS = Layout.HEAD_FIELDS;
+  private static final int OPTIONS = TOTAL_ITEMS + 8;
+  private static final int GROWTH = OPTIONS + 4;
+  private static final int CAPACITY = Layout.SLOT_FIELDS;
+  private static final int ERROR = CAPACITY + 8;
+  private static final int BITS_PER_ITEM = ERROR + 8;
+  private static final int HASHES = BITS_PER_ITEM + 8;
+  private static final int ITEMS = HASHES + 8;
+
+  static final Layout LAYOUT = new Layout(GROWTH + 4, ITEMS + 8);
 
   private static final double LN2 = 0.693147180559945;
   private static final double LN2_SQUARED = 0.480453013918201;
@@ -53,26 +43,17 @@ final class BloomChain {
 
   private BloomChain() {}
 
-  /** Allocates a Bloom filter that has no sub-filters yet. */
-  static long create(SlabAllocator memory, int options, int growth) {
-    long chain = memory.allocate(HEAD_BYTES);
-    Memory.putLong(chain, 0);
-    Memory.putInt(chain + COUNT, 0);
+  static void putOptions(long chain, int options, int growth) {
     Memory.putInt(chain + OPTIONS, options);
-    Memory.putLong(chain + GROWTH, growth);
-    return chain;
+    Memory.putInt(chain + GROWTH, growth);
   }
 
   static long items(long chain) {
-    return Memory.getLong(chain);
-  }
-
-  static void putItems(long chain, long items) {
-    Memory.putLong(chain, items);
+    return Memory.getLong(chain + TOTAL_ITEMS);
   }
 
   static int filters(long chain) {
-    return Memory.getInt(chain + COUNT);
+    return Layout.arrays(chain);
   }
 
   static int options(long chain) {
@@ -84,15 +65,15 @@ final class BloomChain {
   }
 
   static int growth(long chain) {
-    return (int) Memory.getLong(chain + GROWTH);
+    return Memory.getInt(chain + GROWTH);
   }
 
   private static long filter(long chain, int index) {
-    return chain + HEAD_BYTES + (long) index * FILTER_BYTES;
+    return LAYOUT.slot(chain, index);
   }
 
   static long capacity(long chain, int index) {
-    return Memory.getLong(filter(chain, index));
+    return Memory.getLong(filter(chain, index) + CAPACITY);
   }
 
   static double error(long chain, int index) {
@@ -108,39 +89,17 @@ final class BloomChain {
   }
 
   static long bits(long chain, int index) {
-    return Memory.getLong(filter(chain, index) + BITS);
+    return LAYOUT.bytes(chain, index) * 8;
   }
 
   static long items(long chain, int index) {
     return Memory.getLong(filter(chain, index) + ITEMS);
   }
 
-  static void putItems(long chain, int index, long items) {
-    Memory.putLong(filter(chain, index) + ITEMS, items);
-  }
-
-  /** The address of a filter's bit array. */
-  static long array(long chain, int index) {
-    return Memory.getLong(filter(chain, index) + ARRAY);
-  }
-
-  /**
-   * The size of a sub-filter's bit array in bytes. The size shrinks while a deleted filter is freed
-   * step by step: see {@link #shorten}.
-   */
-  static long arrayBytes(long chain, int index) {
-    return bits(chain, index) / 8;
-  }
-
-  /**
-   * Records the remaining size of a bit array that is being freed step by step. At size 0, its
-   * sub-filter is removed. Only the last sub-filter may be removed in this way.
-   */
-  static void shorten(long chain, int index, long bytes) {
-    Memory.putLong(filter(chain, index) + BITS, bytes * 8);
-    if (bytes == 0) {
-      Memory.putInt(chain + COUNT, index);
-    }
+  /** Counts items that were added to the last sub-filter. */
+  static void countItems(long chain, long items) {
+    Layout.addLong(filter(chain, filters(chain) - 1) + ITEMS, items);
+    Layout.addLong(chain + TOTAL_ITEMS, items);
   }
 
   static double bitsPerItem(double error) {
@@ -156,7 +115,7 @@ final class BloomChain {
    */
   static long bitsFor(long capacity, double error) {
     double wanted = capacity * bitsPerItem(error);
-    if (!(wanted < BITS_BYTES_MAX * 8.0)) {
+    if (!(wanted < Layout.ARRAY_BYTES_MAX * 8.0)) {
       return 0;
     }
     return Math.max(1, (long) wanted) + 63 & ~63L;
@@ -170,56 +129,25 @@ final class BloomChain {
     return (options & OPTION_NO_SCALING) != 0 ? error : error * TIGHTENING;
   }
 
-  /**
-   * Appends an empty sub-filter.
-   *
-   * @return the chain's address, which may have changed; or 0 if the sub-filter would be too large,
-   *     leaving the chain unchanged
-   */
-  static long extend(SlabAllocator memory, long chain, long capacity, double error) {
-    long bits = bitsFor(capacity, error);
-    if (bits == 0 || filters(chain) >= FILTERS_MAX) {
-      return 0;
-    }
-    double bitsPerItem = bitsPerItem(error);
-    return extend(memory, chain, capacity, error, bitsPerItem, hashes(bitsPerItem), bits);
+  /** Sets the parameters of the sub-filter that was just appended. */
+  static void describeLast(long chain, long capacity, double error, double bitsPerItem) {
+    long filter = filter(chain, filters(chain) - 1);
+    Memory.putLong(filter + CAPACITY, capacity);
+    Layout.putDouble(filter + ERROR, error);
+    Layout.putDouble(filter + BITS_PER_ITEM, bitsPerItem);
+    Memory.putLong(filter + HASHES, hashes(bitsPerItem));
   }
 
-  static long extend(
-      SlabAllocator memory,
-      long chain,
-      long capacity,
-      double error,
-      double bitsPerItem,
-      int hashes,
-      long bits) {
-    int count = filters(chain);
-    long moved = memory.reallocate(chain, HEAD_BYTES + (count + 1L) * FILTER_BYTES);
-    long filter = filter(moved, count);
-    Memory.putLong(filter, capacity);
-    Memory.putLong(filter + ERROR, Double.doubleToRawLongBits(error));
-    Memory.putLong(filter + BITS_PER_ITEM, Double.doubleToRawLongBits(bitsPerItem));
-    Memory.putLong(filter + HASHES, hashes);
-    Memory.putLong(filter + BITS, bits);
-    Memory.putLong(filter + ITEMS, 0);
-    Memory.putLong(filter + ARRAY, memory.allocateTable(bits / 8));
-    Memory.putInt(moved + COUNT, count + 1);
-    return moved;
-  }
-
-  /**
-   * Appends a sub-filter because the last one is full. Returns the chain's address, which may have
-   * changed, or 0 if the new sub-filter would be too large.
-   */
-  static long grow(SlabAllocator memory, long chain) {
-    int last = filters(chain) - 1;
+  /** The capacity of the next sub-filter. */
+  static long nextCapacity(long chain) {
+    long capacity = capacity(chain, filters(chain) - 1);
     // Use a growth factor of at least 1, because a loaded filter may specify 0.
     int growth = Math.max(1, growth(chain));
-    long capacity =
-        Math.multiplyHigh(capacity(chain, last), growth) != 0
-            ? Long.MAX_VALUE
-            : capacity(chain, last) * growth;
-    return extend(memory, chain, capacity, error(chain, last) * TIGHTENING);
+    return capacity > Long.MAX_VALUE / growth ? Long.MAX_VALUE : capacity * growth;
+  }
+
+  static double nextError(long chain) {
+    return error(chain, filters(chain) - 1) * TIGHTENING;
   }
 
   static boolean isLastFull(long chain) {
@@ -245,7 +173,7 @@ final class BloomChain {
   }
 
   private static boolean contains(long chain, int index, long first, long second) {
-    long array = array(chain, index);
+    long array = LAYOUT.array(chain, index);
     long bits = bits(chain, index);
     int hashes = hashes(chain, index);
     long at = first;
@@ -262,7 +190,7 @@ final class BloomChain {
   /** Adds a new item by setting its bits in the last filter. */
   static void add(long chain, long first, long second, BlockWalks walks) {
     int last = filters(chain) - 1;
-    long array = array(chain, last);
+    long array = LAYOUT.array(chain, last);
     long bits = bits(chain, last);
     int hashes = hashes(chain, last);
     long at = first;
@@ -273,38 +201,10 @@ final class BloomChain {
       Memory.putByte(place, (byte) (Memory.getByte(place) | 1 << (int) (bit & 7)));
       at += second;
     }
-    putItems(chain, last, items(chain, last) + 1);
-    putItems(chain, items(chain) + 1);
+    countItems(chain, 1);
   }
 
-  /** Lets the defragmenter move a filter's bit array. */
-  static void compactArray(long chain, int index, BlockMover mover) {
-    mover.compactAt(filter(chain, index) + ARRAY);
-  }
-
-  /** Frees a chain with its bit arrays. */
-  static void free(SlabAllocator memory, long chain) {
-    for (int i = 0; i < filters(chain); i++) {
-      memory.free(array(chain, i));
-    }
-    memory.free(chain);
-  }
-
-  /** Returns a deep copy of a chain. */
-  static long copy(SlabAllocator memory, long chain) {
-    long bytes = HEAD_BYTES + (long) filters(chain) * FILTER_BYTES;
-    long copy = memory.allocate(bytes);
-    Memory.copy(chain, copy, bytes);
-    for (int i = 0; i < filters(chain); i++) {
-      long length = arrayBytes(chain, i);
-      long array = memory.allocate(length);
-      Memory.copy(array(chain, i), array, length);
-      Memory.putLong(filter(copy, i) + ARRAY, array);
-    }
-    return copy;
-  }
-
-  /** Whether a filter's parameters are ones that {@link #extend} could have produced. */
+  /** Whether a stored sub-filter's parameters are consistent. */
   static boolean isValid(
       long capacity, double error, double bitsPerItem, long hashes, long bits, long bytes) {
     return capacity > 0
@@ -313,8 +213,8 @@ final class BloomChain {
         && bitsPerItem > 0
         && bitsPerItem < 2000
         && hashes == hashes(bitsPerItem)
-        && bits > 0
         && bits == bytes * 8
-        && bytes <= BITS_BYTES_MAX;
+        && bytes > 0
+        && bytes <= Layout.ARRAY_BYTES_MAX;
   }
 }

@@ -1,393 +1,277 @@
 package dev.millrace.engine.bloom;
 
-import static dev.millrace.engine.command.CommandFlag.DENYOOM;
-import static dev.millrace.engine.command.CommandFlag.FAST;
-import static dev.millrace.engine.command.CommandFlag.READONLY;
-import static dev.millrace.engine.command.CommandFlag.WRITE;
+import static dev.millrace.engine.bloom.Family.ITEM;
+import static dev.millrace.engine.bloom.Family.KEY;
+import static dev.millrace.engine.bloom.Family.ascii;
+import static dev.millrace.engine.bloom.Family.integer;
+import static dev.millrace.engine.bloom.Family.real;
 
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
-import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Effects;
-import dev.millrace.engine.command.SkippedKeys;
-import dev.millrace.engine.command.Trait;
-import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Scratch;
-import dev.millrace.engine.protocol.ReplyWriter;
-import java.nio.charset.StandardCharsets;
 
-/**
- * The BF commands that create filters, add items and test membership.
- *
- * <p>Owned by: executor thread.
- */
-public final class BloomCommands implements CommandGroup {
-  static final String GROUP = "bf";
-
-  private static final byte[] ERROR = ascii("error");
-  private static final byte[] CAPACITY = ascii("capacity");
-  private static final byte[] EXPANSION = ascii("expansion");
+/** The BF commands. Owned by: executor thread. */
+final class BloomCommands extends FilterCommands {
   private static final byte[] NONSCALING = ascii("nonscaling");
-  private static final byte[] NOCREATE = ascii("nocreate");
-  private static final byte[] ITEMS = ascii("items");
+  private static final String PER_ITEM = "O(K) per item, for K hashes.";
 
-  private static final CommandError EXISTS = CommandError.ofData("ERR item exists");
+  // Redis recognizes the options of BF.INSERT by their first letters, and propagates them as they
+  // came.
+  private static final byte[] ITEMS_PREFIX = ascii("i");
+  private static final byte[] ERROR_PREFIX = ascii("er");
+  private static final byte[] EXPANSION_PREFIX = ascii("e");
+  private static final byte[] CAPACITY_PREFIX = ascii("c");
+  private static final byte[] NOCREATE_PREFIX = ascii("noc");
+  private static final byte[] NONSCALING_PREFIX = ascii("n");
+
   private static final CommandError NOT_CREATED = new CommandError("ERR could not create filter");
   private static final CommandError BAD_ERROR = new CommandError("ERR bad error rate");
   private static final CommandError ERROR_RANGE =
-      new CommandError("ERR (0 < error rate range < 1)");
+      new CommandError("ERR error rate must be in the range (0.000000, 1.000000)");
   private static final CommandError BAD_CAPACITY = new CommandError("ERR bad capacity");
   private static final CommandError CAPACITY_RANGE =
-      new CommandError("ERR (capacity should be larger than 0)");
+      new CommandError("ERR capacity must be in the range [1, 1073741824]");
   private static final CommandError NO_EXPANSION = new CommandError("ERR no expansion");
   private static final CommandError BAD_EXPANSION = new CommandError("ERR bad expansion");
+  private static final CommandError EXPANSION_RANGE =
+      new CommandError("ERR expansion must be in the range [0, 32768]");
   private static final CommandError CANNOT_EXPAND =
-      new CommandError("ERR Nonscaling filters cannot expand");
-  private static final CommandError UNKNOWN = new CommandError("ERR Unknown argument received");
-  private static final CommandError BAD_ARGUMENT = new CommandError("ERR Bad argument received");
-  private static final CommandError INSERT_BAD_ERROR = new CommandError("ERR Bad error rate");
-  private static final CommandError INSERT_BAD_CAPACITY = new CommandError("ERR Bad capacity");
-  private static final CommandError INSERT_BAD_EXPANSION = new CommandError("ERR Bad expansion");
-  private static final CommandError INSERT_ARITY =
-      new CommandError("ERR wrong number of arguments for 'bf.insert' command");
-  private static final String FULL = "ERR non scaling filter is full";
-  private static final String TOO_LARGE = "ERR could not create filter";
+      new CommandError("Nonscaling filters cannot expand");
+  private static final CommandError INSERT_BAD_ERROR = new CommandError("Bad error rate");
+  private static final CommandError INSERT_BAD_CAPACITY = new CommandError("Bad capacity");
+  private static final CommandError INSERT_BAD_EXPANSION = new CommandError("Bad expansion");
+  private static final CommandError DUMP_NOT_NUMERIC =
+      new CommandError("Second argument must be numeric");
+  private static final CommandError LOAD_NOT_NUMERIC =
+      new CommandError("ERR Second argument must be numeric");
+  private static final CommandError BAD_DATA = new CommandError("ERR received bad data");
+  private static final ChunkErrors CHUNK_ERRORS =
+      new ChunkErrors(
+          BAD_DATA,
+          NOT_CREATED,
+          CommandError.ofData("ERR invalid offset - no link found"),
+          CommandError.ofData("ERR invalid chunk - Too big for current filter"));
 
   private final BloomType blooms;
-  private final Scratch scratch;
+  private final Defaults defaults;
+  private final Parser parser = new Parser();
+  private final Addition addition = this::addItem;
 
   // The options for a new filter, parsed from the current command.
   private double error;
   private long capacity;
   private long expansion;
   private boolean scales;
-  private boolean creates;
 
-  /**
-   * Creates the commands.
-   *
-   * @param scratch a buffer for BF.SCANDUMP's header; the caller closes it
-   */
-  public BloomCommands(BloomType blooms, Scratch scratch) {
+  BloomCommands(BloomType blooms, Defaults defaults, Scratch scratch) {
+    super(blooms, "bf", "bloom", CHUNK_ERRORS, scratch);
     this.blooms = blooms;
-    this.scratch = scratch;
-  }
-
-  private static byte[] ascii(String text) {
-    return text.getBytes(StandardCharsets.US_ASCII);
+    this.defaults = defaults;
   }
 
   @Override
   public void declare(CommandTable table) {
-    Argument item = Argument.of("item", "string");
-    Argument rate = Argument.of("error", "double");
-    Argument size = Argument.of("capacity", "integer");
-    Argument growth = Argument.of("expansion", "integer").after("EXPANSION").optional();
+    Argument growth = integer("expansion").after("EXPANSION").optional();
     Argument fixed = Argument.token("nonscaling", "NONSCALING").optional();
     table.add(
-        write("bf.reserve", -4, "Creates an empty Bloom filter.", "O(1)")
-            .traits(Trait.ALLOCATES_BY_ARGUMENT)
-            .arguments(Argument.key("key"), rate, size, growth, fixed)
-            .handledBy(this::reserve));
+        family
+            .write("reserve", -4, "Creates an empty Bloom filter.", this::reserve)
+            .complexity("O(1)")
+            .arguments(KEY, real("error"), integer("capacity"), growth, fixed));
     table.add(
-        write("bf.add", 3, "Adds an item to a Bloom filter.", "O(K) in the number of hashes.")
-            .arguments(Argument.key("key"), item)
-            .handledBy(call -> add(call, 2, false)));
+        family
+            .write("add", 3, "Adds an item to a Bloom filter.", this::add)
+            .complexity(PER_ITEM)
+            .arguments(KEY, ITEM));
     table.add(
-        write("bf.madd", -3, "Adds items to a Bloom filter.", "O(K*N) for K hashes and N items.")
-            .arguments(Argument.key("key"), item.multiple())
-            .handledBy(call -> add(call, 2, true)));
+        family
+            .write("madd", -3, "Adds items to a Bloom filter.", this::add)
+            .complexity(PER_ITEM)
+            .arguments(KEY, ITEM.multiple()));
     table.add(
-        write(
-                "bf.insert",
-                -4,
-                "Adds items to a Bloom filter, creating it with the given options.",
-                "O(K*N) for K hashes and N items.")
-            .traits(Trait.ALLOCATES_BY_ARGUMENT)
+        family
+            .write("insert", -4, "Adds items, with options for a new filter.", this::insert)
+            .complexity(PER_ITEM)
             .arguments(
-                Argument.key("key"),
-                size.after("CAPACITY").optional(),
-                rate.after("ERROR").optional(),
+                KEY,
+                integer("capacity").after("CAPACITY").optional(),
+                real("error").after("ERROR").optional(),
                 growth,
-                Argument.token("nocreate", "NOCREATE").optional(),
+                NOCREATE,
                 fixed,
-                item.after("ITEMS").multiple())
-            .handledBy(this::insert));
+                ITEM.after("ITEMS").multiple()));
     table.add(
-        read(
-                "bf.exists",
-                3,
-                "Checks whether an item may exist in a Bloom filter.",
-                "O(K) in the number of hashes.")
-            .arguments(Argument.key("key"), item)
-            .handledBy(call -> exists(call, false)));
+        family
+            .fastRead("exists", 3, "Checks whether an item may have been added.", this::exists)
+            .complexity(PER_ITEM)
+            .arguments(KEY, ITEM));
     table.add(
-        read(
-                "bf.mexists",
-                -3,
-                "Checks whether each of several items may exist in a Bloom filter.",
-                "O(K*N)")
-            .arguments(Argument.key("key"), item.multiple())
-            .handledBy(call -> exists(call, true)));
+        family
+            .fastRead("mexists", -3, "Checks whether items may have been added.", this::exists)
+            .complexity(PER_ITEM)
+            .arguments(KEY, ITEM.multiple()));
     table.add(
-        read("bf.card", 2, "Returns the number of items added to a Bloom filter.", "O(1)")
-            .arguments(Argument.key("key"))
-            .handledBy(this::card));
-    new BloomInspection(blooms, scratch).declare(table);
-  }
-
-  static Command.Builder write(String name, int arity, String summary, String complexity) {
-    return named(name, arity, summary, complexity)
-        .flags(WRITE, DENYOOM)
-        .keys(1, 1, 1, "RW", "access", "update", "insert");
-  }
-
-  static Command.Builder read(String name, int arity, String summary, String complexity) {
-    return named(name, arity, summary, complexity)
-        .flags(READONLY, FAST)
-        .keys(1, 1, 1, "RO", "access");
-  }
-
-  private static Command.Builder named(String name, int arity, String summary, String complexity) {
-    return Command.named(name)
-        .group(GROUP)
-        .categories("bloom")
-        .since("1.0.0")
-        .arity(arity)
-        .summary(summary)
-        .complexity(complexity);
+        family
+            .fastRead("scandump", 3, "Returns one chunk of a Bloom filter.", this::scanDump)
+            .complexity("O(N)")
+            .arguments(KEY, integer("iterator")));
+    table.add(
+        family
+            .write("loadchunk", 4, "Restores one chunk returned by BF.SCANDUMP.", this::loadChunk)
+            .complexity("O(N)")
+            .arguments(KEY, integer("iterator"), Argument.of("data", "string")));
+    new BloomInspection(family).declare(table);
   }
 
   private void resetOptions() {
-    error = BloomType.DEFAULT_ERROR;
-    capacity = BloomType.DEFAULT_CAPACITY;
-    expansion = BloomType.DEFAULT_GROWTH;
+    error = Defaults.UNSET;
+    capacity = Defaults.UNSET;
+    expansion = Defaults.UNSET;
     scales = true;
-    creates = true;
+  }
+
+  private double errorRate(
+      Call call, int argument, CommandError malformed, CommandError outOfRange) {
+    double rate = parser.real(call, argument, malformed);
+    if (rate <= 0 || rate >= 1) {
+      throw outOfRange;
+    }
+    return rate;
   }
 
   private void reserve(Call call) {
     if (call.argc() > 7) {
-      throw new CommandError("ERR wrong number of arguments for 'bf.reserve' command");
+      throw Family.wrongArity(call);
     }
     resetOptions();
-    error = real(call, 2, BAD_ERROR);
-    if (!(error > 0 && error < 1)) {
-      throw ERROR_RANGE;
+    error = errorRate(call, 2, BAD_ERROR, ERROR_RANGE);
+    capacity = Parser.within(call.longArgument(3, BAD_CAPACITY), 1, Long.MAX_VALUE, CAPACITY_RANGE);
+    scales = Parser.indexOf(call, 4, NONSCALING) == 0;
+    int keyword = Parser.indexOf(call, 4, EXPANSION);
+    if (keyword == call.argc() - 1) {
+      throw NO_EXPANSION;
     }
-    capacity = call.longArgument(3, BAD_CAPACITY);
-    if (capacity <= 0) {
-      throw CAPACITY_RANGE;
-    }
-    int expansionAt = 0;
-    for (int i = 4; i < call.argc(); i++) {
-      if (call.is(i, NONSCALING)) {
-        scales = false;
-      } else if (expansionAt == 0 && call.is(i, EXPANSION)) {
-        expansionAt = ++i;
-      }
-    }
-    if (expansionAt != 0) {
-      if (expansionAt == call.argc()) {
-        throw NO_EXPANSION;
-      }
-      if (!scales) {
+    if (keyword != 0) {
+      expansion = call.longArgument(keyword + 1, BAD_EXPANSION);
+      if (!scales && expansion != 0) {
         throw CANNOT_EXPAND;
       }
-      expansion = call.longArgument(expansionAt, BAD_EXPANSION);
-      if (expansion < 1 || expansion > Integer.MAX_VALUE) {
-        throw BAD_EXPANSION;
-      }
+      Parser.within(expansion, 0, Integer.MAX_VALUE, EXPANSION_RANGE);
     }
-    long entry = call.database().findForWrite(call.address(1), call.length(1), call.keyHash(1));
-    blooms.require(entry);
-    if (entry != 0) {
-      throw EXISTS;
-    }
-    create(call);
-    call.changed();
-    call.keyChanged(1);
-    call.reply().ok();
+    reserveKey(call);
   }
 
-  private long create(Call call) {
-    if (!blooms.canCreate(capacity, error, scales)) {
+  @Override
+  long create(Call call) {
+    error = defaults.errorRate(call, error);
+    capacity = defaults.or(call, capacity, Defaults.Setting.BF_INITIAL_SIZE);
+    expansion = defaults.or(call, expansion, Defaults.Setting.BF_EXPANSION_FACTOR);
+    scales &= expansion != 0;
+    long entry = blooms.create(call, capacity, error, (int) expansion, scales);
+    if (entry == 0) {
       throw NOT_CREATED;
     }
-    return blooms.create(
-        call.database(),
-        call.address(1),
-        call.length(1),
-        call.keyHash(1),
-        capacity,
-        error,
-        (int) expansion,
-        scales);
-  }
-
-  /**
-   * Creates a filter for a command such as BF.ADD whose key is missing. Used if the server skipped
-   * unsupported filters while loading, so the key may belong to a skipped filter.
-   *
-   * <p>A command from the AOF or a master is refused in that case. A new filter would lack the
-   * skipped filter's items, and give false negatives.
-   *
-   * <p>A command from a client is allowed. It is propagated with a BF.RESERVE in front, so that a
-   * replay finds the key and is not refused.
-   */
-  private long createAfterSkippedLoad(Call call) {
-    if (call.isReplayed()) {
-      SkippedKeys.refuseMissing(call);
-      return create(call);
-    }
-    // The BF.RESERVE propagated below cannot have both EXPANSION and NONSCALING. So a replica gives
-    // a non-scaling filter the default expansion. Do the same here.
-    expansion = scales ? expansion : BloomType.DEFAULT_GROWTH;
-    long entry = create(call);
-    Effects reserve =
-        call.effect(scales ? 6 : 5)
-            .argument("bf.reserve")
-            .argument(call.address(1), call.length(1))
-            .argument(Double.toString(error))
-            .argument(capacity);
     if (scales) {
-      reserve.argument(EXPANSION).argument(expansion);
+      reserveEffect(call, 6).argument(EXPANSION).argument(expansion);
+    } else if (expansion == Defaults.ofStream(call, Defaults.Setting.BF_EXPANSION_FACTOR)
+        && expansion != 0) {
+      reserveEffect(call, 5).argument(NONSCALING);
     } else {
-      reserve.argument(NONSCALING);
-    }
-    Effects addition = call.effect(call.argc()).argument(call.command().nameBytes());
-    for (int i = 1; i < call.argc(); i++) {
-      addition.argument(call.address(i), call.length(i));
+      // A non-scaling filter stores an expansion too, which BF.RESERVE cannot state.
+      long chain = SketchType.head(entry);
+      call.effect(4)
+          .argument("bf.loadchunk")
+          .argument(call.address(1), call.length(1))
+          .argument(1)
+          .argument(header(chain), blooms.headerBytes(chain));
     }
     return entry;
   }
 
+  private Effects reserveEffect(Call call, int argc) {
+    return call.effect(argc)
+        .argument("bf.reserve")
+        .argument(call.address(1), call.length(1))
+        .argumentScore(error)
+        .argument(capacity);
+  }
+
+  private void add(Call call) {
+    resetOptions();
+    addAll(call, family.find(call, 1), 2, addition);
+  }
+
   private void insert(Call call) {
     resetOptions();
-    int items = 0;
-    for (int i = 2; i < call.argc() && items == 0; i++) {
-      boolean hasValue = i + 1 < call.argc();
-      if (call.is(i, ITEMS)) {
-        items = i + 1;
-      } else if (call.is(i, NOCREATE)) {
+    boolean creates = true;
+    int at = 2;
+    for (; at < call.argc() && !Parser.startsWith(call, at, ITEMS_PREFIX); at++) {
+      if (Parser.startsWith(call, at, NOCREATE_PREFIX)) {
         creates = false;
-      } else if (call.is(i, NONSCALING)) {
+      } else if (Parser.startsWith(call, at, NONSCALING_PREFIX)) {
         scales = false;
-      } else if (call.is(i, ERROR) || call.is(i, CAPACITY) || call.is(i, EXPANSION)) {
-        if (!hasValue) {
-          throw INSERT_ARITY;
-        }
-        option(call, i++);
+      } else if (Parser.startsWith(call, at, ERROR_PREFIX)) {
+        error = errorRate(call, Parser.present(call, ++at), INSERT_BAD_ERROR, INSERT_BAD_ERROR);
+      } else if (Parser.startsWith(call, at, EXPANSION_PREFIX)) {
+        expansion =
+            Parser.integer(
+                call, Parser.present(call, ++at), 0, Integer.MAX_VALUE, INSERT_BAD_EXPANSION);
+      } else if (Parser.startsWith(call, at, CAPACITY_PREFIX)) {
+        capacity =
+            Parser.integer(
+                call, Parser.present(call, ++at), 1, Long.MAX_VALUE, INSERT_BAD_CAPACITY);
       } else {
-        throw UNKNOWN;
+        throw UNKNOWN_ARGUMENT;
       }
     }
-    if (items == 0 || items == call.argc()) {
-      throw INSERT_ARITY;
+    int firstItem = Parser.present(call, at + 1);
+    long entry = family.find(call, 1);
+    if (entry == 0 && !creates) {
+      throw NOT_FOUND;
     }
-    boolean isInRange = error > 0 && error < 1 && capacity > 0 && expansion > 0;
-    if (!isInRange || expansion > Integer.MAX_VALUE) {
-      throw BAD_ARGUMENT;
-    }
-    addAll(call, items, true);
+    addAll(call, entry, firstItem, addition);
   }
 
-  private void option(Call call, int at) {
-    if (call.is(at, ERROR)) {
-      error = real(call, at + 1, INSERT_BAD_ERROR);
-    } else if (call.is(at, CAPACITY)) {
-      capacity = call.longArgument(at + 1, INSERT_BAD_CAPACITY);
+  private FilterType.Added addItem(Call call, long entry, int item) {
+    FilterType.Added result = blooms.add(call, entry, item);
+    switch (result) {
+      case YES, NO -> call.reply().bool(result == FilterType.Added.YES);
+      case FULL -> call.reply().error("ERR non scaling filter is full");
+      case NO_ROOM -> call.reply().error(NOT_CREATED.reply());
+    }
+    return result;
+  }
+
+  @Override
+  boolean continuesAfter(FilterType.Added result) {
+    return result == FilterType.Added.NO;
+  }
+
+  private void scanDump(Call call) {
+    long chain = family.head(call, 1);
+    long iterator = call.longArgument(2, DUMP_NOT_NUMERIC);
+    call.reply().array(2);
+    if (!dumpChunk(call.reply(), chain, iterator)) {
+      call.reply().integer(0);
+      call.reply().bulk("");
+    }
+  }
+
+  private void loadChunk(Call call) {
+    long iterator = call.longArgument(2, LOAD_NOT_NUMERIC);
+    if (iterator == 1 && family.find(call, 1) == 0) {
+      loadHeader(call);
     } else {
-      expansion = call.longArgument(at + 1, INSERT_BAD_EXPANSION);
+      long chain = family.headToChange(call);
+      loadBytes(
+          call,
+          chain,
+          Parser.within(iterator, Math.max(1, call.length(3)), Long.MAX_VALUE, BAD_DATA));
     }
-  }
-
-  private void add(Call call, int firstItem, boolean many) {
-    resetOptions();
-    addAll(call, firstItem, many);
-  }
-
-  private void addAll(Call call, int firstItem, boolean many) {
-    Database database = call.database();
-    long hash = call.keyHash(1);
-    long entry = database.findForWrite(call.address(1), call.length(1), hash);
-    blooms.require(entry);
-    long changes = 0;
-    if (entry == 0) {
-      if (!creates) {
-        throw BloomInspection.NOT_FOUND;
-      }
-      if (call.keyspace().skipped().lacksKeysOf(blooms.name())) {
-        entry = createAfterSkippedLoad(call);
-      } else {
-        entry = create(call);
-      }
-      changes++;
-    }
-    ReplyWriter reply = call.reply();
-    if (many) {
-      reply.begin();
-    }
-    int replies = 0;
-    boolean canAdd = true;
-    for (int i = firstItem; i < call.argc() && canAdd; i++) {
-      switch (blooms.add(database, entry, hash, call.address(i), call.length(i))) {
-        case YES -> {
-          changes++;
-          reply.bool(true);
-        }
-        case NO -> reply.bool(false);
-        case FULL -> {
-          reply.error(FULL);
-          canAdd = false;
-        }
-        case TOO_LARGE -> {
-          reply.error(TOO_LARGE);
-          canAdd = false;
-        }
-      }
-      replies++;
-    }
-    if (many) {
-      reply.endArray(replies);
-    }
-    if (changes > 0) {
-      call.changed(changes);
-      call.keyChanged(1);
-    }
-  }
-
-  private void exists(Call call, boolean many) {
-    long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
-    // As in RedisBloom, a key of another type counts as empty instead of causing an error.
-    boolean isFilter = entry != 0 && blooms.isFilter(entry);
-    if (many) {
-      call.reply().array(call.argc() - 2L);
-    }
-    for (int i = 2; i < call.argc(); i++) {
-      call.reply().bool(isFilter && blooms.contains(entry, call.address(i), call.length(i)));
-    }
-  }
-
-  private void card(Call call) {
-    long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
-    blooms.require(entry);
-    call.reply().integer(entry == 0 ? 0 : blooms.items(entry));
-  }
-
-  private static double real(Call call, int argument, CommandError otherwise) {
-    String text = call.text(argument);
-    // Reject the extra syntax that Java accepts, such as type suffixes and surrounding whitespace.
-    if (!text.matches("[-+]?[0-9]*\\.?[0-9]*([eE][-+]?[0-9]+)?")) {
-      throw otherwise;
-    }
-    try {
-      return Double.parseDouble(text);
-    } catch (NumberFormatException none) {
-      throw otherwise;
-    }
+    Family.changed(call);
+    call.reply().ok();
   }
 }

@@ -1,7 +1,6 @@
 package dev.millrace.engine.bloom;
 
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.memory.SlabAllocator;
 
 /**
  * The header of BF.SCANDUMP and BF.LOADCHUNK: a filter's metadata without its bit arrays, packed
@@ -36,7 +35,7 @@ final class BloomDump {
     Memory.putInt(to + 16, BloomChain.growth(chain));
     long at = to + HEAD_BYTES;
     for (int i = 0; i < filters; i++) {
-      Memory.putLong(at, BloomChain.arrayBytes(chain, i));
+      Memory.putLong(at, BloomChain.LAYOUT.bytes(chain, i));
       Memory.putLong(at + 8, BloomChain.bits(chain, i));
       Memory.putLong(at + 16, BloomChain.items(chain, i));
       Memory.putLong(at + 24, Double.doubleToRawLongBits(BloomChain.error(chain, i)));
@@ -48,39 +47,19 @@ final class BloomDump {
     }
   }
 
-  /**
-   * Creates an empty Bloom filter from a BF.SCANDUMP header; returns 0 if the header is invalid.
-   */
-  static long readHeader(SlabAllocator memory, long header, long bytes) {
-    if (bytes < HEAD_BYTES) {
-      return 0;
+  /** Creates the empty sub-filters of a valid header. */
+  static void readHeader(long header, SketchType.Draft into) {
+    BloomChain.putOptions(into.head(), Memory.getInt(header + 12), Memory.getInt(header + 16));
+    for (int i = 0; i < Memory.getInt(header + 8); i++) {
+      long at = header + headerBytes(i);
+      into.append(Memory.getLong(at));
+      BloomChain.describeLast(
+          into.head(),
+          Memory.getLong(at + 44),
+          Layout.getDouble(at + 24),
+          Layout.getDouble(at + 32));
+      BloomChain.countItems(into.head(), Memory.getLong(at + 16));
     }
-    int filters = Memory.getInt(header + 8);
-    int options = Memory.getInt(header + 12);
-    int growth = Memory.getInt(header + 16);
-    if (filters < 1
-        || filters > BloomChain.FILTERS_MAX
-        || bytes != headerBytes(filters)
-        || !isSupported(options, growth)
-        || !areValid(header, filters)) {
-      return 0;
-    }
-    long chain = BloomChain.create(memory, options, growth);
-    for (int i = 0; i < filters; i++) {
-      long at = header + HEAD_BYTES + (long) i * FILTER_BYTES;
-      chain =
-          BloomChain.extend(
-              memory,
-              chain,
-              Memory.getLong(at + 44),
-              Double.longBitsToDouble(Memory.getLong(at + 24)),
-              Double.longBitsToDouble(Memory.getLong(at + 32)),
-              Memory.getInt(at + 40),
-              Memory.getLong(at + 8));
-      BloomChain.putItems(chain, i, Memory.getLong(at + 16));
-    }
-    BloomChain.putItems(chain, Memory.getLong(header));
-    return chain;
   }
 
   /**
@@ -94,7 +73,15 @@ final class BloomDump {
         && growth <= Integer.MAX_VALUE;
   }
 
-  private static boolean areValid(long header, int filters) {
+  /** The size of the bit arrays that a header describes, or 0 if it is invalid. */
+  static long describedBytes(long header, long length) {
+    int filters = length < HEAD_BYTES ? 0 : Memory.getInt(header + 8);
+    if (filters < 1
+        || filters > BloomChain.FILTERS_MAX
+        || length != headerBytes(filters)
+        || !isSupported(Memory.getInt(header + 12), Memory.getInt(header + 16))) {
+      return 0;
+    }
     long items = 0;
     long bytes = 0;
     for (int i = 0; i < filters; i++) {
@@ -114,10 +101,10 @@ final class BloomDump {
               && own >= 0;
       bytes += Memory.getLong(at);
       items += own;
-      if (!isValid || items < 0 || bytes > BloomChain.BITS_BYTES_MAX) {
-        return false;
+      if (!isValid || items < 0) {
+        return 0;
       }
     }
-    return items == Memory.getLong(header);
+    return items == Memory.getLong(header) ? bytes : 0;
   }
 }

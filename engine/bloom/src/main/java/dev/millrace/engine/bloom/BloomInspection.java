@@ -5,214 +5,144 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
-import dev.millrace.engine.keyspace.Database;
-import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.protocol.ReplyWriter;
+import java.math.BigDecimal;
+import java.math.MathContext;
+import java.math.RoundingMode;
+import java.util.List;
 import java.util.Locale;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
-/**
- * BF.INFO and BF.DEBUG, which describe a filter, and BF.SCANDUMP and BF.LOADCHUNK, which dump and
- * restore it in chunks.
- *
- * <p>Owned by: executor thread.
- */
-final class BloomInspection implements CommandGroup {
-  static final CommandError NOT_FOUND = CommandError.ofData("ERR not found");
+/** The commands that describe a Bloom filter. Owned by: executor thread. */
+record BloomInspection(Family family) implements CommandGroup {
+  private static final CommandError BAD_FIELD = new CommandError("Invalid information value");
 
-  private static final CommandError BAD_FIELD = new CommandError("ERR Invalid information value");
-  private static final CommandError NOT_NUMERIC =
-      new CommandError("ERR Second argument must be numeric");
-  private static final CommandError BAD_DATA = new CommandError("ERR received bad data");
-  private static final CommandError NO_LINK =
-      CommandError.ofData("ERR invalid offset - no link found");
-  private static final CommandError TOO_BIG =
-      CommandError.ofData("ERR invalid chunk - Too big for current filter");
+  // What Redis adds to the bit arrays in the size that it reports.
+  private static final long REPORTED_CHAIN_BYTES = 32;
+  private static final long REPORTED_FILTER_BYTES = 64;
 
-  /**
-   * The maximum BF.SCANDUMP chunk size. Smaller than RedisBloom's 16 MiB, so that each call blocks
-   * the executor for less time.
-   */
-  private static final long CHUNK_BYTES_MAX = 1024 * 1024;
+  private enum Field {
+    CAPACITY("Capacity"),
+    SIZE("Size"),
+    FILTERS("Number of filters"),
+    ITEMS("Number of items inserted"),
+    EXPANSION("Expansion rate");
 
-  private static final byte[] EMPTY = {};
+    final String label;
 
-  private final BloomType blooms;
-  private final Scratch scratch;
+    Field(String label) {
+      this.label = label;
+    }
 
-  BloomInspection(BloomType blooms, Scratch scratch) {
-    this.blooms = blooms;
-    this.scratch = scratch;
+    String keyword() {
+      return name().toLowerCase(Locale.ROOT);
+    }
   }
 
   @Override
   public void declare(CommandTable table) {
-    Argument iterator = Argument.of("iterator", "integer");
+    Argument[] fields =
+        Stream.of(Field.values())
+            .map(field -> Argument.token(field.keyword(), field.name()))
+            .toArray(Argument[]::new);
     table.add(
-        BloomCommands.read(
-                "bf.info", -2, "Returns information about a Bloom filter's size.", "O(1)")
-            .arguments(
-                Argument.key("key"),
-                Argument.oneOf(
-                        "single_value",
-                        Argument.token("capacity", "CAPACITY"),
-                        Argument.token("size", "SIZE"),
-                        Argument.token("filters", "FILTERS"),
-                        Argument.token("items", "ITEMS"),
-                        Argument.token("expansion", "EXPANSION"))
-                    .optional())
-            .handledBy(this::info));
+        family
+            .fastRead("card", 2, "Returns the number of items added to a Bloom filter.", this::card)
+            .complexity("O(1)")
+            .arguments(Family.KEY));
     table.add(
-        BloomCommands.read(
-                "bf.debug",
-                2,
-                "Returns debug information about each sub-filter.",
-                "O(N) in the number of sub-filters.")
-            .arguments(Argument.key("key"))
-            .handledBy(this::debug));
+        family
+            .fastRead("info", -2, "Returns information about a Bloom filter's size.", this::info)
+            .complexity("O(1)")
+            .arguments(Family.KEY, Argument.oneOf("single_value", fields).optional()));
     table.add(
-        BloomCommands.read(
-                "bf.scandump",
-                3,
-                "Returns one chunk of an incremental dump of a Bloom filter.",
-                "O(N)")
-            .arguments(Argument.key("key"), iterator)
-            .handledBy(this::scanDump));
-    table.add(
-        BloomCommands.write(
-                "bf.loadchunk", 4, "Restores one chunk returned by BF.SCANDUMP.", "O(N)")
-            .arguments(Argument.key("key"), iterator, Argument.of("data", "string"))
-            .handledBy(this::loadChunk));
+        family
+            .fastRead("debug", 2, "Returns debug information about each sub-filter.", this::debug)
+            .complexity("O(N) in the number of sub-filters.")
+            .arguments(Family.KEY));
   }
 
-  /** Returns the filter at the command's key, or throws if there is none. */
-  private long existing(Call call) {
-    long entry = call.database().find(call.address(1), call.length(1), call.keyHash(1));
-    blooms.require(entry);
-    if (entry == 0) {
-      throw NOT_FOUND;
-    }
-    return entry;
+  private void card(Call call) {
+    long entry = family.find(call, 1);
+    call.reply().integer(entry == 0 ? 0 : BloomChain.items(SketchType.head(entry)));
   }
 
   private void info(Call call) {
     if (call.argc() > 3) {
-      throw new CommandError("ERR wrong number of arguments for 'bf.info' command");
+      throw Family.wrongArity(call);
     }
-    long entry = existing(call);
+    long chain = family.head(call, 1);
+    List<Field> fields =
+        Stream.of(Field.values())
+            .filter(field -> call.argc() == 2 || field.keyword().equals(call.keyword(2)))
+            .toList();
     ReplyWriter reply = call.reply();
-    if (call.argc() == 3) {
-      String field = call.text(2).toLowerCase(Locale.ROOT);
-      switch (field) {
-        case "capacity" -> one(reply, blooms.capacity(entry));
-        case "size" -> one(reply, blooms.reportedBytes(entry));
-        case "filters" -> one(reply, blooms.filters(entry));
-        case "items" -> one(reply, blooms.items(entry));
-        case "expansion" -> {
-          reply.array(1);
-          expansion(reply, entry);
-        }
-        default -> throw BAD_FIELD;
-      }
+    if (fields.isEmpty()) {
+      throw BAD_FIELD;
+    }
+    if (fields.size() == 1 && reply.protocol() == 2) {
+      reply.array(1);
+      value(reply, chain, fields.getFirst());
       return;
     }
-    reply.map(5);
-    reply.simple("Capacity");
-    reply.integer(blooms.capacity(entry));
-    reply.simple("Size");
-    reply.integer(blooms.reportedBytes(entry));
-    reply.simple("Number of filters");
-    reply.integer(blooms.filters(entry));
-    reply.simple("Number of items inserted");
-    reply.integer(blooms.items(entry));
-    reply.simple("Expansion rate");
-    expansion(reply, entry);
-  }
-
-  private static void one(ReplyWriter reply, long value) {
-    reply.array(1);
-    reply.integer(value);
-  }
-
-  private void expansion(ReplyWriter reply, long entry) {
-    int growth = blooms.growth(entry);
-    if (growth == 0) {
-      reply.nullBulk();
-    } else {
-      reply.integer(growth);
+    reply.map(fields.size());
+    for (Field field : fields) {
+      reply.simple(field.label);
+      value(reply, chain, field);
     }
+  }
+
+  private static void value(ReplyWriter reply, long chain, Field field) {
+    if (field == Field.EXPANSION && !BloomChain.scales(chain)) {
+      reply.nullBulk();
+      return;
+    }
+    int filters = BloomChain.filters(chain);
+    reply.integer(
+        switch (field) {
+          case CAPACITY ->
+              IntStream.range(0, filters).mapToLong(i -> BloomChain.capacity(chain, i)).sum();
+          case SIZE ->
+              REPORTED_CHAIN_BYTES
+                  + filters * REPORTED_FILTER_BYTES
+                  + BloomChain.LAYOUT.totalBytes(chain);
+          case FILTERS -> filters;
+          case ITEMS -> BloomChain.items(chain);
+          case EXPANSION -> BloomChain.growth(chain);
+        });
   }
 
   private void debug(Call call) {
-    long entry = existing(call);
-    int filters = blooms.filters(entry);
-    call.reply().array(1L + filters);
-    call.reply().bulk("size:" + blooms.items(entry));
-    for (int i = 0; i < filters; i++) {
-      call.reply().bulk(blooms.description(entry, i));
+    long chain = family.head(call, 1);
+    call.reply().array(1L + BloomChain.filters(chain));
+    call.reply().bulk("size:" + BloomChain.items(chain));
+    for (int i = 0; i < BloomChain.filters(chain); i++) {
+      call.reply()
+          .bulk(
+              "bytes:%s bits:%s hashes:%s hashwidth:64 capacity:%s size:%s ratio:%s"
+                  .formatted(
+                      BloomChain.LAYOUT.bytes(chain, i),
+                      BloomChain.bits(chain, i),
+                      BloomChain.hashes(chain, i),
+                      BloomChain.capacity(chain, i),
+                      BloomChain.items(chain, i),
+                      sixDigits(BloomChain.error(chain, i))));
     }
   }
 
-  private void scanDump(Call call) {
-    long entry = existing(call);
-    long iterator = call.longArgument(2, NOT_NUMERIC);
-    ReplyWriter reply = call.reply();
-    reply.array(2);
-    if (iterator == 0) {
-      int bytes = blooms.headerBytes(entry);
-      long header = scratch.reserve(bytes);
-      blooms.writeHeader(entry, header);
-      reply.integer(1);
-      reply.bulk(header, bytes);
-      return;
+  /** A number between 0 and 1 as C's {@code %g} prints it. */
+  private static String sixDigits(double value) {
+    BigDecimal rounded =
+        new BigDecimal(value)
+            .round(new MathContext(6, RoundingMode.HALF_EVEN))
+            .stripTrailingZeros();
+    if (value >= 1e-4) {
+      return rounded.toPlainString();
     }
-    int filter = iterator < 0 ? -1 : blooms.filterAt(entry, iterator - 1);
-    if (filter < 0) {
-      reply.integer(0);
-      reply.bulk(EMPTY);
-      return;
-    }
-    long bytes = Math.min(CHUNK_BYTES_MAX, blooms.bytesFrom(entry, filter, iterator - 1));
-    reply.integer(iterator + bytes);
-    reply.bulk(blooms.addressAt(entry, filter, iterator - 1), bytes);
-  }
-
-  private void loadChunk(Call call) {
-    long iterator = call.longArgument(2, NOT_NUMERIC);
-    Database database = call.database();
-    long hash = call.keyHash(1);
-    long entry = database.findForWrite(call.address(1), call.length(1), hash);
-    blooms.require(entry);
-    long data = call.address(3);
-    long bytes = call.length(3);
-    if (entry == 0) {
-      if (iterator != 1) {
-        throw NOT_FOUND;
-      }
-      if (blooms.createFromHeader(database, call.address(1), call.length(1), hash, data, bytes)
-          == 0) {
-        throw BAD_DATA;
-      }
-    } else {
-      loadPiece(database, entry, hash, iterator, data, bytes);
-    }
-    call.changed();
-    call.keyChanged(1);
-    call.reply().ok();
-  }
-
-  private void loadPiece(
-      Database database, long entry, long hash, long iterator, long data, long bytes) {
-    if (iterator <= 0 || iterator < bytes) {
-      throw BAD_DATA;
-    }
-    long position = iterator - bytes - 1;
-    int filter = position < 0 ? -1 : blooms.filterAt(entry, position);
-    if (filter < 0) {
-      throw NO_LINK;
-    }
-    if (bytes > blooms.bytesFrom(entry, filter, position)) {
-      throw TOO_BIG;
-    }
-    blooms.overwrite(database, entry, hash, position, data, bytes);
+    String digits = rounded.unscaledValue().toString();
+    int exponent = rounded.scale() - digits.length() + 1;
+    String fraction = digits.length() > 1 ? "." + digits.substring(1) : "";
+    return digits.charAt(0) + fraction + (exponent < 10 ? "e-0" : "e-") + exponent;
   }
 }

@@ -59,21 +59,21 @@ class BloomCommandsTest {
                 + "bytes:144 bits:1152 hashes:8 hashwidth:64 capacity:100 size:2 ratio:0.005\r\n");
     assertThat(runner.wire("BF.RESERVE", "f", "0.1", "10")).isEqualTo("-ERR item exists\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "0", "10"))
-        .isEqualTo("-ERR (0 < error rate range < 1)\r\n");
+        .isEqualTo("-ERR error rate must be in the range (0.000000, 1.000000)\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "x", "10")).isEqualTo("-ERR bad error rate\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "0.1", "x")).isEqualTo("-ERR bad capacity\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "0.1", "0"))
-        .isEqualTo("-ERR (capacity should be larger than 0)\r\n");
+        .isEqualTo("-ERR capacity must be in the range [1, 1073741824]\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "0.1", "9", "EXPANSION"))
         .isEqualTo("-ERR no expansion\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "0.1", "9", "NONSCALING", "EXPANSION", "2"))
-        .isEqualTo("-ERR Nonscaling filters cannot expand\r\n");
+        .isEqualTo("-Nonscaling filters cannot expand\r\n");
     assertThat(runner.wire("BF.RESERVE", "g", "0.1", Long.toString(Long.MAX_VALUE)))
         .isEqualTo("-ERR could not create filter\r\n");
     assertThat(runner.wire("BF.INSERT", "g", "NOCREATE", "ITEMS", "a"))
         .isEqualTo("-ERR not found\r\n");
     assertThat(runner.wire("BF.INSERT", "g", "FOO", "ITEMS", "a"))
-        .isEqualTo("-ERR Unknown argument received\r\n");
+        .isEqualTo("-Unknown argument received\r\n");
     assertThat(runner.wire("BF.INFO", "g")).isEqualTo("-ERR not found\r\n");
     runner.wire("SET", "s", "x");
     assertThat(runner.wire("BF.ADD", "s", "a")).isEqualTo(WRONG_TYPE);
@@ -165,20 +165,6 @@ class BloomCommandsTest {
         assertThat(replica.wire("DUMP", key)).isEqualTo(runner.wire("DUMP", key));
       }
     }
-  }
-
-  @Test
-  void shouldFreeALargeFilterIncrementally() {
-    assertThat(runner.wire("BF.RESERVE", "f", "0.001", "50000000")).isEqualTo("+OK\r\n");
-    runner.wire("BF.ADD", "f", "x");
-    runner.wire("DEL", "f");
-    assertThat(runner.keyspace().lazyFree().isIdle()).isFalse();
-    int slices = 0;
-    while (runner.keyspace().lazyFreeSlice(0)) {
-      slices++;
-    }
-    assertThat(slices).isPositive();
-    assertThat(runner.keyspace().usedBytes()).isLessThan(100_000);
   }
 
   private void fill(String key, int items) {

@@ -251,6 +251,10 @@ public final class SlabAllocator implements AutoCloseable {
     softLimitBytes = bytes;
   }
 
+  public long softLimitBytes() {
+    return softLimitBytes;
+  }
+
   /**
    * Whether a block of this length fits the {@link #softLimit soft limit}; for optional
    * allocations.

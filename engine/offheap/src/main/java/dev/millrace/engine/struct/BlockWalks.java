@@ -7,8 +7,8 @@ import java.util.Map;
 
 /**
  * Takes incremental snapshots ({@link Walk}s) of large blocks that commands overwrite in place:
- * strings and the bit arrays of Bloom filters. A snapshot passes each page to a visitor once,
- * either when it reaches the page or just before the page is overwritten.
+ * strings and the arrays of sketches. A snapshot passes each page to a visitor once, either when it
+ * reaches the page or just before the page is overwritten.
  *
  * <p>A snapshot identifies its block by address. It therefore works only for blocks so large that
  * defragmentation never moves them. The caller must not free a block before its snapshot ends.
@@ -59,6 +59,14 @@ public final class BlockWalks {
     BlockWalk walk = open.isEmpty() ? null : open.get(block);
     if (walk != null && from < Math.min(to, walk.bytes)) {
       walk.emit((int) (from / PAGE_BYTES), pages(Math.min(to, walk.bytes)));
+    }
+  }
+
+  /** Completes a running snapshot of the block, so that the block can be freed. */
+  public void finish(long block) {
+    BlockWalk walk = open.get(block);
+    if (walk != null) {
+      boolean _ = walk.advance(Integer.MAX_VALUE);
     }
   }
 

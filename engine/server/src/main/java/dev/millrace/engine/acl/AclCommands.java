@@ -112,7 +112,7 @@ public final class AclCommands implements CommandGroup {
     }
     if (call.argc() == 2) {
       List<String> listed = Categories.listed(call.version());
-      access.commands().modules().forEach(module -> listed.add(module.group()));
+      access.commands().modules().forEach(module -> listed.addAll(module.categories()));
       call.reply().array(listed.size());
       listed.forEach(call.reply()::bulk);
       return;

@@ -12,6 +12,7 @@ import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
@@ -165,7 +166,7 @@ public final class CommandCommands implements CommandGroup {
               table.modules().stream()
                   .anyMatch(module ->
                       module.name().equalsIgnoreCase(value)
-                          && module.group().equals(command.group()));
+                          && !Collections.disjoint(module.categories(), command.categories()));
       case "aclcat" -> {
         String category = value.toLowerCase(Locale.ROOT);
         yield command -> command.categories().contains(category);

@@ -8,9 +8,13 @@ import java.util.List;
  * LIST} and {@code INFO modules}.
  *
  * @param version major × 10000 + minor × 100 + patch
- * @param group the group of the module's commands, which is also their ACL category
+ * @param categories the ACL categories of the module's commands
  */
-public record RedisModuleName(String name, int version, String group) {
+public record RedisModuleName(String name, int version, List<String> categories) {
+  public RedisModuleName(String name, int version, String... categories) {
+    this(name, version, List.of(categories));
+  }
+
   /** Writes the module list for {@code HELLO} and {@code MODULE LIST}. */
   public static void replyWithAll(List<RedisModuleName> modules, ReplyWriter reply) {
     reply.array(modules.size());
