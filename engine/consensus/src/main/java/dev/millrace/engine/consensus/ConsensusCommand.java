@@ -90,6 +90,10 @@ final class ConsensusCommand implements CommandHandler {
             .findFirst()
             .orElseThrow(
                 () -> new CommandError("ERR No such node; INFO consensus lists their addresses"));
+    if (member.availability().nodes().stream()
+        .anyMatch(each -> each.address().equals(address) && each.isConnected())) {
+      throw new CommandError("ERR That node is connected; stop it first");
+    }
     Waiting waiting = Waiting.begin(clients.get(), call);
     member.report(
         Roster.Event.FORGOTTEN,

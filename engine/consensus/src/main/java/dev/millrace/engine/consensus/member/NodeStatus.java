@@ -21,6 +21,11 @@ public record NodeStatus(String address, String zone, State state) {
     ABSENT
   }
 
+  /** Whether the node is known to be connected, in sync or not. */
+  public boolean isConnected() {
+    return state != State.ABSENT && state != State.OUT_OF_SYNC;
+  }
+
   /**
    * Returns the nodes that the voters know, by name. Those that are not members get the given
    * state.

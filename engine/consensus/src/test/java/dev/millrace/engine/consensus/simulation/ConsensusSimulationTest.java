@@ -91,6 +91,12 @@ class ConsensusSimulationTest {
               .isEqualTo("address=" + Sites.addressOf(far) + ",state=slow,zone=far+site");
           assertThat(sites.leader().call("MILLRACE", "CONSENSUS", "CHANGES").toString())
               .contains("its round trip is long");
+          assertThat(
+                  sites
+                      .leader()
+                      .call("MILLRACE", "CONSENSUS", "FORGET", Sites.addressOf(far))
+                      .toString())
+              .contains("stop it first");
           try (RespClient late = sites.world.connect(far.host)) {
             late.timeout(Layout.TIMEOUT);
             assertThat(late.call("GET", "k").toString()).contains("MASTERDOWN");
