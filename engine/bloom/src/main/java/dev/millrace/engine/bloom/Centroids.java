@@ -77,8 +77,8 @@ final class Centroids {
     return first;
   }
 
-  long count() {
-    return (last - first) / BYTES + 1;
+  int count() {
+    return (int) ((last - first) / BYTES + 1);
   }
 
   /** How many of a centroid's ranks on either side of its mean are interpolated. */

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * copy, so the value depends on the writes alone.
  *
  * <pre>
- *  head:  compression | minimum | maximum | weight | centroids | of them in order | compressions |
- *         centroids added since the last one | their weight | ID of the copy  (8 bytes each)
+ *  head:  compression 8 | minimum 8 | maximum 8 | weight 8 | centroids 4 | of them in order 4 |
+ *         compressions 8 | centroids added since the last one 8 | their weight 8 | ID of the copy 8
  * </pre>
  *
  * New centroids wait at the array's end, and are sorted into the run together. The result is the
@@ -39,8 +39,8 @@ final class TDigestType extends SketchType {
   private static final int MAX = MIN + 8;
   private static final int WEIGHT = MAX + 8;
   private static final int COUNT = WEIGHT + 8;
-  private static final int ORDERED = COUNT + 8;
-  private static final int COMPRESSIONS = ORDERED + 8;
+  private static final int ORDERED = COUNT + 4;
+  private static final int COMPRESSIONS = ORDERED + 4;
   private static final int UNMERGED = COMPRESSIONS + 8;
   private static final int UNMERGED_WEIGHT = UNMERGED + 8;
   private static final int COPY_ID = UNMERGED_WEIGHT + 8;
@@ -89,8 +89,8 @@ final class TDigestType extends SketchType {
     return Layout.getDouble(head + WEIGHT);
   }
 
-  static long count(long head) {
-    return Memory.getLong(head + COUNT);
+  static int count(long head) {
+    return Memory.getInt(head + COUNT);
   }
 
   static long compressions(long head) {
@@ -151,14 +151,15 @@ final class TDigestType extends SketchType {
     for (double limit = compression(head); count(head) >= capacity(head) - 1; limit /= 2) {
       compress(head, limit);
     }
-    if (count(head) - Memory.getLong(head + ORDERED) == WAITING_MAX) {
+    if (count(head) - Memory.getInt(head + ORDERED) == WAITING_MAX) {
       order(head);
     }
-    long index = count(head);
-    walks.aboutToWrite(centroid(head, 0), index * Centroids.BYTES, (index + 1) * Centroids.BYTES);
+    int index = count(head);
+    walks.aboutToWrite(
+        centroid(head, 0), (long) index * Centroids.BYTES, (index + 1L) * Centroids.BYTES);
     // Adding 0.0 turns -0.0 into 0.0, so that equal means have equal bits.
     Centroids.put(centroid(head, index), mean + 0.0, weight);
-    Memory.putLong(head + COUNT, index + 1);
+    Memory.putInt(head + COUNT, index + 1);
     Memory.putLong(head + COPY_ID, 0);
     Layout.addLong(head + UNMERGED, 1);
     Layout.putDouble(head + WEIGHT, weight(head) + weight);
@@ -193,7 +194,7 @@ final class TDigestType extends SketchType {
       order(head);
       copyId = COPY_IDS.incrementAndGet();
       copyMemory.done();
-      long to = copyMemory.reserve(count(head) * Centroids.BYTES);
+      long to = copyMemory.reserve((long) count(head) * Centroids.BYTES);
       copy.compress(centroid(head, 0), count(head), weight(head), compression(head), to);
       Memory.putLong(head + COPY_ID, copyId);
     }
@@ -210,15 +211,15 @@ final class TDigestType extends SketchType {
     walks.finish(centroid(head, 0));
     compressed.compress(
         centroid(head, 0), count(head), weight(head), compression, centroid(head, 0));
-    Memory.putLong(head + COUNT, compressed.count());
-    Memory.putLong(head + ORDERED, compressed.count());
+    Memory.putInt(head + COUNT, compressed.count());
+    Memory.putInt(head + ORDERED, compressed.count());
     Layout.addLong(head + COMPRESSIONS, 1);
     Memory.fill(head + UNMERGED, ANNOTATION_BYTES, (byte) 0);
   }
 
   /** Sorts the waiting centroids into the run, each after those with an equal mean. */
   private void order(long head) {
-    long ordered = Memory.getLong(head + ORDERED);
+    long ordered = Memory.getInt(head + ORDERED);
     int waiting = (int) (count(head) - ordered);
     if (waiting == 0) {
       return;
@@ -232,7 +233,7 @@ final class TDigestType extends SketchType {
     // The weights need not move: either all are 1, or they came in order from another digest.
     Arrays.sort(waitingMeans, 0, waiting);
     long old = centroid(head, ordered - 1);
-    for (long to = centroid(head, count(head) - 1); waiting > 0; to -= Centroids.BYTES) {
+    for (long to = centroid(head, count(head) - 1L); waiting > 0; to -= Centroids.BYTES) {
       if (old >= first && Centroids.mean(old) > waitingMeans[waiting - 1]) {
         Centroids.put(to, Centroids.mean(old), Centroids.weight(old));
         old -= Centroids.BYTES;
@@ -241,7 +242,7 @@ final class TDigestType extends SketchType {
         Centroids.put(to, waitingMeans[waiting], waitingWeights[waiting]);
       }
     }
-    Memory.putLong(head + ORDERED, count(head));
+    Memory.putInt(head + ORDERED, count(head));
   }
 
   @Override
@@ -258,7 +259,7 @@ final class TDigestType extends SketchType {
     ModuleRdb.writeDouble(to, 0);
     arrays.columns(
         centroid(head, 0),
-        count(head) * Centroids.BYTES,
+        (long) count(head) * Centroids.BYTES,
         centroid -> ModuleRdb.writeDouble(to, Centroids.mean(centroid)),
         centroid -> ModuleRdb.writeDouble(to, Centroids.weight(centroid)));
     ModuleRdb.end(to);
@@ -323,12 +324,12 @@ final class TDigestType extends SketchType {
             weight >= 1 && weight == Math.rint(weight) && mean >= previous && mean <= max(head),
             "centroid");
         Centroids.put(centroid(head, count(head)), mean, weight);
-        Layout.addLong(head + COUNT, 1);
+        Memory.putInt(head + COUNT, count(head) + 1);
         previous = mean;
         sum += weight;
       }
     }
-    Memory.putLong(head + ORDERED, count(head));
+    Memory.putInt(head + ORDERED, count(head));
     return sum;
   }
 }

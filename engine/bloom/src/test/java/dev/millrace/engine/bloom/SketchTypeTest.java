@@ -61,9 +61,18 @@ class SketchTypeTest {
   private static String smallOrLargeWrite(Kind kind, SplittableRandom random) {
     String large = ModuleTypeModel.KEYS.getLast();
     String small = ModuleTypeModel.KEYS.get(random.nextInt(2));
+    if (kind == Kind.CUCKOO) {
+      // Any addition may create the filter. Repeating an item makes it grow, and deleting that
+      // shrinks it.
+      return switch (random.nextInt(8)) {
+        case 0 -> "CF.INSERT " + large + " CAPACITY 100000 ITEMS x x " + random.nextInt();
+        case 1, 2 -> "CF.DEL " + large + " x";
+        default -> kind.write(small, random);
+      };
+    }
     return switch (random.nextInt(8)) {
       case 0 -> kind.create(small, 4);
-      case 1 -> kind.create(large, kind == Kind.CUCKOO ? 40_000 : 5000);
+      case 1 -> kind.create(large, kind == Kind.COUNT_MIN ? 50_000 : 5000);
       case 2, 3 -> kind.write(small, random);
       case 4 ->
           kind.add(large, random)
