@@ -63,7 +63,7 @@ final class HeldBases {
 
   /** Takes the bases of an AOF that was replaced on disk. */
   void replace(RecoveredLog found) {
-    beganEmpty = found.beganEmpty();
+    beganEmpty = found.beganEmpty() && found.bases().stream().allMatch(base -> base.start() > 0);
     replace(found.bases());
   }
 

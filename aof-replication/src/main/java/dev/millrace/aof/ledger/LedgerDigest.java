@@ -43,6 +43,9 @@ final class LedgerDigest {
   static List<LedgerRecord> of(List<LedgerRecord> records) {
     List<LedgerRecord> kept = new ArrayList<>();
     for (LedgerRecord record : records) {
+      if (record.voidsEmptyStart()) {
+        kept.removeIf(LedgerRecord.BeganEmpty.class::isInstance);
+      }
       switch (record) {
         case LedgerRecord.Restarted r ->
             kept.removeIf(k -> !k.isResyncRecord() && !(k instanceof LedgerRecord.PageCache));

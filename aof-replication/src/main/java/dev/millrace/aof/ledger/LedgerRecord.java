@@ -16,6 +16,12 @@ public sealed interface LedgerRecord {
     return this instanceof Resync || this instanceof ResyncEnded;
   }
 
+  /** Whether this shows that a base has defined the dataset at offset 0. */
+  default boolean voidsEmptyStart() {
+    return (this instanceof BaseAdopted adopted && adopted.offset() == 0)
+        || (this instanceof BaseRetired retired && retired.offset() == 0);
+  }
+
   /** The time of the recorded event, in wall-clock milliseconds. */
   long millis();
 

@@ -36,6 +36,7 @@ public final class LedgerState {
 
   public void apply(LedgerRecord record) {
     empty = false;
+    beganEmpty &= !record.voidsEmptyStart();
     if (!(record instanceof LedgerRecord.StoppedCleanly) && !record.isResyncRecord()) {
       cleanStop = -1;
     }
@@ -52,10 +53,7 @@ public final class LedgerState {
         sealed.remove(r.segment());
         checkpoints.remove(r.segment());
       }
-      case LedgerRecord.BaseAdopted b -> {
-        bases.put(b.offset(), b);
-        beganEmpty &= b.offset() > 0;
-      }
+      case LedgerRecord.BaseAdopted b -> bases.put(b.offset(), b);
       case LedgerRecord.BaseRetired b -> bases.remove(b.offset());
       case LedgerRecord.HistoryChanged h -> history = h.history();
       case LedgerRecord.Cut cut -> cutAt(cut.offset());

@@ -102,6 +102,19 @@ class LedgerTest {
   }
 
   @Test
+  void compactionShouldNotReviveAnEmptyStartThatABaseHasReplaced() {
+    for (long offset : new long[] {0, 100}) {
+      List<LedgerRecord> records =
+          List.of(
+              new LedgerRecord.BeganEmpty(1),
+              new LedgerRecord.BaseAdopted(offset, 10, 2, 0),
+              new LedgerRecord.BaseRetired(offset, 3));
+      assertThat(LedgerState.of(records).beganEmpty()).isEqualTo(offset > 0);
+      assertThat(LedgerState.of(LedgerDigest.of(records)).beganEmpty()).isEqualTo(offset > 0);
+    }
+  }
+
+  @Test
   void shouldReadBackEveryKindOfRecord() {
     List<LedgerRecord> records = new ArrayList<>(randomRecords(1, 500));
     ReplicationHistory history =
