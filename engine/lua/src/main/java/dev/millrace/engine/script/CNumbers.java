@@ -122,7 +122,7 @@ final class CNumbers {
       value = Double.NaN;
     } else {
       String digits = text.slice(p, end - p).text();
-      boolean hex = isWord(text, p, "0x");
+      boolean hex = digits.regionMatches(true, 0, "0x", 0, 2);
       boolean scaled = digits.indexOf('p') >= 0 || digits.indexOf('P') >= 0;
       value = Double.parseDouble(hex && !scaled ? digits + "p0" : digits);
     }
