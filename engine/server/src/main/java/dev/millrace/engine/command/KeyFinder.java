@@ -144,7 +144,7 @@ public final class KeyFinder {
    */
   private static List<Key> keysOfMigrate(Request request, int at) {
     int first = at + 3;
-    int last = first;
+    int last = Math.min(first, request.argc() - 1);
     for (int i = at + 6; i < request.argc(); i++) {
       String keyword = request.text(i).toLowerCase(Locale.ROOT);
       if (keyword.equals("keys") && request.length(at + 3) == 0) {

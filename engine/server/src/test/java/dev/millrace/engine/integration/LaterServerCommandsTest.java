@@ -336,4 +336,15 @@ class LaterServerCommandsTest {
     assertThat(client.wire("EVAL", "return redis.acl_check_cmd('get')", 0))
         .startsWith("-ERR Wrong number of args for redis.acl_check_cmd()");
   }
+
+  @Test
+  void asRedis70AclCheckCmdShouldNotReadAMissingKey(@TempDir Path directory) throws IOException {
+    try (InProcessServer old = InProcessServer.start(directory, "--redis-version", "7.0")) {
+      RespClient limited = old.client();
+      assertThat(limited.text("ACL", "SETUSER", "default", "resetkeys", "~a*")).isEqualTo("OK");
+      String check = "return tostring(redis.acl_check_cmd('migrate', unpack(ARGV)))";
+      assertThat(limited.text("EVAL", check, 0, "host", 1, "b")).isEqualTo("false");
+      assertThat(limited.text("EVAL", check, 0, "host", 1)).isEqualTo("true");
+    }
+  }
 }
