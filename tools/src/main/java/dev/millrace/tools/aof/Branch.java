@@ -6,13 +6,16 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
 import java.nio.channels.WritableByteChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 
 /**
@@ -110,6 +113,19 @@ public abstract class Branch {
 
   /** A local file with the base's content. */
   public abstract Path fileOf(Base base) throws IOException;
+
+  /** A local file that begins as the base does, at least up to its first key. */
+  Path headOf(Base base) throws IOException {
+    return fileOf(base);
+  }
+
+  /** The aux fields at the start of a base. */
+  public Map<String, String> auxFields(Base base) throws IOException {
+    try (FileChannel file = FileChannel.open(headOf(base));
+        RdbReader reader = new RdbReader(file, 1, false)) {
+      return reader.readHeader();
+    }
+  }
 
   /**
    * Memory-maps the range {@code [from, to)} of one segment and passes it to the target in one

@@ -181,7 +181,13 @@ public final class BucketBranch extends Branch {
 
   @Override
   public Path fileOf(Base base) throws IOException {
-    return downloads.fetchBase(contents, localName(base.fileName()), find(base));
+    return downloads.fetchBase(contents, localName(base.fileName()), find(base), base.bytes());
+  }
+
+  /** Downloads only the first part. */
+  @Override
+  Path headOf(Base base) throws IOException {
+    return downloads.fetchBase(contents, localName(base.fileName()), find(base), 1);
   }
 
   /**

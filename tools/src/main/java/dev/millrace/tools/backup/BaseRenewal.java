@@ -79,6 +79,8 @@ final class BaseRenewal implements AutoCloseable {
     offered = held;
     ReplicationLink link = new ReplicationLink(plan.connect(master), plan.compress(), mode);
     try {
+      // The link of the replication stream has reported any unreadable setting.
+      var _ = link.identifyMaster(_ -> {});
       link.requestDatasetOnly();
       link.offerResumption(held);
       ReplicationLink.Sync sync = link.psync(null, 0, onWait);

@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -64,6 +65,7 @@ final class ReplicationLink implements AutoCloseable {
   private boolean isDatasetOnly;
   private long receivedNanos = System.nanoTime();
   private @Nullable BasePart offered;
+  private @Nullable MasterFacts stockFacts;
 
   /**
    * Creates a link on an authenticated connection, which the link then owns.
@@ -98,6 +100,16 @@ final class ReplicationLink implements AutoCloseable {
     offered = held != null && configure(BasePart.OPTION, held.toString()) ? held : null;
   }
 
+  /**
+   * Call before {@link #psync}. Returns the facts that will be added to a stock master's RDB, or
+   * null for a Millrace master, whose RDB has them.
+   */
+  @Nullable MasterFacts identifyMaster(Consumer<String> report) throws IOException {
+    // No other server accepts this option.
+    stockFacts = configure("sync-less", "0") ? null : new MasterFacts(connection, report);
+    return stockFacts;
+  }
+
   /** Asks the server to send only the RDB, without the replication stream after it. */
   void requestDatasetOnly() throws IOException {
     isDatasetOnly = configure("rdb-only", "1");
@@ -109,10 +121,10 @@ final class ReplicationLink implements AutoCloseable {
       configure("capa", "eof");
     }
     configure("capa", "psync2");
-    // Ask only a Millrace master for zstd. We recognize Millrace because no other server accepts
-    // REPLCONF sync-less. Valkey's zstd is unsafe for a backup: the checksum comes at the end of a
-    // frame, and Valkey keeps its frames open. We could therefore store corrupt data unnoticed.
-    if (compress && configure("sync-less", "0")) {
+    // Ask only a Millrace master for zstd. Valkey's is unsafe for a backup: the checksum comes at
+    // the
+    // end of a frame, and Valkey keeps its frames open. We could store corrupt data unnoticed.
+    if (compress && stockFacts == null) {
       configure("capa", "zstd");
       configure("capa", "millrace");
     }
@@ -205,6 +217,9 @@ final class ReplicationLink implements AutoCloseable {
           start == null
               ? decoded
               : new BaseInput(header.startsWith("$EOF:") ? decoded : payload, start, _ -> {});
+      if (stockFacts != null) {
+        rdb = stockFacts.addTo(rdb);
+      }
       while (rdb.read(buffer.clear()) >= 0) {
         out.write(buffer.array(), 0, buffer.position());
       }

@@ -40,6 +40,7 @@ final class ShardBackup {
   private final BackupTarget target;
   private final Consumer<String> report;
   private final Trouble failures;
+  private final Trouble warnings;
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
   private long polledNanos;
@@ -52,6 +53,7 @@ final class ShardBackup {
     this.target = target;
     this.report = report;
     this.failures = new Trouble(report);
+    this.warnings = new Trouble(report);
     this.sourceAge = new SourceAge(report);
   }
 
@@ -125,7 +127,7 @@ final class ShardBackup {
     RespConnection server = plan.connect(master);
     try (ReplicationLink link = new ReplicationLink(server, plan.compress(), mode)) {
       refuseIfJustDemoted(server);
-      Resumption resumption = Resumption.find(target, server, this::reportFailure);
+      Resumption resumption = findResumption(server, link.identifyMaster(warnings::report));
       if (source.isUnderSentinel()) {
         // Announce an unresolvable address, because a stock Sentinel would otherwise list the
         // backup as a replica.
@@ -177,6 +179,21 @@ final class ShardBackup {
     }
   }
 
+  private @Nullable Resumption findResumption(
+      RespConnection server, @Nullable MasterFacts stockFacts) throws IOException {
+    Resumption resumption = Resumption.find(target, server, this::reportFailure);
+    if (resumption == null || stockFacts == null) {
+      return resumption;
+    }
+    Branch branch = target.branches().getLast();
+    for (Branch.Base base : branch.bases().reversed()) {
+      if (base.offset() <= resumption.offset()) {
+        return stockFacts.mayFollow(branch, base, this::reportFailure) ? resumption : null;
+      }
+    }
+    return null;
+  }
+
   /**
    * Throws if the server has just been demoted to a replica, so that the backup has time to find
    * the new master. The demoted server receives new writes late, so its timestamps would be wrong.
@@ -200,7 +217,7 @@ final class ShardBackup {
     report.accept(
         (target.branches().isEmpty()
                 ? ""
-                : "the server refused a partial resync, so a new backup starts next to the old one: ")
+                : "the stream cannot be resumed, so a new backup starts next to the old one: ")
             + "copying the dataset of "
             + master);
     NewBase.Dataset dataset = link.awaitDataset(sync, onWait);

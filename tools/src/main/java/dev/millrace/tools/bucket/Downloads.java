@@ -69,7 +69,7 @@ public final class Downloads implements Closeable {
   /** Downloads and verifies a base snapshot. Keeps a local copy unless the mode is LATEST. */
   public void verify(Contents contents, String name, StoredFile base) throws IOException {
     if (mode != Mode.LATEST) {
-      fetchBase(contents, name, base);
+      fetchBase(contents, name, base, base.bytes());
       return;
     }
     Bucket bucket = contents.bucket();
@@ -82,12 +82,13 @@ public final class Downloads implements Closeable {
   }
 
   /**
-   * Returns a local copy of a base snapshot. {@code name} is the local file name, which must be
-   * unique within the process.
+   * Returns a local copy of at least the first {@code bytes} of a base snapshot. {@code name} is
+   * the local file name, which must be unique within the process.
    */
-  public Path fetchBase(Contents contents, String name, StoredFile base) throws IOException {
+  public Path fetchBase(Contents contents, String name, StoredFile base, long bytes)
+      throws IOException {
     StoredFile whole = StoredFile.stream(base.stem(), 0, base.bytes(), null);
-    return fetch(contents, name, List.of(whole), 0, base.bytes());
+    return fetch(contents, name, List.of(whole), 0, bytes);
   }
 
   /**

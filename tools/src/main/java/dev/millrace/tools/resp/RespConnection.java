@@ -72,6 +72,12 @@ public final class RespConnection implements AutoCloseable {
     return reply();
   }
 
+  /** Sends one command and returns its reply as it came, also if that is an error. */
+  public Reply request(String... arguments) throws IOException {
+    send(arguments);
+    return client.replies().read();
+  }
+
   /** Sends one command, whose reply is read later. */
   public void send(String... arguments) throws IOException {
     client.requests().command(StandardCharsets.UTF_8, List.of(arguments));

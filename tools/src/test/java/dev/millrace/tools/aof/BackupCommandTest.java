@@ -68,7 +68,7 @@ class BackupCommandTest {
     }
     try (LiveServer server = new LiveServer(other, "--port", "" + port)) {
       server.client().set("other", "1");
-      assertThat(backUp(server).out()).contains("refused a partial resync, so a new backup starts");
+      assertThat(backUp(server).out()).contains("cannot be resumed, so a new backup starts");
     }
     assertThat(backup.toFile().list())
         .anyMatch(name -> name.matches("appendonlydir-up-to-\\d+"))

@@ -182,12 +182,9 @@ public final class MasterConnection implements AutoCloseable {
     return text;
   }
 
-  /**
-   * Sends HELLO and returns the reply, which lists the master's modules. ACL rules cannot forbid
-   * HELLO.
-   */
-  public Reply requestHello() throws IOException {
-    send("HELLO", "2");
+  /** Sends a command and returns its whole reply. */
+  Reply requestReply(String... args) throws IOException {
+    send(args);
     return replies.read();
   }
 

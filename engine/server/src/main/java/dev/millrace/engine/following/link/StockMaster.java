@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -23,16 +24,39 @@ import org.slf4j.LoggerFactory;
 public final class StockMaster implements StockSource {
   private static final Logger LOG = LoggerFactory.getLogger(StockMaster.class);
 
-  private final MasterConnection connection;
+  /** Sends a command to the master and returns its reply, which may be an error. */
+  @FunctionalInterface
+  public interface Requests {
+    Reply send(String... arguments) throws IOException;
+  }
+
+  private final Requests requests;
   private final StockSource configured;
+  private final Consumer<String> onUnreadable;
   private final Reply hello;
   private final Map<String, String> settings = new HashMap<>();
 
   /** Sends HELLO. */
   public StockMaster(MasterConnection connection, Config config) throws IOException {
-    this.connection = connection;
-    this.configured = new ConfiguredSource(config);
-    this.hello = connection.requestHello();
+    this(
+        connection::requestReply,
+        new ConfiguredSource(config),
+        directive ->
+            LOG.warn("Cannot read {} from the master; assuming this server's value", directive));
+  }
+
+  /**
+   * Sends HELLO, which ACL rules cannot forbid.
+   *
+   * @param configured supplies the settings that the master does not reveal
+   * @param onUnreadable is called with the name of each such setting
+   */
+  public StockMaster(Requests requests, StockSource configured, Consumer<String> onUnreadable)
+      throws IOException {
+    this.requests = requests;
+    this.configured = configured;
+    this.onUnreadable = onUnreadable;
+    this.hello = requests.send("HELLO", "2");
   }
 
   /** Whether the master reveals any fact. */
@@ -50,7 +74,6 @@ public final class StockMaster implements StockSource {
     for (SourceFact fact : ModuleTypes.SOURCE_FACTS) {
       String value = fact.of(this);
       if (value != null && !value.equals(known.getOrDefault(fact.auxField(), ""))) {
-
         return true;
       }
     }
@@ -77,13 +100,11 @@ public final class StockMaster implements StockSource {
   public String setting(String directive) throws IOException {
     String value = settings.get(directive);
     if (value == null) {
-      List<String> reply = connection.requestLines("CONFIG", "GET", directive);
-      if (reply.size() == 2) {
-        value = reply.getLast();
+      if (field(requests.send("CONFIG", "GET", directive), directive) instanceof Reply.Text reply) {
+        value = reply.text();
       } else {
         value = ownSetting(directive);
-        LOG.warn(
-            "Cannot read {} from the master; assuming this server's value '{}'", directive, value);
+        onUnreadable.accept(directive);
       }
       settings.put(directive, value);
     }
