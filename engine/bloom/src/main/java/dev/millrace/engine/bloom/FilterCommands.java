@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Scratch;
@@ -23,6 +24,8 @@ abstract class FilterCommands implements CommandGroup {
   static final CommandError UNKNOWN_ARGUMENT = new CommandError("Unknown argument received");
   static final byte[] EXPANSION = Family.ascii("expansion");
   static final Argument NOCREATE = Argument.token("nocreate", "NOCREATE").optional();
+
+  private static final byte[] ITEMS = Family.ascii("ITEMS");
 
   /** Smaller than Redis's 16 MiB, so that each call holds the executor for less time. */
   private static final long CHUNK_BYTES_MAX = 1024 * 1024;
@@ -104,10 +107,26 @@ abstract class FilterCommands implements CommandGroup {
         call.changed(changes);
         call.keyChanged(1);
         // A replica might have the memory for the items that were refused here.
-        if ((found == 0 || next < call.argc()) && next > firstItem) {
-          Family.propagate(call, next);
+        if ((found == 0 || next < call.argc() || firstItem > 2) && next > firstItem) {
+          propagateItems(call, firstItem, next);
         }
       }
+    }
+  }
+
+  /**
+   * Leaves out the options of an INSERT: the filter exists by then, and 0.3.0 refuses some of them.
+   */
+  private static void propagateItems(Call call, int firstItem, int end) {
+    Effects effect =
+        call.effect(Math.min(firstItem, 3) + end - firstItem)
+            .argument(call.command().nameBytes())
+            .argument(call.address(1), call.length(1));
+    if (firstItem > 2) {
+      effect.argument(ITEMS);
+    }
+    for (int i = firstItem; i < end; i++) {
+      effect.argument(call.address(i), call.length(i));
     }
   }
 

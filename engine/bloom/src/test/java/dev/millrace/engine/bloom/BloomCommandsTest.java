@@ -167,6 +167,16 @@ class BloomCommandsTest {
     }
   }
 
+  /** A replica of 0.3.0 would stop at EXPANSION 0, and at an abbreviated option. */
+  @Test
+  void shouldPropagateAnInsertWithoutItsOptions() {
+    for (String item : List.of("new", "existing")) {
+      runner.wire("BF.INSERT", "f", "EXPANSION", "0", "CAP", "9", "I", item);
+      assertThat(runner.takeStreamArguments())
+          .contains(List.of("0", "bf.insert", "f", "ITEMS", item));
+    }
+  }
+
   private void fill(String key, int items) {
     List<Object> command = new ArrayList<>(List.of("BF.MADD", key));
     for (int i = 0; i < items; i++) {
