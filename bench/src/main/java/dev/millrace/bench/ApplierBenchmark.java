@@ -88,7 +88,7 @@ public class ApplierBenchmark {
   @Benchmark
   public void apply() throws IOException {
     MemorySegment stream = streams[turn++ % streams.length];
-    dataset.load(null, _ -> true, target -> target.replay(0, stream));
+    dataset.load(null, _ -> true, _ -> null, target -> target.replay(0, stream));
   }
 
   /** Frees the dataset and the streams. */

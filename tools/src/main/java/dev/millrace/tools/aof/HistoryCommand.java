@@ -4,6 +4,8 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.engine.command.MigrationLabel;
+import dev.millrace.engine.offline.KeySelection;
+import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.StreamKeys;
 import dev.millrace.engine.offline.StreamWrites;
 import java.io.IOException;
@@ -73,6 +75,7 @@ public final class HistoryCommand implements Callable<Integer> {
 
   private String migration = "";
   private long commands;
+  private boolean hasTimeSeries;
   private final Set<String> problems = new LinkedHashSet<>();
 
   /** Creates the command, which prints to {@code out}. */
@@ -101,6 +104,9 @@ public final class HistoryCommand implements Callable<Integer> {
                 ? "# the oldest offset to restore to is " + branch.start()
                 : "# no offset can be restored");
         list(range, keys);
+        if (hasTimeSeries && branch.isRestorable()) {
+          reportWriters(range);
+        }
       }
     }
     // What is intact has been listed, because it helps to choose an offset before the damage.
@@ -116,6 +122,22 @@ public final class HistoryCommand implements Callable<Integer> {
     return CommandLine.ExitCode.OK;
   }
 
+  /** A compaction rule writes its destination without any command that names it. */
+  private void reportWriters(StreamRange range) throws IOException {
+    for (long offset : List.of(range.from(), range.to())) {
+      RestorePoint point =
+          RestorePoint.verified(range.branch(), Math.max(offset, range.branch().start()), null);
+      try (PastKeys past = PastKeys.load(point, new KeySelection(null, names))) {
+        past.writers()
+            .forEach(writer ->
+                problems.add(
+                    "the commands on "
+                        + KeyText.of(writer)
+                        + " also write this key, through a compaction rule"));
+      }
+    }
+  }
+
   private boolean isWanted(StreamCursor command, MemorySegment bytes, StreamKeys keys)
       throws IOException {
     String first = command.length(0) > 8 ? "" : argument(command, 0).toLowerCase(Locale.ROOT);
@@ -127,6 +149,8 @@ public final class HistoryCommand implements Callable<Integer> {
       }
       return false;
     }
+    hasTimeSeries |=
+        command.length(0) > 3 && (command.at(0, 0) | ' ') == 't' && command.at(0, 2) == '.';
     if (first.equals("select")) {
       database = argument(command, 1);
       return false;

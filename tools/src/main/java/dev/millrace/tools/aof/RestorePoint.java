@@ -9,6 +9,7 @@ import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -101,6 +102,12 @@ public record RestorePoint(
   @Override
   public @Nullable Path baseFile() throws IOException {
     return base == null ? null : branch.fileOf(base);
+  }
+
+  @Override
+  public @Nullable TimeMark firstFrom(long from) throws IOException {
+    Iterator<TimeMark> later = branch.times().from(from);
+    return later.hasNext() ? later.next() : null;
   }
 
   @Override

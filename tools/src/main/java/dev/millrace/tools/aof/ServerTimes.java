@@ -3,7 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.persistence.WriteTimesFile;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.ArrayList;

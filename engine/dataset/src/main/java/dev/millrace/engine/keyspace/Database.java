@@ -131,6 +131,29 @@ public final class Database {
     return entry == 0 ? 0 : store.typeOf(entry).membersDict(entry);
   }
 
+  /**
+   * The state of a {@link dev.millrace.engine.struct.Tree} in which a type may index its values in
+   * this database. A flush frees the tree; until then its address does not change.
+   */
+  public long secondaryIndex(int type) {
+    return tables.indexes().of(type);
+  }
+
+  /** Updates LRU/LFU for a write to an entry that was found without doing so. */
+  public void touch(long entry) {
+    recency.touch(entry);
+  }
+
+  /** Like {@link #touch}, for a read. */
+  public void touchForRead(long entry) {
+    recency.touchForRead(entry);
+  }
+
+  /** Whether the entry is hidden from clients, as a copy of another cluster master's key. */
+  public boolean isCopy(long entry) {
+    return tables.isCopy(entry);
+  }
+
   /** Presizes the tables, so that loading this many entries needs no rehash. */
   public void reserve(long entries, long withExpiry) {
     tables.reserve(entries, withExpiry);
@@ -347,6 +370,7 @@ public final class Database {
         store.create(
             keyAddress, keyLength, type, encoding, external, access, inlineBytes, 0, expireAt);
     tables.replace(old, entry, hash);
+    tables.detach(old);
     recordLocalExpiry(entry, hash);
     keyspace.lazyFree().release(old);
     return entry;

@@ -29,6 +29,7 @@ class EntryTables implements AutoCloseable {
   private final Dict expiring;
   private final Dict withExpiringFields;
   private final Dict locallyExpiring;
+  private final SecondaryIndexes indexes;
   private long expiryCursor;
   private long fieldCursor;
   private double averageTtlMillis;
@@ -39,6 +40,11 @@ class EntryTables implements AutoCloseable {
     this.expiring = new Dict(store.memory(), keys);
     this.withExpiringFields = new Dict(store.memory(), keys);
     this.locallyExpiring = new Dict(store.memory(), keys);
+    this.indexes = new SecondaryIndexes(store.memory());
+  }
+
+  final SecondaryIndexes indexes() {
+    return indexes;
   }
 
   long size() {
@@ -119,6 +125,7 @@ class EntryTables implements AutoCloseable {
     store.edits++;
     boolean removed = removeEntry(entry, hash);
     assert removed : "not an entry of this database";
+    detach(entry);
     if (Entry.hasExpiry(entry)) {
       boolean removedExpiring = expiring.removeEntry(entry, hash);
       assert removedExpiring : "its expiry is not known";
@@ -126,6 +133,13 @@ class EntryTables implements AutoCloseable {
     }
     if (Entry.hasExpiringFields(entry)) {
       withExpiringFields.removeEntry(entry, hash);
+    }
+  }
+
+  /** Tells a plugin's type that the value is leaving its key. */
+  final void detach(long entry) {
+    if (Entry.isModuleValue(entry)) {
+      store.typeOf(entry).detached(entry);
     }
   }
 
@@ -310,7 +324,11 @@ class EntryTables implements AutoCloseable {
       case 2 -> cursor.advance(withExpiringFields.compact(at, mover, Relocation.NONE));
       case 3 -> cursor.advance(locallyExpiring.compact(at, mover, Relocation.NONE));
       default -> {
-        return false;
+        int type = cursor.part() - 4;
+        if (indexes.next(type) < 0) {
+          return false;
+        }
+        cursor.advance(indexes.compact(type, at, mover));
       }
     }
     return true;
@@ -354,6 +372,7 @@ class EntryTables implements AutoCloseable {
     lazyFree.takeTables(withExpiringFields, false);
     lazyFree.takeTables(locallyExpiring, false);
     lazyFree.takeTables(entries, true);
+    indexes.clear(lazyFree);
     expiryCursor = 0;
     fieldCursor = 0;
     averageTtlMillis = 0;
@@ -365,6 +384,7 @@ class EntryTables implements AutoCloseable {
     expiring.exchange(other.expiring);
     withExpiringFields.exchange(other.withExpiringFields);
     locallyExpiring.exchange(other.locallyExpiring);
+    indexes.exchange(other.indexes);
     expiryCursor = 0;
     fieldCursor = 0;
     averageTtlMillis = 0;

@@ -33,6 +33,7 @@ public final class KeyMoves {
     // Notify any running snapshot first. The snapshot may set a "being saved" mark in the old
     // entry, and the renamed entry must inherit that mark.
     from.tables().aboutToChange(hash);
+    store.typeOf(entry).renaming(from, entry, newKeyAddress, newKeyLength);
     long renamed = store.copyWithKey(entry, newKeyAddress, newKeyLength, Entry.access(entry));
     from.tables().unlink(entry, hash);
     store.freeShallow(entry);
@@ -60,6 +61,7 @@ public final class KeyMoves {
 
   private void add(long entry, long hash, Database to) {
     to.tables().link(entry, hash);
+    store.typeOf(entry).attached(to, entry);
     to.recordLocalExpiry(entry, hash);
     keyspace.reportAdded(to, entry);
   }

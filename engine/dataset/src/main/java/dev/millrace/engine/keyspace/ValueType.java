@@ -80,4 +80,17 @@ public interface ValueType {
    *     original's memory
    */
   void duplicate(long from, long to);
+
+  /** Called after RENAME, MOVE or COPY has stored a value under a key. */
+  default void attached(Database database, long entry) {}
+
+  /**
+   * Called when a plugin's value with external memory leaves its key: it is deleted, overwritten,
+   * renamed or moved. It may be freed much later. A flush does not call this method, and drops the
+   * {@link Database#secondaryIndex} instead.
+   */
+  default void detached(long entry) {}
+
+  /** Called before RENAME, while the entry still has its old key. */
+  default void renaming(Database database, long entry, long keyAddress, int keyLength) {}
 }

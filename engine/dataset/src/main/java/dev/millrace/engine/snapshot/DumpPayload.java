@@ -2,6 +2,8 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.value.StoredType;
+import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
@@ -84,6 +86,19 @@ public final class DumpPayload implements AutoCloseable {
    * @return false if the payload would exceed 2 GiB
    */
   public boolean encode(long entry, StoredTypes types, boolean compress) {
+    return encodeAs(entry, types, compress, StoredType::save);
+  }
+
+  /** Like {@link #encode}, but leaves out the value's references to other keys. */
+  public boolean encodeUnlinked(long entry, StoredTypes types, boolean compress) {
+    return encodeAs(entry, types, compress, StoredType::saveUnlinked);
+  }
+
+  private interface Form {
+    void save(StoredType type, long entry, ValueSink to);
+  }
+
+  private boolean encodeAs(long entry, StoredTypes types, boolean compress, Form form) {
     if (Entry.isInt(entry)) {
       encodeInteger(Entry.longValue(entry));
       return true;
@@ -94,7 +109,7 @@ public final class DumpPayload implements AutoCloseable {
     }
     out.restart();
     strings.compress(compress);
-    types.of(entry).save(entry, sink);
+    form.save(types.of(entry), entry, sink);
     try {
       sink.rethrow();
       footer();

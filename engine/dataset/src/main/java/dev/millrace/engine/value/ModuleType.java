@@ -71,6 +71,19 @@ public interface ModuleType extends StoredType {
     return false;
   }
 
+  /** Receives the links between keys. */
+  @FunctionalInterface
+  interface LinkListener {
+    /** Reports that commands on one key also write another, which they do not name. */
+    void linked(byte[] writer, byte[] written);
+  }
+
+  /**
+   * Reports the links that are loaded, created or renamed from now on. A tool that rebuilds one key
+   * of a link needs the other.
+   */
+  default void onLink(LinkListener listener) {}
+
   /** Frees the resources of this object. Does not free the stored values. */
   default void close() {}
 }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.keyspace.SourceFacts;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
@@ -27,5 +28,10 @@ public interface SourceFact {
   /** The value to store if the source does not reveal one. */
   default String assumed(StockSource source) {
     return "";
+  }
+
+  /** Whether the commands of a stream with these facts may create keys that no command names. */
+  default boolean createsUnnamedKeys(SourceFacts facts) {
+    return false;
   }
 }

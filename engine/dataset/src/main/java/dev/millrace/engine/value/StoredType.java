@@ -18,6 +18,11 @@ public interface StoredType extends ValueType {
   /** Writes the type byte and the value in an RDB version 10 encoding. */
   void save(long entry, ValueSink to);
 
+  /** Like {@link #save}, but leaves out references to other keys, as DUMP does. */
+  default void saveUnlinked(long entry, ValueSink to) {
+    save(entry, to);
+  }
+
   /**
    * Whether a snapshot saves the value incrementally through {@link #startSaving}.
    *

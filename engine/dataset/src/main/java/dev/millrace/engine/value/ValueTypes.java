@@ -74,6 +74,11 @@ public final class ValueTypes implements AutoCloseable {
     return modules.stream().filter(type::isInstance).map(type::cast).findFirst().orElseThrow();
   }
 
+  /** The types that plugins supply. */
+  public List<ModuleType> modules() {
+    return modules;
+  }
+
   /** The type of a module value. */
   public ModuleType moduleOf(long entry) {
     return modules.get(Entry.type(entry) - Entry.FIRST_MODULE_TYPE);

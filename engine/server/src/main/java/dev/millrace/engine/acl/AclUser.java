@@ -68,6 +68,14 @@ public final class AclUser implements User {
   }
 
   @Override
+  public boolean mayReadKey(Command command, Request request, long address, int length) {
+    return mayDoAll
+        || root.allowsReading(command, request, address, length)
+        || selectors.stream()
+            .anyMatch(each -> each.allowsReading(command, request, address, length));
+  }
+
+  @Override
   public boolean mayReadView(Command command, Request request, int view) {
     return mayReadAllKeys(command, request)
         || Stream.concat(Stream.of(root), selectors.stream())

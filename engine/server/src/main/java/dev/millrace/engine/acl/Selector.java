@@ -133,6 +133,15 @@ final class Selector {
         && check(command, request, 0) == Denial.NONE;
   }
 
+  /** Whether this selector allows the call, and reading a key that is not among its arguments. */
+  boolean allowsReading(Command command, Request request, long address, int length) {
+    return (allKeys
+            || keys.stream()
+                .anyMatch(each ->
+                    (each.permissions() & Pattern.READ) != 0 && each.matches(address, length)))
+        && check(command, request, 0) == Denial.NONE;
+  }
+
   /** Checks the keys of a command whose key positions are not fixed. */
   private boolean allowsFoundKeys(Command command, Request request, int at) {
     List<KeyFinder.Key> found;

@@ -1,5 +1,7 @@
 package dev.millrace.engine.command;
 
+import java.util.function.LongUnaryOperator;
+
 /**
  * Options and metadata set by the client. Options that are checked on every command are in {@link
  * Client} instead.
@@ -14,6 +16,7 @@ public final class ClientOptions {
   private boolean understandsRedirects;
   private String libraryName = "";
   private String libraryVersion = "";
+  private LongUnaryOperator writeTimes = LongUnaryOperator.identity();
 
   /** Handles RESET, which preserves the client library information. */
   public void reset() {
@@ -83,5 +86,18 @@ public final class ClientOptions {
 
   public void libraryVersion(String value) {
     libraryVersion = value;
+  }
+
+  /**
+   * When the running command first ran, if it is replayed from an AOF that records this; otherwise
+   * {@code nowMillis}.
+   */
+  public long writtenMillis(long nowMillis) {
+    return writeTimes.applyAsLong(nowMillis);
+  }
+
+  /** Sets the function behind {@link #writtenMillis}. */
+  public void writeTimes(LongUnaryOperator value) {
+    writeTimes = value;
   }
 }

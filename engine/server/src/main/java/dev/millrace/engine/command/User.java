@@ -32,6 +32,11 @@ public interface User {
     return mayDoAll();
   }
 
+  /** Whether a call may read this key, which is not among its arguments. */
+  default boolean mayReadKey(Command command, Request request, long address, int length) {
+    return mayDoAll();
+  }
+
   /**
    * Whether the user may run this command on a virtual key (a view), such as the change stream. A
    * view exposes data from all keys. The user's ACL must therefore either allow reading all keys,

@@ -10,6 +10,7 @@ import java.util.BitSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** Selects keys by glob pattern, exact name or hash slot. */
@@ -38,6 +39,22 @@ public final class KeySelection {
     KeySelection selection = new KeySelection(null, List.of());
     selection.slots.or(slots);
     return selection;
+  }
+
+  boolean isByNameOnly() {
+    return pattern == null && slots.isEmpty();
+  }
+
+  List<byte[]> names() {
+    return names;
+  }
+
+  /** These keys and some more. */
+  KeySelection and(List<byte[]> more) {
+    KeySelection wider =
+        new KeySelection(pattern, Stream.concat(names.stream(), more.stream()).toList());
+    wider.slots.or(slots);
+    return wider;
   }
 
   /** Whether it selects all keys. */

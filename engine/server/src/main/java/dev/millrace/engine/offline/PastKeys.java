@@ -6,18 +6,24 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.StoredTypes;
+import dev.millrace.engine.value.ModuleType;
+import dev.millrace.engine.value.ModuleTypes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.Set;
+import java.util.stream.Stream;
 
 /**
  * Rebuilds selected keys as of an earlier point in time, by replaying a {@link PastStream} without
@@ -124,6 +130,10 @@ public final class PastKeys implements AutoCloseable {
   private Region scratch = new Region(CHUNK_BYTES);
   private Set<String> skippedCommands = Set.of();
 
+  private final Set<ByteBuffer> writers = new LinkedHashSet<>();
+
+  private boolean usedClock;
+
   private PastKeys(KeySelection selection) throws IOException {
     past =
         new PastDataset(
@@ -136,24 +146,83 @@ public final class PastKeys implements AutoCloseable {
 
   /** Rebuilds the selected keys, including those that have expired since. */
   public static PastKeys load(PastStream stream, KeySelection selection) throws IOException {
-    PastKeys keys = new PastKeys(selection);
-    try {
-      if (selection.isAll()) {
-        keys.loadAll(stream);
-      } else {
-        keys.loadNeeded(stream);
+    // Only a replay shows which keys are linked to the selected ones. It is then repeated with
+    // them.
+    Set<ByteBuffer> linked = new HashSet<>();
+    for (KeySelection loaded = selection; ; ) {
+      PastKeys keys = new PastKeys(selection);
+      int known = linked.size();
+      try (KeySelection.Filter wanted = loaded.new Filter()) {
+        if (!selection.isAll()) {
+          keys.collectLinks(wanted, linked);
+        }
+        if (loaded.isAll()) {
+          keys.loadAll(stream);
+          return keys;
+        }
+        keys.loadNeeded(stream, wanted);
+      } catch (IOException | RuntimeException e) {
+        keys.close();
+        throw e;
       }
-      return keys;
-    } catch (IOException | RuntimeException e) {
+      boolean needsAll = keys.needsWholeStream(selection);
+      if (linked.size() == known && !needsAll) {
+        return keys;
+      }
+      loaded =
+          needsAll
+              ? KeySelection.all()
+              : selection.and(linked.stream().map(ByteBuffer::array).toList());
       keys.close();
-      throw e;
     }
+  }
+
+  private void collectLinks(KeySelection.Filter wanted, Set<ByteBuffer> linked) {
+    for (ModuleType type : past.dataset().types.modules()) {
+      type.onLink((writer, written) -> {
+        if (selects(written)) {
+          writers.add(ByteBuffer.wrap(writer));
+        }
+        Stream.of(writer, written)
+            .filter(name -> !matches(wanted, name))
+            .forEach(name -> linked.add(ByteBuffer.wrap(name)));
+      });
+    }
+  }
+
+  /**
+   * A filtered stream lacks the keys that no command names, and the offsets by which times are
+   * found.
+   */
+  private boolean needsWholeStream(KeySelection selection) throws IOException {
+    SourceFacts facts = past.dataset().keyspace.sourceFacts();
+    if (usedClock
+        || ModuleTypes.SOURCE_FACTS.stream().noneMatch(fact -> fact.createsUnnamedKeys(facts))) {
+      return usedClock;
+    }
+    if (!selection.isByNameOnly()) {
+      return true;
+    }
+    Set<ByteBuffer> doubtful =
+        new HashSet<>(selection.names().stream().map(ByteBuffer::wrap).toList());
+    forEach(key -> {
+      if (!Entry.isModuleValue(key.entry)) {
+        doubtful.remove(ByteBuffer.wrap(key.name()));
+      }
+    });
+    return !doubtful.isEmpty();
+  }
+
+  /** The keys whose commands also wrote a selected key, as the source of a compaction rule does. */
+  public List<byte[]> writers() {
+    return writers.stream().map(ByteBuffer::array).toList();
   }
 
   private void loadAll(PastStream stream) throws IOException {
     past.load(
         stream.baseFile(),
         _ -> true,
+        stream,
         target -> {
           for (int part = 0; part < stream.parts(); part++) {
             stream.read(part, target);
@@ -161,11 +230,15 @@ public final class PastKeys implements AutoCloseable {
         });
   }
 
-  private void loadNeeded(PastStream stream) throws IOException {
-    NeededKeys needed = new NeededKeys(past.commands(), selected, stream);
+  private void loadNeeded(PastStream stream, KeySelection.Filter wanted) throws IOException {
+    NeededKeys needed = new NeededKeys(past.commands(), wanted, stream);
     past.load(
         stream.baseFile(),
         key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0),
+        _ -> {
+          usedClock = true;
+          return null;
+        },
         target -> {
           for (int part = 0; part < stream.parts(); part++) {
             stream.read(part, (start, bytes) -> needed.filter(start, bytes, target));
@@ -189,11 +262,15 @@ public final class PastKeys implements AutoCloseable {
 
   /** Whether a key name matches the selection. */
   public boolean selects(byte[] name) {
+    return matches(selected, name);
+  }
+
+  private boolean matches(KeySelection.Filter filter, byte[] name) {
     if (scratch.bytes() < name.length) {
       scratch = scratch.exchange(name.length);
     }
     Memory.put(scratch.address(), name, 0, name.length);
-    return selected.matches(scratch.address(), name.length);
+    return filter.matches(scratch.address(), name.length);
   }
 
   /** How much memory the loaded keys take. */

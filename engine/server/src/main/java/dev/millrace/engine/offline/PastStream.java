@@ -1,6 +1,7 @@
 package dev.millrace.engine.offline;
 
 import dev.millrace.aof.ReplayTarget;
+import dev.millrace.engine.recovery.ReplayTimes;
 import java.io.IOException;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * A base snapshot and the replication stream that follows it. The stream is split into parts at
  * command boundaries.
  */
-public interface PastStream {
+public interface PastStream extends ReplayTimes {
   /** The base snapshot's RDB file, or null if the stream starts from an empty dataset. */
   @Nullable Path baseFile() throws IOException;
 

@@ -5,6 +5,7 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;

@@ -122,6 +122,9 @@ public final class DatasetLoader {
             dataset.internal.select(RdbAux.selectedDatabase(base.aux()));
           }
           replay.onProgress(bytes -> progress.read(baseBytes + bytes));
+          if (!log.isInMemory()) {
+            replay.timesFrom(new WriteTimesFile(log.directory()));
+          }
           SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
           if (skipUnsupported) {
             log.stockBarrier().misreadAt(replay.misreadOffset());

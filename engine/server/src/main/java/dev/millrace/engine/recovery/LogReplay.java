@@ -3,6 +3,7 @@ package dev.millrace.engine.recovery;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.StockBarrier;
 import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
@@ -15,11 +16,14 @@ import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.snapshot.WorkAhead;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -75,6 +79,8 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   private long nextReport = REPORT_EVERY_BYTES;
   private long lastUnitBoundary;
   private long batchOffset;
+  private long commandEnd;
+  private @Nullable TimeMark writtenBy;
   private Origin origin = Origin.PAST;
   private long warnings;
   private long skipped;
@@ -110,6 +116,27 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   /** Sets a listener that receives the total AOF bytes read, after each batch of commands. */
   public void onProgress(LongConsumer listener) {
     readListener = listener;
+  }
+
+  /**
+   * Makes the recorded times available to commands, through their client. They are read on demand.
+   */
+  void timesFrom(ReplayTimes times) {
+    client
+        .options()
+        .writeTimes(nowMillis -> {
+          if (writtenBy == null || writtenBy.offset() < commandEnd) {
+            try {
+              writtenBy =
+                  Objects.requireNonNullElse(
+                      times.firstFrom(commandEnd),
+                      new TimeMark(Long.MAX_VALUE, nowMillis, TimeMark.Origin.RECEIPT));
+            } catch (IOException e) {
+              throw new UncheckedIOException(e);
+            }
+          }
+          return writtenBy.millis();
+        });
   }
 
   void readAs(Origin value) {
@@ -169,6 +196,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
     StreamDecoding decoding = new StreamDecoding(lookup, offset, start, stream.byteSize());
     lastUnitBoundary = offset;
     batchOffset = offset;
+    commandEnd = offset;
     if (client.database() != 0 && !StockBarrier.beginsWithSelect(stream)) {
       misreadOffset = offset;
     }
@@ -208,6 +236,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
               + Unsupported.hint(request));
     }
     commands++;
+    commandEnd += request.wireLength();
     afterEach.run();
     return command == null || !command.has(Trait.HEARD_ONCE);
   }
@@ -255,6 +284,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   @Override
   public void close() {
     client.transaction().close();
+    client.options().writeTimes(LongUnaryOperator.identity());
     batches.forEach(StreamBatch::close);
   }
 }

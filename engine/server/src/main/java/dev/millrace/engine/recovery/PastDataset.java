@@ -86,7 +86,8 @@ public final class PastDataset implements AutoCloseable {
    * Loads the keys that match {@code wanted} from the base snapshot, if any, then replays {@code
    * stream}. No key expires.
    */
-  public void load(@Nullable Path base, Predicate<RdbEntry> wanted, Commands stream)
+  public void load(
+      @Nullable Path base, Predicate<RdbEntry> wanted, ReplayTimes times, Commands stream)
       throws IOException {
     new DatasetLoader(config, dataset, commands, LoadProgress.NONE)
         .replay(
@@ -104,6 +105,7 @@ public final class PastDataset implements AutoCloseable {
                 }
                 dataset.internal.select(RdbAux.selectedDatabase(loader.aux()));
               }
+              replay.timesFrom(times);
               stream.replayInto(replay);
             });
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);

@@ -127,8 +127,7 @@ public final class CommandRunner implements AutoCloseable {
     this(version, KeyHashing.PLAIN, seed, plugins);
   }
 
-  private CommandRunner(
-      RedisVersion version, KeyHashing hashing, long seed, ServerPart... plugins) {
+  public CommandRunner(RedisVersion version, KeyHashing hashing, long seed, ServerPart... plugins) {
     config.server.redisVersion.value(version);
     table.reporting(version);
     pool =

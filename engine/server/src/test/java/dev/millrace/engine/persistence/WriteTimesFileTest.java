@@ -3,6 +3,7 @@ package dev.millrace.engine.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;

@@ -2,7 +2,7 @@ package dev.millrace.engine.web;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.TimeMark;
-import dev.millrace.engine.persistence.WriteTimesFile;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;

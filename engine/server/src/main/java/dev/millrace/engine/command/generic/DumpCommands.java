@@ -130,7 +130,7 @@ final class DumpCommands implements CommandGroup {
       call.reply().nullBulk();
       return;
     }
-    if (!payload.encode(entry, types(call), compresses.getAsBoolean())) {
+    if (!payload.encodeUnlinked(entry, types(call), compresses.getAsBoolean())) {
       throw TOO_LARGE;
     }
     call.reply().bulk(payload.address(), payload.length());

@@ -1,4 +1,4 @@
-package dev.millrace.engine.persistence;
+package dev.millrace.engine.recovery;
 
 import dev.millrace.aof.format.TimeMark;
 import java.io.IOException;
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one writes; any thread or process may read.
  */
-public final class WriteTimesFile {
+public final class WriteTimesFile implements ReplayTimes {
   private static final int RECORD_BYTES = 24;
   private static final int BODY_BYTES = 20;
   private static final int OBSOLETE_RECORDS_MIN = 4096;
@@ -66,6 +66,11 @@ public final class WriteTimesFile {
     return marks;
   }
 
+  @Override
+  public @Nullable TimeMark firstFrom(long offset) throws IOException {
+    return read(offset, 1).stream().findFirst().orElse(null);
+  }
+
   /** Returns the last record before the given time, or null if there is none. */
   public @Nullable TimeMark lastBefore(long millis) throws IOException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
@@ -82,7 +87,7 @@ public final class WriteTimesFile {
    *
    * @param retainedFrom the first offset that the AOF retains
    */
-  void append(TimeMark mark, long retainedFrom) throws IOException {
+  public void append(TimeMark mark, long retainedFrom) throws IOException {
     Path ledger = Objects.requireNonNull(path.getParent());
     if (!Files.isDirectory(ledger)) {
       try {
@@ -111,7 +116,7 @@ public final class WriteTimesFile {
     }
   }
 
-  void delete() throws IOException {
+  public void delete() throws IOException {
     Files.deleteIfExists(path);
   }
 
