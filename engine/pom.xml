@@ -22,6 +22,7 @@
     <module>server</module>
     <module>bloom</module>
     <module>json</module>
+    <module>timeseries</module>
     <module>sentinel</module>
     <module>cluster</module>
     <module>web</module>

@@ -14,7 +14,7 @@
   <name>Millrace: Sentinel</name>
 
   <properties>
-    <millrace.previous.module>millrace-json</millrace.previous.module>
+    <millrace.previous.module>millrace-timeseries</millrace.previous.module>
   </properties>
 
   <dependencies>

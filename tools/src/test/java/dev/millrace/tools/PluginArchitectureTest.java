@@ -24,7 +24,9 @@ class PluginArchitectureTest {
 
   @ArchTest
   static final ArchRule WEB =
-      plugin("web", "aof backlog command config offline persistence pipeline protocol replication");
+      plugin(
+          "web",
+          "aof backlog command config offline persistence pipeline protocol recovery replication");
 
   @ArchTest
   static final ArchRule JSON =
@@ -33,6 +35,10 @@ class PluginArchitectureTest {
   @ArchTest
   static final ArchRule BLOOM =
       plugin("bloom", "command config keyspace memory protocol struct value");
+
+  @ArchTest
+  static final ArchRule TIMESERIES =
+      plugin("timeseries", "admin command config keyspace memory protocol struct value");
 
   @ArchTest
   static final ArchRule SENTINEL =

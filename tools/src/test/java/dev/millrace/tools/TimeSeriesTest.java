@@ -1,0 +1,139 @@
+package dev.millrace.tools;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.ReplayTarget;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.engine.command.CommandRunner;
+import dev.millrace.engine.integration.Followers;
+import dev.millrace.engine.offline.KeySelection;
+import dev.millrace.engine.offline.PastKeys;
+import dev.millrace.engine.offline.PastStream;
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
+import java.io.IOException;
+import java.lang.foreign.Arena;
+import java.lang.foreign.ValueLayout;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Tests time series on real servers, and with the tools. */
+@Tag("server")
+class TimeSeriesTest {
+  private static final String RULE =
+      "TS.CREATE raw LABELS a b,TS.CREATE sums LABELS a b,"
+          + "TS.CREATERULE raw sums AGGREGATION sum 10,TS.MADD raw 1 1 raw 2 2";
+
+  private static InProcessServer start() {
+    return InProcessServer.start("--redis-version", "8.8", "--appendfsync", "always");
+  }
+
+  /** Sends requests that are separated by commas, and returns the last reply. */
+  private static String send(RespClient client, String requests) {
+    String reply = "";
+    for (String request : requests.split(",", -1)) {
+      reply = client.wire((Object[]) request.split(" ", -1));
+    }
+    return reply.replaceAll("\\$\\d+\r\n", "").replace("\r\n", " ").strip();
+  }
+
+  @Test
+  void l5_aDestinationShouldBeTheSameOnAReplicaAndAfterARestoreOfItsKeyAlone() {
+    try (InProcessServer master = start();
+        InProcessServer replica = start()) {
+      send(master.client(), RULE);
+      send(replica.client(), "TS.CREATE former LABELS a b");
+      replica.follow(master.port());
+      Followers.awaitLink(replica);
+      send(
+          master.client(),
+          "RENAME raw renamed,TS.MADD renamed 11 1 renamed 3 4,RENAME sums totals");
+      Followers.awaitOffset(master, replica);
+      assertThat(replica.digest()).isEqualTo(master.digest());
+      assertThat(send(replica.client(), "TS.QUERYINDEX a=b")).isEqualTo("*2 renamed totals");
+      replica.stop();
+
+      Path data = replica.directory();
+      CommandLineRun restore =
+          CommandLineRun.of(
+              "restore",
+              data,
+              "--key",
+              "totals",
+              "--as",
+              "restored",
+              "--into",
+              "redis://127.0.0.1:" + master.port());
+      assertThat(send(master.client(), "TS.RANGE restored - +"))
+          .as(restore.err())
+          .isEqualTo("*1 *2 :0 +7");
+      assertThat(CommandLineRun.of("history", data, "totals").err())
+          .contains("the commands on renamed also write this key");
+      assertThat(CommandLineRun.of("history", data, "renamed").status()).isZero();
+      assertThat(CommandLineRun.of("aof", "keys", data).out()).contains("timeseries");
+    }
+  }
+
+  @Test
+  void keysThatACommandDoesNotNameShouldCountForWatchAndAcls() {
+    try (InProcessServer server = start();
+        RespClient user = RespClient.connect(server.port())) {
+      send(server.client(), RULE + ",ACL SETUSER u on nopass +@timeseries ~raw,WATCH sums");
+      assertThat(send(user, "AUTH u x,TS.ADD raw 11 1")).isEqualTo(":11");
+      assertThat(send(server.client(), "MULTI,EXEC")).isEqualTo("*-1");
+      assertThat(send(user, "TS.MGET FILTER a=b")).startsWith("-NOPERM TSDB");
+      assertThat(send(user, "TS.DELETERULE raw sums")).startsWith("-NOPERM");
+      send(server.client(), "ACL SETUSER u %R~sums");
+      assertThat(send(user, "TS.MGET FILTER a=b")).endsWith("sums *0 *2 :0 +3");
+    }
+  }
+
+  @Test
+  void anIncrementWithoutATimeShouldBeReplayedAtItsRecordedTime() throws IOException {
+    try (PastKeys untimed = replay("TS.INCRBY k 5", "TS.INCRBY k 5");
+        PastKeys timed = replay("TS.ADD k 1000 5", "TS.ADD k 2000 10")) {
+      List<PastKeys.PastKey> keys = new ArrayList<>();
+      untimed.forEach(keys::add);
+      timed.forEach(keys::add);
+      assertThat(keys.get(0).hasSameValue(keys.get(1))).isTrue();
+    }
+  }
+
+  /** Rebuilds the key k from commands that were written one second and 100 bytes apart. */
+  private static PastKeys replay(String... commands) throws IOException {
+    PastStream stream =
+        new PastStream() {
+          @Override
+          public @Nullable Path baseFile() {
+            return null;
+          }
+
+          @Override
+          public int parts() {
+            return commands.length;
+          }
+
+          @Override
+          public void read(int part, ReplayTarget target) throws IOException {
+            try (Arena arena = Arena.ofShared()) {
+              target.replay(
+                  100L * part,
+                  arena.allocateFrom(
+                      ValueLayout.JAVA_BYTE,
+                      CommandRunner.encode((Object[]) commands[part].split(" ", -1))));
+            }
+          }
+
+          @Override
+          public TimeMark firstFrom(long offset) {
+            long second = Math.ceilDiv(offset, 100);
+            return new TimeMark(100 * second, 1000 * second, TimeMark.Origin.RECEIPT);
+          }
+        };
+    return PastKeys.load(stream, new KeySelection(new byte[] {'k'}, List.of()));
+  }
+}
