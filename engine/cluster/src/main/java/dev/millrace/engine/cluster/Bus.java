@@ -17,8 +17,8 @@ import java.net.ServerSocket;
 import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Set;
-import java.util.concurrent.ConcurrentHashMap;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -39,7 +39,9 @@ final class Bus implements AutoCloseable {
   private final BusInbox inbox;
   private final Cluster cluster;
   private final List<ServerSocket> serverSockets = new ArrayList<>();
-  private final Set<BusConnection> open = ConcurrentHashMap.newKeySet();
+
+  /** Ordered, so that a simulated shutdown replays exactly. */
+  private final Queue<BusConnection> open = new ConcurrentLinkedQueue<>();
 
   Bus(PartContext server, Cluster cluster) {
     this.machine = server.machine();

@@ -80,15 +80,6 @@ final class Faults {
     crashesLeft = count;
   }
 
-  /** Kills a node permanently. */
-  void killPermanently(SimulatedNode node) {
-    network.trace(node, "--- lost");
-    if (random.nextBoolean()) {
-      isolated(node);
-    }
-    node.kill();
-  }
-
   private Fault randomFault() {
     SimulatedNode node = randomNode();
     return switch (random.nextInt(18)) {

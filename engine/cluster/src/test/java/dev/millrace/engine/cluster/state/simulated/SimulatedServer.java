@@ -57,14 +57,6 @@ final class SimulatedServer implements Host {
   private long stalledUntilMillis;
   private boolean holdsWrites;
 
-  /**
-   * Detects writes lost in a failover. When this server is demoted, it stores the ID of its last
-   * write here. The next sync checks whether the new master has that write, and resets the field to
-   * 0.
-   */
-  private int lastWriteAsMaster;
-
-  private boolean lostWrites;
   private boolean hasAcceptedWrites;
 
   SimulatedServer(SimulatedNode node, Writes writes) {
@@ -90,7 +82,6 @@ final class SimulatedServer implements Host {
 
   void restore(Data older) {
     data = older;
-    lastWriteAsMaster = 0;
     hasAcceptedWrites = false;
   }
 
@@ -114,11 +105,6 @@ final class SimulatedServer implements Host {
   /** The master of this server; null if this is a master or no node has the master's address. */
   @Nullable SimulatedNode master() {
     return network.at(masterIp);
-  }
-
-  /** Whether a demotion made this server lose writes that it had accepted as a master. */
-  boolean lostWrites() {
-    return lostWrites;
   }
 
   /** Sets the replication lag. */
@@ -230,8 +216,6 @@ final class SimulatedServer implements Host {
 
   private void applyCopy(int link, long sentMillis, Data copy) {
     if (link == linkGeneration && sentMillis > copiedMillis) {
-      lostWrites |= lastWriteAsMaster > 0 && !writes.has(copy.dataset, lastWriteAsMaster);
-      lastWriteAsMaster = 0;
       copiedMillis = sentMillis;
       data = copy;
     }
@@ -283,7 +267,6 @@ final class SimulatedServer implements Host {
   @Override
   public void follow(Address address) {
     network.trace("follows " + address.ip());
-    lastWriteAsMaster = isMaster() ? data.dataset : lastWriteAsMaster;
     follow(address.ip());
   }
 

@@ -5,7 +5,6 @@ import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.simulation.InvariantViolation;
 import dev.millrace.engine.simulation.Timeline;
 import dev.millrace.engine.simulation.Writes;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
@@ -16,7 +15,7 @@ final class Simulation implements Observer {
   private static final int NODES_MIN = 5;
   private static final int NODES_MAX = 9;
   private static final long CREATION_MILLIS = 60_000;
-  private static final long REPLACEMENT_MILLIS = 180_000;
+
   private static final long CONVERGENCE_MILLIS = 180_000;
 
   private final long seed;
@@ -51,10 +50,9 @@ final class Simulation implements Observer {
       switch (scenario) {
         case ANY -> injectRandomFaults();
         case ELECTIONS -> crashVoters();
-        case NONE -> replaceMaster();
+
         case HANDOVER -> disturbHandover();
         case MOVED_SLOTS -> moveSlots();
-        case LOST_NODE -> loseOneNode();
       }
     });
   }
@@ -122,20 +120,6 @@ final class Simulation implements Observer {
     repairAndConverge();
   }
 
-  /** Checks that a manual failover without faults completes quickly and loses no writes. */
-  private void replaceMaster() {
-    SimulatedNode replica = network.nodes.getLast();
-    timeline.advance(2_000);
-    user.failover(replica, Failover.AGREED);
-    timeline.advance(1_000);
-    InvariantViolation.unless(
-        replica.self().isMaster(), "%s was to be the master, and is not", replica);
-    repairAndConverge();
-    for (SimulatedNode node : network.nodes) {
-      InvariantViolation.unless(!node.server.lostWrites(), "%s had writes that are lost", node);
-    }
-  }
-
   /** Runs a manual failover under random faults. */
   private void disturbHandover() {
     network.slowDown(1 + random.nextInt(1_000));
@@ -166,21 +150,6 @@ final class Simulation implements Observer {
     }
     timeline.advance(10_000);
     repairAndConverge();
-  }
-
-  /**
-   * Kills one node permanently. If its shard has another node, checks that all slots are served
-   * again.
-   */
-  private void loseOneNode() {
-    List<SimulatedNode> liveNodes = new ArrayList<>(network.nodes);
-    SimulatedNode lost = liveNodes.remove(random.nextInt(liveNodes.size()));
-    boolean isReplaceable = lost.self().isReplica() || !lost.self().replicas().isEmpty();
-    timeline.advance(3_000);
-    faults.killPermanently(lost);
-    if (isReplaceable) {
-      await(liveNodes, REPLACEMENT_MILLIS);
-    }
   }
 
   /** Repairs all faults, then checks that the cluster converges and stays converged. */

@@ -3,7 +3,6 @@ package dev.millrace.engine.cluster.state.simulated;
 /** The fault scenario of a run. */
 enum Trouble {
   ANY,
-  NONE,
 
   /** Several elections run at once, and masters crash right after they vote. */
   ELECTIONS,
@@ -12,10 +11,7 @@ enum Trouble {
   HANDOVER,
 
   /** Slot migrations. */
-  MOVED_SLOTS,
-
-  /** The permanent loss of a node. */
-  LOST_NODE;
+  MOVED_SLOTS;
 
   /**
    * Picks the scenario for a seed. Even seeds get {@code ANY}; odd seeds cycle through all

@@ -1,5 +1,6 @@
 /**
- * Deterministic cluster simulation: a single thread, virtual time, and one seed for all randomness.
+ * Simulates what {@code ClusterSimulationTest} cannot: nine nodes, slot migrations, changed
+ * addresses, one-way partitions, and a check of every packet. Models stand in for the servers.
  *
  * <p>Start with {@code Simulation}, which is one run, and {@code Trouble}, which lists the
  * scenarios. {@code SimulatedNode} is a node's process, with its {@code Disk}, its {@code

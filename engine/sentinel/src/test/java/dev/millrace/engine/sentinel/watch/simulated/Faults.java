@@ -44,15 +44,10 @@ final class Faults {
   }
 
   /** Sends SENTINEL FAILOVER to a random Sentinel. */
-  void failOverManually(Group group) {
+  private void failOverManually(Group group) {
     SimulatedSentinel sentinel = pick(cluster.sentinels);
     network.trace(sentinel, "--- told to replace " + group.name());
     new Caller(network, sentinel).send("SENTINEL FAILOVER " + group.name());
-  }
-
-  /** Lets one replica fall behind for a while. */
-  void slowReplicaDown(Group group) {
-    inject(cut(group.servers().get(0), group.servers().getLast()), 15_000);
   }
 
   /** Restarts the master too quickly to trigger a failover. */
@@ -72,37 +67,12 @@ final class Faults {
     crashesLeft = 1 + random.nextInt(4);
   }
 
-  /** Kills, suspends, isolates or powers off one server of a group, usually the master. */
-  Fault loseServer(Group group) {
-    List<SimulatedRedis> servers = group.servers();
-    SimulatedRedis server = random.nextInt(4) == 0 ? pick(servers) : servers.get(0);
-    Fault fault =
-        switch (random.nextInt(4)) {
-          case 0 -> killed(server);
-          case 1 -> stopped(server);
-          case 2 -> isolated(server);
-          default -> {
-            Fault isolated = isolated(server);
-            server.kill();
-            yield new Fault(
-                "power off",
-                server,
-                () -> {
-                  isolated.repair().run();
-                  restart(server);
-                });
-          }
-        };
-    network.trace(server, "--- " + fault.description());
-    return fault;
-  }
-
   private void inject(Fault fault, long withinMillis) {
     network.trace(fault.machine(), "--- " + fault.description());
     network.timeline.after(random.nextLong(withinMillis), () -> repair(fault));
   }
 
-  void repair(Fault fault) {
+  private void repair(Fault fault) {
     network.trace(fault.machine(), "--- no longer " + fault.description());
     fault.repair().run();
   }

@@ -16,8 +16,5 @@ enum Mistake {
   PESSIMISTIC_WIRE,
 
   /** Servers acknowledge REPLICAOF host port but ignore it. */
-  DEAF_SERVER,
-
-  /** The WAIT command counts a replica even though it has not received the client's write. */
-  HASTY_WAIT
+  DEAF_SERVER
 }

@@ -24,7 +24,6 @@ final class RedisSession extends Session {
   private String replicaHost = "";
   private String replicaPort = "";
   private long acknowledged;
-  private long lastWriteEnd;
 
   RedisSession(SimulatedRedis server, Socket socket) {
     super(socket);
@@ -49,8 +48,7 @@ final class RedisSession extends Session {
     } else if (queued != null) {
       queued.add(arguments);
       sendReply(new Reply.Status("QUEUED"));
-    } else if (name.equals("WAIT")) {
-      await(Long.parseLong(arguments.get(2)) + server.clock());
+
     } else if (name.equals("INCR") && server.holdsWrites) {
       server.after(50, () -> command(arguments));
     } else {
@@ -167,28 +165,7 @@ final class RedisSession extends Session {
       return new Reply.Failure("READONLY You can't write against a read only replica.");
     }
     int write = replication.write(server.writes);
-    lastWriteEnd = replication.offset();
     return new Reply.Number(write);
-  }
-
-  /**
-   * Handles WAIT. Replies once a replica has acknowledged this client's last write, or once the
-   * clock reaches {@code deadline}.
-   */
-  private void await(long deadline) {
-    if (!replication.isMaster()) {
-      sendReply(new Reply.Failure("UNBLOCKED force unblock from blocking operation"));
-      return;
-    }
-    int count = server.network.injectedBug == Mistake.HASTY_WAIT ? 1 : 0;
-    for (RedisSession replica : replication.replicas()) {
-      count += replica.acknowledged >= lastWriteEnd ? 1 : 0;
-    }
-    if (count > 0 || server.clock() >= deadline) {
-      sendReply(new Reply.Number(count));
-    } else {
-      server.after(5, () -> await(deadline));
-    }
   }
 
   private Reply synchronize(List<String> arguments) {

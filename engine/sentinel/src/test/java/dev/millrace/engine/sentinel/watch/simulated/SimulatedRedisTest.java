@@ -20,22 +20,11 @@ class SimulatedRedisTest {
   }
 
   @Test
-  void waitShouldCountOnlyReplicasThatHaveTheWrite() {
-    Caller caller = new Caller(network, master);
-    assertThat(caller.call("INCR writes")).isEqualTo("1");
-    assertThat(caller.call("WAIT 1 1000")).isEqualTo("1");
-    assertThat(replica.replication.dataset()).isEqualTo(1);
-    network.cut(master, replica);
-    assertThat(caller.call("INCR writes")).isEqualTo("2");
-    assertThat(caller.call("WAIT 1 1000")).isEqualTo("0");
-  }
-
-  @Test
   void shouldLoseUnreplicatedWritesWhenTheOldMasterIsDemoted() {
     Caller atMaster = new Caller(network, master);
     Caller atReplica = new Caller(network, replica);
     atMaster.call("INCR writes");
-    atMaster.call("WAIT 1 1000");
+    network.timeline.advance(100);
     assertThat(atReplica.call("INCR writes")).isEqualTo("READONLY");
     network.cut(master, replica);
     int lost = Integer.parseInt(atMaster.call("INCR writes"));

@@ -12,7 +12,7 @@ import java.util.function.BooleanSupplier;
 /** One simulation run. The seed determines the servers, the Sentinels and the fault schedule. */
 final class Simulation implements SimulatedSentinel.Observer {
   private static final long DISCOVERY_MILLIS = 30_000;
-  private static final long REPLACEMENT_MILLIS = 90_000;
+
   private static final long CONVERGENCE_MILLIS = 120_000;
 
   private final long seed;
@@ -60,12 +60,10 @@ final class Simulation implements SimulatedSentinel.Observer {
   }
 
   private void runRandomScenario() {
-    switch (random.nextInt(10)) {
-      case 0, 1 -> loseOneServer();
-      case 2, 3 -> crashVoters();
-      case 4 -> failOverManually();
-      case 5 -> misconfigureMaster();
-      case 6 -> restartMaster();
+    switch (random.nextInt(7)) {
+      case 0, 1 -> crashVoters();
+      case 2 -> misconfigureMaster();
+      case 3 -> restartMaster();
       default -> injectRandomFaults();
     }
   }
@@ -107,47 +105,18 @@ final class Simulation implements SimulatedSentinel.Observer {
     awaitConvergence();
   }
 
-  /** A master that restarts quickly with its data must not be failed over. */
+  /**
+   * A stock master that restarts quickly with its data, but a new replication ID, must not be
+   * failed over.
+   */
   private void restartMaster() {
     Group group = cluster.groups.get(0);
+    int lastWrite = group.servers().getFirst().replication.dataset();
     faults.restartMaster(group);
     timeline.advance(30_000);
     awaitConvergence();
     checkNoFailover(group);
-    group.writer().confirmed().forEach(write -> checkHas(group, write));
-  }
-
-  /** A manual failover must lose no acknowledged write, even without WAIT. */
-  private void failOverManually() {
-    Group group = cluster.groups.get(0);
-    faults.failOverManually(group);
-    timeline.advance(30_000);
-    awaitConvergence();
-    group.writer().written().forEach(write -> checkHas(group, write));
-  }
-
-  /**
-   * Makes one server fail temporarily. A failover is allowed only if that server was the master.
-   * Writes confirmed by WAIT must survive.
-   */
-  private void loseOneServer() {
-    Group group = cluster.groups.get(0);
-    faults.slowReplicaDown(group);
-    timeline.advance(random.nextInt(10_000));
-    List<Integer> confirmed = List.copyOf(group.writer().confirmed());
-    SimulatedRedis master = group.servers().get(0);
-    Fault lost = faults.loseServer(group);
-    if (random.nextBoolean()) {
-      timeline.advance(random.nextInt(20_000));
-    } else {
-      await(() -> cluster.hasMasterOtherThan(lost.machine(), group), REPLACEMENT_MILLIS);
-    }
-    faults.repair(lost);
-    awaitConvergence();
-    confirmed.forEach(write -> checkHas(group, write));
-    if (lost.machine() != master) {
-      checkNoFailover(group);
-    }
+    checkHas(group, lastWrite);
   }
 
   private void checkNoFailover(Group group) {

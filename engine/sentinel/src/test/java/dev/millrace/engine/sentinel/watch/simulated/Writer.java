@@ -2,21 +2,16 @@ package dev.millrace.engine.sentinel.watch.simulated;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.sentinel.watch.Connection;
-import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A client that discovers the master through a Sentinel, writes to it, and uses WAIT to confirm
- * replication.
- */
+/** A client that discovers the master through a Sentinel and writes to it. */
 final class Writer extends Machine {
   private static final int TIMEOUT_MILLIS = 3_000;
 
   private final String master;
   private final List<SimulatedSentinel> sentinels;
-  private final List<Integer> written = new ArrayList<>();
-  private final List<Integer> confirmed = new ArrayList<>();
+
   private @Nullable Connection connection;
   private int lookups;
   private int steps;
@@ -25,16 +20,6 @@ final class Writer extends Machine {
     super(network, "writer-of-" + master, 0);
     this.master = master;
     this.sentinels = sentinels;
-  }
-
-  /** All writes that a master acknowledged. */
-  List<Integer> written() {
-    return written;
-  }
-
-  /** The writes that WAIT confirmed on at least one replica. */
-  List<Integer> confirmed() {
-    return confirmed;
   }
 
   @Override
@@ -71,24 +56,12 @@ final class Writer extends Machine {
     link.send(
         List.of("INCR", "writes"),
         write -> {
-          if (write instanceof Reply.Number number) {
-            written.add((int) number.value());
-            link.send(List.of("WAIT", "1", "1000"), replicas -> written(link, number, replicas));
+          if (write instanceof Reply.Number) {
+            scheduleNext(300 + network.random.nextInt(300), () -> write(link));
           } else {
             retry();
           }
         });
-  }
-
-  private void written(Connection link, Reply.Number write, Reply replicas) {
-    if (replicas instanceof Reply.Number count) {
-      if (count.value() > 0) {
-        confirmed.add((int) write.value());
-      }
-      scheduleNext(300 + network.random.nextInt(300), () -> write(link));
-    } else {
-      retry();
-    }
   }
 
   private void retry() {

@@ -1,6 +1,6 @@
 /**
- * Deterministic Sentinel simulation: a single thread, virtual time, and one seed for all
- * randomness.
+ * Simulates what {@code SentinelSimulationTest} cannot: models of stock servers, five Sentinels,
+ * two masters, host names, one-way partitions, and a check of every vote.
  */
 @NullMarked
 package dev.millrace.engine.sentinel.watch.simulated;
