@@ -38,8 +38,12 @@ final class Corrections {
   private void correct(Replica replica, long wrongSince, long wait, String type) {
     if (clock.since(wrongSince) > wait
         && clock.since(replica.downSince) > wait
+        && clock.since(replica.correctedAt) > clock.period(Period.INFO)
         && orders.follow(replica, replica.master().address)) {
       events.emit(Level.NOTICE, type, replica);
+      // Until its next report, a failover would refuse the replica as never synced.
+      replica.infoRequestedAt = Clock.NEVER;
+      replica.correctedAt = clock.now();
     }
   }
 

@@ -43,6 +43,9 @@ final class Replica extends Server {
   Reconf reconf = Reconf.NOT_YET;
   long reconfSentAt = Clock.NEVER;
 
+  /** When {@link Corrections} last reconfigured this replica. */
+  long correctedAt = Clock.NEVER;
+
   /** For a former master, the time at which this Sentinel stopped directing clients to it. */
   long announcedUntil = Clock.NEVER;
 

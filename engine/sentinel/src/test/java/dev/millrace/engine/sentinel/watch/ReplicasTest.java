@@ -38,6 +38,21 @@ class ReplicasTest {
   }
 
   @Test
+  void shouldLearnAtOnceThatADemotedServerIsAReplicaAgain() {
+    replica.replyOverrides.put(
+        "SLAVEOF",
+        arguments -> {
+          replica.masterHost = arguments.get(1);
+          return new Reply.Status("OK");
+        });
+    replica.promote();
+    world.advance(20_000);
+
+    assertThat(world.events).containsOnlyOnce("+convert-to-slave" + REPLICA);
+    assertThat(world.field("role-reported", "replicas", "m")).isEqualTo("slave");
+  }
+
+  @Test
   void shouldReconfigureAReplicaWithTheWrongMaster() {
     replica.masterHost = "10.0.0.7";
     world.advance(25_000);
