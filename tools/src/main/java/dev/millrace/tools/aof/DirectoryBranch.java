@@ -8,6 +8,7 @@ import dev.millrace.aof.directory.SegmentFiles;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.CutName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
@@ -108,6 +109,13 @@ public final class DirectoryBranch extends Branch {
     if (!segments.isEmpty()
         && checksums(segments.getLast()).stream().anyMatch(sum -> sum.to() > end())) {
       missingEnd = segments.getLast().fileName() + " is shorter than the ledger says";
+    }
+    for (CutName cut : inspector.cuts()) {
+      if (!segments.isEmpty() && cut.from() >= segments.getFirst().start()) {
+        warnings.add(
+            "a rollback discarded writes at offset %d, which are not included although clients may have seen them. `millrace aof dump %s` prints them"
+                .formatted(cut.from(), path().resolve(cut.fileName())));
+      }
     }
     if (inspector.isBeingReplaced()) {
       missingEnd =

@@ -137,11 +137,11 @@ public record DirectoryLocation(Path path) implements Location {
   }
 
   /**
-   * Whether to skip an entry: it is unfinished, or it is {@code lost+found}, which only root can
-   * read.
+   * Whether to skip an entry: it is unfinished, it is an AOF of Redis that a server has converted,
+   * or it is {@code lost+found}, which only root can read.
    */
-  private static boolean isIgnored(String name) {
-    return name.startsWith(UNFINISHED) || name.equals("lost+found");
+  static boolean isIgnored(String name) {
+    return name.startsWith(UNFINISHED) || name.contains(".redis-") || name.equals("lost+found");
   }
 
   /** The total size of all files in the directory tree, excluding unfinished ones. */

@@ -48,7 +48,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
     List<Path> found = new ArrayList<>();
     try (DirectoryStream<Path> below = Files.newDirectoryStream(given, Files::isDirectory)) {
       for (Path directory : below) {
-        if (!String.valueOf(directory.getFileName()).startsWith(DirectoryLocation.UNFINISHED)
+        if (!DirectoryLocation.isIgnored(String.valueOf(directory.getFileName()))
             && holdsLog(directory)) {
           found.add(directory);
         }

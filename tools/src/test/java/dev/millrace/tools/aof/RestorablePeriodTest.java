@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.CutName;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.store.LocalFiles;
@@ -14,6 +16,7 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -162,6 +165,38 @@ class RestorablePeriodTest {
     assertThat(all.status()).isOne();
     assertThat(all.out()).contains("value1", "value2");
     assertThat(all.err()).contains("checksum mismatch");
+  }
+
+  @Test
+  void aConvertedAofShouldBeRestorableToBeforeItsFirstWrite() throws Exception {
+    Files.createDirectory(file(""));
+    Files.writeString(
+        file("appendonly.aof.manifest"), "file appendonly.aof.1.incr.aof seq 1 type i\n");
+    Files.writeString(file("appendonly.aof.1.incr.aof"), "*2\r\n$4\r\nINCR\r\n$3\r\nold\r\n");
+    long seconds;
+    try (LiveServer server = new LiveServer(data)) {
+      seconds =
+          await()
+              .atMost(PATIENCE)
+              .ignoreExceptions()
+              .until(() -> field(server.client(), "log_oldest_restorable_time"), time -> time > 0);
+      await().until(() -> System.currentTimeMillis() / 1000 > seconds);
+      server.client().del("old");
+    }
+
+    assertThat(restore("--to", "@" + seconds).out()).contains("db 0  old");
+    assertThat(CommandLineRun.of("aof", "dump", data).out()).contains("DEL old");
+  }
+
+  @Test
+  void theToolsShouldNameTheWritesThatARollbackDiscarded() throws Exception {
+    long fork = stoppedAfterThreeRewrites().getFirst();
+    Path cut =
+        Files.createFile(
+            file(new CutName(ReplicationId.random(new SplittableRandom(1)), fork, fork + 1)));
+
+    assertThat(restore("--to", fork).out()).contains("a rollback discarded", cut.toString());
+    assertThat(CommandLineRun.of("history", data, "lost").out()).contains(cut.toString());
   }
 
   @ParameterizedTest

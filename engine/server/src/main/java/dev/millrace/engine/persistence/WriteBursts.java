@@ -61,6 +61,12 @@ final class WriteBursts {
     offset = start;
   }
 
+  /** Records the current offset although nothing was written. */
+  void markNow(TimeMark.Origin clock) {
+    endBurst();
+    marks.accept(new TimeMark(offset, clockMillis.getAsLong(), clock));
+  }
+
   void endBurst() {
     if (lastWriteMillis != NO_BURST) {
       marks.accept(new TimeMark(offset, lastWriteMillis, origin));

@@ -74,12 +74,17 @@ public final class WriteTimes {
       }
       restorableSeen = -1;
     }
+    TimeMark.Origin origin =
+        stream.isFollowing() ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER;
+    bursts.observe(stream.offset(), origin);
     if (restorableSeen != restorable) {
+      if (restorableSeen < 0 && restorable == stream.offset()) {
+        // A new AOF can be restored from now on, not only from its first write.
+        bursts.markNow(origin);
+      }
       restorableSeen = restorable;
       update(this::findOldestRestorable);
     }
-    bursts.observe(
-        stream.offset(), stream.isFollowing() ? TimeMark.Origin.RECEIPT : TimeMark.Origin.MASTER);
   }
 
   /**
