@@ -25,7 +25,7 @@ public final class FileSegmentStore implements SegmentStore {
   private final boolean mayCreate;
   private final Map<String, Path> held = new ConcurrentHashMap<>();
 
-  /** True from the directory's creation until its parent has been fsynced. Guarded by this. */
+  /** True until the directory's parent has been fsynced. Guarded by this. */
   private boolean parentNeedsFsync;
 
   /**
@@ -44,21 +44,9 @@ public final class FileSegmentStore implements SegmentStore {
     if (parent != null && !Files.isDirectory(parent)) {
       throw new NoSuchFileException(directory.toString());
     }
-    if (mayCreate && parent != null && isEmptyDirectory(directory)) {
-      // An earlier process may have created this empty directory and crashed before making it
-      // durable. Fsync the parent directory to be sure.
-      syncDirectory(parent);
-    }
+    // An earlier process may have created the directory, and crashed before making it durable.
+    parentNeedsFsync = mayCreate;
     requireDirectory();
-  }
-
-  private static boolean isEmptyDirectory(Path path) throws IOException {
-    if (!Files.isDirectory(path)) {
-      return false;
-    }
-    try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
-      return !entries.iterator().hasNext();
-    }
   }
 
   private synchronized void requireDirectory() throws IOException {

@@ -25,6 +25,19 @@ class SimulatedDiskTest {
   private final Path file = disk.mount().getPath("/file");
 
   @Test
+  void openingAnAofDirectoryMakesItDurableWhoeverHasCreatedIt() throws IOException {
+    for (int seed = 0; seed < 20; seed++) {
+      Path directory = file.resolveSibling("aof" + seed);
+      Files.createDirectories(directory.resolve("ledger"));
+      new FileSegmentStore(directory).syncDirectory();
+
+      disk.cutPower(new SplittableRandom(seed));
+
+      assertThat(Files.isDirectory(directory)).as("seed %d", seed).isTrue();
+    }
+  }
+
+  @Test
   void aPowerFailureLosesOnlyUnsyncedChanges() throws IOException {
     Set<String> outcomes = new TreeSet<>();
     for (int seed = 0; seed < 100; seed++) {
