@@ -233,11 +233,12 @@ final class LogRecovery {
       checks.add(SegmentCheck.read(store, link, scanner, link.equals(chain.last())));
     }
     readLedger();
-if (listed == null && base == null && state.base(0) != null) {
-// Without a manifest, the segments from offset 0 would pass for the whole dataset.
-throw new LogDamagedException(new BaseName(0).fileName(), 0, "the base is missing", "restore it from a backup");
-}
-checkBase(base);
+    if (listed == null && base == null && state.base(0) != null) {
+      // Without a manifest, the segments from offset 0 would pass for the whole dataset.
+      throw new LogDamagedException(
+          new BaseName(0).fileName(), 0, "the base is missing", "restore it from a backup");
+    }
+    checkBase(base);
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
       check.requireIntact(state, scanner);
     }

@@ -1,10 +1,10 @@
 package dev.millrace.aof;
 
-import dev.millrace.aof.format.Manifest;
-import dev.millrace.aof.format.BaseName;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.aof.format.BaseName;
+import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.retention.RetentionLimit;
 import java.io.IOException;
@@ -57,16 +57,17 @@ class RestoreBasesTest {
   }
 
   @Test
-void aStartShouldMissAMigratedBaseEvenWithoutTheManifest() throws IOException {
-RetentionTest.adoptBase(fixture, 0);
-fixture.write(TestStream.command("SET", "k", "v"));
-fixture.store.delete(new BaseName(0).fileName());
-fixture.store.delete(Manifest.fileName(OPTIONS.name()));
+  void aStartShouldMissAMigratedBaseEvenWithoutTheManifest() throws IOException {
+    RetentionTest.adoptBase(fixture, 0);
+    fixture.write(TestStream.command("SET", "k", "v"));
+    fixture.store.delete(new BaseName(0).fileName());
+    fixture.store.delete(Manifest.fileName(OPTIONS.name()));
 
-assertThatThrownBy(() -> restarted(fixture.ledger.reopened())).hasMessageContaining("the base is missing");
-}
+    assertThatThrownBy(() -> restarted(fixture.ledger.reopened()))
+        .hasMessageContaining("the base is missing");
+  }
 
-@Test
+  @Test
   void onlyTheLedgerShouldEstablishAnEmptyStartOnceThereIsABase() throws IOException {
     rewrite(3, 100);
 

@@ -122,8 +122,7 @@ final class ReplicationLink implements AutoCloseable {
     }
     configure("capa", "psync2");
     // Ask only a Millrace master for zstd. Valkey's is unsafe for a backup: the checksum comes at
-    // the
-    // end of a frame, and Valkey keeps its frames open. We could store corrupt data unnoticed.
+    // the end of a frame, and Valkey keeps its frames open, so corruption would go unnoticed.
     if (compress && stockFacts == null) {
       configure("capa", "zstd");
       configure("capa", "millrace");

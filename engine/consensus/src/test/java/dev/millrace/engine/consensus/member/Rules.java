@@ -155,8 +155,7 @@ enum Rules {
       @Override
       long confirmed(Follower follower) {
         // Make the leader skip the wait for the follower's fsync. These cases test what happens if
-        // a
-        // follower with a slow disk joins too early, and waiting for the fsync would keep it out.
+        // a follower with a slow disk joins too early, which that wait would prevent.
         return switch (Rules.this) {
           case WAITED_FOR_BEFORE_IT_IS_A_MEMBER, A_NEW_MEMBER_HAS_WHAT_EARLIER_LEADERS_COMMITTED ->
               follower.applied();
