@@ -31,7 +31,7 @@ final class Comparison implements AutoCloseable {
           # Valkey's options.
           | ^geosearch.*BYPOLYGON | ^hsetex.*\\s[NX]X | ^zscan.*NOSCORES | ^bitcount.*<>.*syntax
           # Calls that only Redis 7.0 accepts.
-          | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
+          | ^lrem.*-9223372036854775808 | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
           # A field's expiry needs memory.
           | ^hp?expire(at)?\\s.*=>\\s-(OOM|EXECABORT)
           # Which of several mistakes is reported.

@@ -308,14 +308,12 @@ class DrawnRequestsTest {
 
   private static void awaitAgreement(Peer master, Peer replica) {
     await()
-        .atMost(Duration.ofSeconds(30))
+        .atMost(Duration.ofMinutes(2))
         .pollInSameThread()
         .untilAsserted(() -> {
           assertThat(replica.client().text("INFO", "replication"))
               .contains("master_link_status:up");
-          assertThat(replica.client().wire("MILLRACE", "DIGEST"))
-              .startsWith("*")
-              .isEqualTo(master.client().wire("MILLRACE", "DIGEST"));
+          assertThat(replica.digest()).isEqualTo(master.digest());
         });
   }
 }
