@@ -16,6 +16,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +60,9 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
 
   /** Users sorted by name, in byte order. */
   private final TreeMap<String, AclUser> users = new TreeMap<>();
+
+  /** The rules of each user at the start. */
+  private final Map<String, String> configuredRules = new HashMap<>();
 
   private final AclUser defaultUser;
   private final boolean usesAclFile;
@@ -303,9 +307,24 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
     return lines;
   }
 
-  /** Refuses CONFIG REWRITE if a user that was quoted by hand would not read back. */
-  public void requireStorable() {
-    users.values().forEach(this::requireStorable);
+  /**
+   * Refuses CONFIG REWRITE if a user would not read back the same.
+   *
+   * @param included the users of included files, which are never rewritten
+   */
+  public void requireRewritable(Set<String> included) {
+    for (String name : included) {
+      AclUser user = users.get(name);
+      if (user == null || !text.of(user).equals(configuredRules.get(name))) {
+        throw new CommandError(
+            "ERR Rewriting config file: user '"
+                + name
+                + "' has changed, but is defined in an included file. Edit that file and restart, or use aclfile");
+      }
+    }
+    users.values().stream()
+        .filter(user -> !included.contains(user.name()))
+        .forEach(this::requireStorable);
   }
 
   /** Refuses a user that the next start would misread, because an ACL file has no quotes. */
@@ -442,6 +461,7 @@ public final class AccessControl implements AccessCheck, AutoCloseable {
    */
   public void configure(List<List<String>> lines) throws AclException {
     new UserLines(rules, commands.version()).parseConfiguration(lines).forEach(this::put);
+    users.forEach((name, user) -> configuredRules.put(name, text.of(user)));
     authListener.run();
   }
 

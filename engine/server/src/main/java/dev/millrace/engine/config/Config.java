@@ -52,6 +52,7 @@ public final class Config {
   public final ConsensusSettings consensus;
 
   private final List<List<String>> userLines = new ArrayList<>();
+  private final Set<String> includedUsers = new HashSet<>();
   private final List<List<String>> renameLines = new ArrayList<>();
   private final Set<String> ignoredDirectives = new LinkedHashSet<>();
   private final Set<String> notices = new LinkedHashSet<>();
@@ -167,6 +168,15 @@ public final class Config {
   /** The tokenized {@code rename-command} lines, for the command table. */
   public List<List<String>> renameLines() {
     return Collections.unmodifiableList(renameLines);
+  }
+
+  /** The names of the users that an included file defines. */
+  public Set<String> includedUsers() {
+    return Collections.unmodifiableSet(includedUsers);
+  }
+
+  void addIncludedUser(String name) {
+    includedUsers.add(name);
   }
 
   void addRenameLine(List<String> words) {

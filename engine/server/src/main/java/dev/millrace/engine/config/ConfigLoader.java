@@ -186,6 +186,9 @@ public final class ConfigLoader {
           throw badLine();
         }
         config.addUserLine(words);
+        if (depth > 0) {
+          config.addIncludedUser(words.get(1));
+        }
       }
       case "rename-command" -> {
         if (words.size() != 3) {

@@ -45,6 +45,8 @@ public final class ConfigRewriter {
     currentLines.put(
         USER,
         users.stream()
+            // A user may be defined only once, so those of an included file stay there.
+            .filter(line -> !config.includedUsers().contains(line.split(" ")[1]))
             .map(line -> Words.join(List.of(line.split(" "))))
             .map(line -> new Directive.FileLine(line, true))
             .toList());

@@ -112,7 +112,7 @@ final class CommandGroups {
             core.clients(),
             files,
             () -> {
-              access.requireStorable();
+              access.requireRewritable(config.includedUsers());
               return Users.lines(config, access);
             },
             List.of(statistics::reset),

@@ -3,15 +3,22 @@ package dev.millrace.engine.acl;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ConfigRewriter;
+import dev.millrace.engine.config.ServerArguments;
+import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.server.Server;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
+import dev.millrace.process.ServerProcess;
+import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -64,6 +71,30 @@ class StoredUsersTest {
     try (InProcessServer server =
         InProcessServer.start("--redis-version", version, "--include", file.toString())) {
       assertThat(users(server.client())).isEqualTo(users);
+    }
+  }
+
+  @Test
+  void aUserOfAnIncludedFileShouldStayThere(@TempDir Path directory) throws Exception {
+    Path included = Files.writeString(directory.resolve("users.conf"), "user app on nopass +get");
+    int port = ServerProcess.freePort();
+    Path file =
+        Files.write(
+            directory.resolve("main.conf"),
+            List.of("include " + included, "bind 127.0.0.1", "port " + port, "dir " + directory));
+    for (String change : List.of("ACL SETUSER app off", "ACL DELUSER app")) {
+      Config config = new Config();
+      new ConfigLoader(config, "test")
+          .load(ServerArguments.parse(List.of(file.toString())), InputStream.nullInputStream());
+      Server server = new Server(config, new ServerParts(List.of()), () -> {}, () -> {});
+      server.start();
+      try (RespClient client = RespClient.connect(port)) {
+        client.text("CONFIG", "REWRITE");
+        client.text((Object[]) change.split(" "));
+        assertThat(client.wire("CONFIG", "REWRITE")).contains("defined in an included file");
+      } finally {
+        server.stop();
+      }
     }
   }
 
