@@ -74,7 +74,55 @@ class TimeSeriesTest {
       assertThat(CommandLineRun.of("history", data, "totals").err())
           .contains("the commands on renamed also write this key");
       assertThat(CommandLineRun.of("history", data, "renamed").status()).isZero();
-      assertThat(CommandLineRun.of("aof", "keys", data).out()).contains("timeseries");
+      assertThat(CommandLineRun.of("aof", "keys", data).out())
+          .contains("type        expires", "timeseries  -");
+    }
+  }
+
+  @Test
+  void aRestoreShouldNameTheRulesThatItDropsOrSplits() {
+    try (InProcessServer server = start()) {
+      send(
+          server.client(),
+          RULE + ",TS.CREATE ended,TS.CREATERULE raw ended AGGREGATION max 5,DEL ended");
+      server.stop();
+      assertThat(restore(server, "--key=raw", "--key=sums"))
+          .contains("db 0  raw")
+          .doesNotContain("rule");
+      assertThat(restore(server, "--key=raw")).contains("'raw' with 'sums', which is not restored");
+      assertThat(restore(server, "--key=sums"))
+          .contains("'sums' with 'raw', which is not restored");
+      assertThat(restore(server, "--key=raw", "--as=old")).contains("The copy 'old' has no rule");
+      assertThat(restore(server, "--keys=*", "--prefix=o:"))
+          .contains("'raw' with 'sums'. The copy 'o:raw'", "'sums' with 'raw'. The copy 'o:sums'");
+    }
+  }
+
+  private static String restore(InProcessServer server, String... options) {
+    List<Object> line = new ArrayList<>(List.of("restore", server.directory(), "--dry-run"));
+    line.addAll(List.of(options));
+    return CommandLineRun.of(line.toArray()).out();
+  }
+
+  @Test
+  void seriesAndSketchesShouldHaveTheSpeedCategoriesOfRedisExceptForBloomFilters() {
+    try (InProcessServer server = start()) {
+      String added = "(ts|cf|cms|topk|tdigest)\\..*";
+      assertThat(send(server.client(), "ACL CAT slow").split(" ", -1))
+          .contains("bf.add", "bf.reserve")
+          .noneMatch(name -> name.matches(added));
+      assertThat(send(server.client(), "ACL CAT fast").split(" ", -1))
+          .contains("bf.exists")
+          .filteredOn(name -> name.matches(added))
+          .containsExactlyInAnyOrder(
+              """
+              cf.info cf.reserve cms.info cms.initbydim cms.initbyprob tdigest.byrank
+              tdigest.byrevrank tdigest.cdf tdigest.create tdigest.info tdigest.max tdigest.min
+              tdigest.quantile tdigest.rank tdigest.reset tdigest.revrank topk.info topk.reserve
+              ts.create ts.deleterule ts.get ts.info
+              """
+                  .strip()
+                  .split("\\s", -1));
     }
   }
 

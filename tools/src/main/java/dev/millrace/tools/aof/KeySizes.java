@@ -36,7 +36,7 @@ final class KeySizes implements RdbSizes.Target {
 
   /** One key, with a printable name. */
   record Key(String name, int database, String type, long bytes, long expiryMillis) {
-    private static final String LINE = "%15s  %-6s  %-19s  %2s  %s";
+    private static final String LINE = "%15s  %-10s  %-19s  %2s  %s";
     static final String HEADING = LINE.formatted("bytes", "type", "expires", "db", "key");
 
     Key(String name, RdbEntry entry, RdbSizes.Type type, long bytes) {

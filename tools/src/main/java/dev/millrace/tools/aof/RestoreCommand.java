@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
@@ -9,6 +10,7 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -323,6 +325,21 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
+  private void noteLinks(PastKeys.PastKey key, byte[] targetName) {
+    boolean isRenamed = !Arrays.equals(key.name(), targetName);
+    for (byte[] linked : isRenamed ? key.linkedKeys() : key.unselectedLinkedKeys()) {
+      out.printf(
+          "note: a compaction rule linked '%s' with '%s'%s%n",
+          KeyText.of(key.name()),
+          KeyText.of(linked),
+          isRenamed
+              ? ". The copy '"
+                  + KeyText.of(targetName)
+                  + "' has no rule, but keeps any labels, so queries by labels also match it"
+              : ", which is not restored, so samples and aggregates may not match. Restore both keys together");
+    }
+  }
+
   private long send(RestorePoint point, OwnedKeys keys, int index, @Nullable KeySender sender)
       throws IOException {
     AtomicLong sent = new AtomicLong();
@@ -344,6 +361,7 @@ public final class RestoreCommand implements Callable<Integer> {
           } else {
             sender.send(key, name, isExpired ? 0 : key.expireAtMillis());
           }
+          noteLinks(key, name);
           sent.incrementAndGet();
         });
     if (sender != null) {

@@ -56,6 +56,7 @@ final class CountMinCommands implements CommandGroup {
         family
             .write(
                 "initbydim", 4, "Creates a count-min sketch of a given size.", this::createBySize)
+            .categories("fast")
             .arguments(KEY, integer("width"), integer("depth")));
     table.addLater(
         family
@@ -64,6 +65,7 @@ final class CountMinCommands implements CommandGroup {
                 4,
                 "Creates a count-min sketch for an error bound.",
                 this::createByError)
+            .categories("fast")
             .arguments(KEY, real("error"), real("probability")));
     table.addLater(
         family
@@ -83,7 +85,10 @@ final class CountMinCommands implements CommandGroup {
             .read("query", -3, "Estimates the counts of items.", this::query)
             .arguments(KEY, ITEM.multiple()));
     table.addLater(
-        family.fastRead("info", 2, "Describes a count-min sketch.", this::info).arguments(KEY));
+        family
+            .read("info", 2, "Describes a count-min sketch.", this::info)
+            .categories("fast")
+            .arguments(KEY));
   }
 
   private void createBySize(Call call) {

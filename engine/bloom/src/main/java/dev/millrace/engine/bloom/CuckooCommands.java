@@ -76,6 +76,7 @@ final class CuckooCommands extends FilterCommands {
     table.addLater(
         family
             .write("reserve", -3, "Creates an empty cuckoo filter.", this::reserve)
+            .categories("fast")
             .arguments(
                 KEY,
                 integer("capacity"),
@@ -121,7 +122,10 @@ final class CuckooCommands extends FilterCommands {
             .fastRead("count", 3, "Estimates how often an item is present.", this::count)
             .arguments(KEY, ITEM));
     table.addLater(
-        family.fastRead("info", 2, "Describes a cuckoo filter.", this::info).arguments(KEY));
+        family
+            .fastRead("info", 2, "Describes a cuckoo filter.", this::info)
+            .categories("fast")
+            .arguments(KEY));
     table.addLater(
         family.fastRead("debug", 2, "Describes a filter in one line.", this::debug).arguments(KEY));
     table.addLater(

@@ -56,13 +56,16 @@ record Family(SketchType type, String prefix, String category, String since, Com
   }
 
   private Command.Builder named(String name, int arity, String summary, CommandHandler handler) {
-    return Command.named(prefix + "." + name)
-        .group(prefix)
-        .categories(category)
-        .since(since)
-        .arity(arity)
-        .summary(summary)
-        .handledBy(handler);
+    Command.Builder command =
+        Command.named(prefix + "." + name)
+            .group(prefix)
+            .categories(category)
+            .since(since)
+            .arity(arity)
+            .summary(summary)
+            .handledBy(handler);
+    // Existing ACL rules rely on each BF command being in either @fast or @slow.
+    return type instanceof BloomType ? command : command.withoutImpliedSpeed();
   }
 
   /** The entry at a key, whatever its type, or 0. */

@@ -241,6 +241,11 @@ abstract class SketchType implements ModuleType {
     Memory.putLong(Entry.inlineAddress(to), copy);
   }
 
+  @Override
+  public final boolean isCopyableInRedis() {
+    return false;
+  }
+
   final long copyOf(long block, long bytes) {
     long copy = memory.allocate(bytes);
     Memory.copy(block, copy, bytes);

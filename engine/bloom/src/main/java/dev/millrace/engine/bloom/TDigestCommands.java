@@ -65,12 +65,17 @@ final class TDigestCommands implements CommandGroup {
     table.addLater(
         family
             .write("create", -2, "Creates an empty t-digest.", this::create)
+            .categories("fast")
             .arguments(KEY, compression));
     table.addLater(
         family
             .write("add", -3, "Adds observations to a t-digest.", this::add)
             .arguments(KEY, real("value").multiple()));
-    table.addLater(family.write("reset", 2, "Empties a t-digest.", this::reset).arguments(KEY));
+    table.addLater(
+        family
+            .write("reset", 2, "Empties a t-digest.", this::reset)
+            .categories("fast")
+            .arguments(KEY));
     table.addLater(
         family
             .write("merge", -4, "Adds the observations of other t-digests.", this::merge)
@@ -81,7 +86,11 @@ final class TDigestCommands implements CommandGroup {
                 Argument.key("source", 1).multiple(),
                 compression,
                 Argument.token("override", "OVERRIDE").optional()));
-    table.addLater(family.fastRead("info", 2, "Describes a t-digest.", this::info).arguments(KEY));
+    table.addLater(
+        family
+            .read("info", 2, "Describes a t-digest.", this::info)
+            .categories("fast")
+            .arguments(KEY));
     new TDigestQueries(digests, family).declare(table);
   }
 

@@ -71,11 +71,13 @@ final class TDigestQueries implements CommandGroup {
         table, Query.BYREVRANK, integer("rank"), "Estimates the values at ranks from the highest.");
     table.addLater(
         family
-            .fastRead("min", 2, "Returns the lowest observation.", extreme(TDigestType::min))
+            .read("min", 2, "Returns the lowest observation.", extreme(TDigestType::min))
+            .categories("fast")
             .arguments(KEY));
     table.addLater(
         family
-            .fastRead("max", 2, "Returns the highest observation.", extreme(TDigestType::max))
+            .read("max", 2, "Returns the highest observation.", extreme(TDigestType::max))
+            .categories("fast")
             .arguments(KEY));
     table.addLater(
         family
@@ -86,8 +88,8 @@ final class TDigestQueries implements CommandGroup {
   private void declare(CommandTable table, Query query, Argument argument, String summary) {
     table.addLater(
         family
-            .fastRead(
-                query.name().toLowerCase(Locale.ROOT), -3, summary, call -> answer(call, query))
+            .read(query.name().toLowerCase(Locale.ROOT), -3, summary, call -> answer(call, query))
+            .categories("fast")
             .arguments(KEY, argument.multiple()));
   }
 

@@ -51,6 +51,7 @@ final class TopKCommands implements CommandGroup {
     table.addLater(
         family
             .write("reserve", -3, "Creates an empty top-k list.", this::reserve)
+            .categories("fast")
             .arguments(
                 KEY,
                 integer("topk"),
@@ -85,7 +86,10 @@ final class TopKCommands implements CommandGroup {
             .read("list", -2, "Returns the list, most frequent item first.", this::list)
             .arguments(KEY, Argument.token("withcount", "WITHCOUNT").optional()));
     table.addLater(
-        family.fastRead("info", 2, "Describes a top-k list.", this::info).arguments(KEY));
+        family
+            .read("info", 2, "Describes a top-k list.", this::info)
+            .categories("fast")
+            .arguments(KEY));
   }
 
   private void reserve(Call call) {

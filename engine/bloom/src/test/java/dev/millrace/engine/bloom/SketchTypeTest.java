@@ -58,6 +58,22 @@ class SketchTypeTest {
     }
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void aCopyShouldBePropagatedWithoutNeedingItsSource(Kind kind) {
+    master.run(kind.create("k", 4) + ";" + kind.add("k", random));
+    master.runner.takeStream();
+    replica.run("SET c old");
+    master.run("COPY k c REPLACE");
+    replica.follow(master);
+    assertThat(replica.dump("c")).isEqualTo(master.dump("k"));
+    assertThat(replica.run("TTL c")).isEqualTo(":-1");
+
+    master.run("PEXPIREAT k 9000000000000;COPY k k DB 1");
+    List<String> effect = master.runner.takeStreamArguments().getLast();
+    assertThat(effect).startsWith("1", "RESTORE", "k", "9000000000000").endsWith("ABSTTL");
+  }
+
   private static String smallOrLargeWrite(Kind kind, SplittableRandom random) {
     String large = ModuleTypeModel.KEYS.getLast();
     String small = ModuleTypeModel.KEYS.get(random.nextInt(2));

@@ -71,6 +71,16 @@ public interface ModuleType extends StoredType {
     return false;
   }
 
+  /** Whether Redis's module supports COPY. If not, a COPY is propagated as RESTORE. */
+  default boolean isCopyableInRedis() {
+    return true;
+  }
+
+  /** The keys that an entry is linked to now, in either direction. */
+  default List<byte[]> linkedKeys(Database database, long entry) {
+    return List.of();
+  }
+
   /** Receives the links between keys. */
   @FunctionalInterface
   interface LinkListener {

@@ -289,6 +289,12 @@ public final class Call {
     return effects.command(client.database(), argc);
   }
 
+  /** Like {@link #effect(int)}, for a command that applies to the given database. */
+  public Effects effect(Database database, int argc) {
+    replaced = true;
+    return effects.command(database.index(), argc);
+  }
+
   /**
    * Suppresses propagation of this command although it changed the dataset. Use it when the change
    * is propagated in another way.

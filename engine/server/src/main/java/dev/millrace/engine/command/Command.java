@@ -154,7 +154,9 @@ public final class Command implements KnownCommand {
     if (flags.contains(CommandFlag.PUBSUB)) {
       all.add("pubsub");
     }
-    all.add(flags.contains(CommandFlag.FAST) ? "fast" : "slow");
+    if (builder.impliesSpeedCategory) {
+      all.add(flags.contains(CommandFlag.FAST) ? "fast" : "slow");
+    }
     if (flags.contains(CommandFlag.BLOCKING)) {
       all.add("blocking");
     }
@@ -407,6 +409,7 @@ public final class Command implements KnownCommand {
     private final EnumSet<CommandFlag> flags = EnumSet.noneOf(CommandFlag.class);
     private final EnumSet<Trait> traits = EnumSet.noneOf(Trait.class);
     private final Set<String> categories = new java.util.LinkedHashSet<>();
+    private boolean impliesSpeedCategory = true;
     private final List<KeySpec> keySpecs = new ArrayList<>();
     private final List<String> tips = new ArrayList<>();
     private String group = "";
@@ -473,6 +476,12 @@ public final class Command implements KnownCommand {
     /** Adds ACL categories that the flags do not imply, such as string, keyspace or connection. */
     public Builder categories(String... more) {
       categories.addAll(Arrays.asList(more));
+      return this;
+    }
+
+    /** Implies neither {@code @fast} nor {@code @slow}, as Redis does for a module's command. */
+    public Builder withoutImpliedSpeed() {
+      impliesSpeedCategory = false;
       return this;
     }
 

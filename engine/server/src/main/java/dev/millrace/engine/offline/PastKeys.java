@@ -60,6 +60,18 @@ public final class PastKeys implements AutoCloseable {
       return Memory.bytes(Entry.keyAddress(entry), Entry.keyLength(entry));
     }
 
+    /** The keys that this key was linked to, as by a compaction rule. */
+    public List<byte[]> linkedKeys() {
+      return Entry.isModuleValue(entry) && types.of(entry) instanceof ModuleType type
+          ? type.linkedKeys(past.dataset().keyspace.database(database), entry)
+          : List.of();
+    }
+
+    /** Those of the {@link #linkedKeys} that the selection leaves out. */
+    public List<byte[]> unselectedLinkedKeys() {
+      return linkedKeys().stream().filter(name -> !selects(name)).toList();
+    }
+
     /** The key's hash slot. */
     public int slot() {
       return SlotHashing.slot(Entry.keyAddress(entry), Entry.keyLength(entry));

@@ -112,6 +112,7 @@ final class SeriesCommands implements CommandGroup {
     Argument destination = Argument.key("destination", 1);
     table.addLater(
         named("create", -2, "Creates a time series.", "O(1)", definitions::create)
+            .categories("fast")
             .flags(WRITE, DENYOOM)
             .keys(1, 1, 1, "RW", "insert")
             .arguments(join(List.of(KEY), OPTIONS)));
@@ -138,6 +139,7 @@ final class SeriesCommands implements CommandGroup {
                 integer("alignment").optional()));
     table.addLater(
         named("deleterule", 3, "Deletes a compaction rule.", "O(1)", definitions::deleteRule)
+            .categories("fast")
             .flags(WRITE)
             .keys(1, 1, 1, "RW", "update")
             .keys(2, 2, 1, "RW", "update")
@@ -186,6 +188,7 @@ final class SeriesCommands implements CommandGroup {
   private void declareReads(CommandTable table) {
     table.addLater(
         named("get", -2, "Returns the newest sample.", "O(1)", reads::get)
+            .categories("fast")
             .flags(READONLY, CommandFlag.FAST)
             .keys(1, 1, 1, "RO", "access")
             .arguments(KEY, LATEST));
@@ -196,6 +199,7 @@ final class SeriesCommands implements CommandGroup {
                 "Describes a time series.",
                 "O(1), or O(N) in the chunks with DEBUG.",
                 info)
+            .categories("fast")
             .flags(READONLY)
             .tips("nondeterministic_output")
             .keys(1, 1, 1, "RO", "access")
@@ -255,6 +259,7 @@ final class SeriesCommands implements CommandGroup {
     return Command.named("ts." + name)
         .group(GROUP)
         .categories(GROUP)
+        .withoutImpliedSpeed()
         .since("1.0.0")
         .arity(arity)
         .summary(summary)

@@ -43,7 +43,7 @@ public final class GenericCommands implements CommandGroup {
   public void declare(CommandTable table) {
     table.addAll(
         new KeyCommands(),
-        new RenameCommands(),
+        new RenameCommands(payload, compresses),
         new IterationCommands(),
         new FlushCommands(flushesLazily, flushingAll),
         new ExpireCommands(),

@@ -14,9 +14,14 @@ import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.snapshot.DumpPayload;
+import dev.millrace.engine.snapshot.StoredTypes;
+import dev.millrace.engine.value.ModuleType;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 
 /**
  * Commands that put a value under another key or into another database: RENAME, RENAMENX, COPY,
@@ -33,6 +38,17 @@ final class RenameCommands implements CommandGroup {
 
   private static final CommandError NOT_AN_INT =
       new CommandError("ERR value is out of range, value must between -2147483648 and 2147483647");
+
+  /** The default limit of a bulk argument. */
+  private static final long RESTORED_BYTES_MAX = 512L << 20;
+
+  private final DumpPayload payload;
+  private final BooleanSupplier compresses;
+
+  RenameCommands(DumpPayload payload, BooleanSupplier compresses) {
+    this.payload = payload;
+    this.compresses = compresses;
+  }
 
   @Override
   public void declare(CommandTable table) {
@@ -173,12 +189,31 @@ final class RenameCommands implements CommandGroup {
       }
       target.delete(replaced, targetHash);
     }
-    source.moves().copy(entry, target, call.address(2), call.length(2), targetHash);
+    long copy = source.moves().copy(entry, target, call.address(2), call.length(2), targetHash);
     call.changed();
+    propagateCopy(call, target, copy);
     call.keyChanged(target, call.address(2), call.length(2), targetHash);
     call.notify(KeyspaceEvents.GENERIC, "copy_to", target, call.address(2), call.length(2));
     Overwrites.after(call, target, 2, before);
     call.reply().integer(1);
+  }
+
+  /** Propagates RESTORE in place of a COPY that a stock replica would refuse. */
+  private void propagateCopy(Call call, Database target, long copy) {
+    if (Entry.isModuleValue(copy)
+        && !call.isReplayed()
+        && call.keyspace().valueType(Entry.type(copy)) instanceof ModuleType type
+        && !type.isCopyableInRedis()
+        && type.externalBytes(copy) <= RESTORED_BYTES_MAX
+        && payload.encode(copy, new StoredTypes(call.keyspace()), compresses.getAsBoolean())) {
+      call.effect(target, 6)
+          .argument("RESTORE")
+          .argument(call.address(2), call.length(2))
+          .argument(Entry.hasExpiry(copy) ? Entry.expireAt(copy) : 0)
+          .argument(payload.address(), payload.length())
+          .argument("REPLACE")
+          .argument("ABSTTL");
+    }
   }
 
   private void move(Call call) {

@@ -6,6 +6,8 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.value.ModuleType;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -99,6 +101,21 @@ public final class RuleLinks {
       rule = Rule.next(rule);
     }
     return rule;
+  }
+
+  /** The names of an entry's source and destinations, for the rules in force. */
+  List<byte[]> partners(Database database, long entry) {
+    List<byte[]> names = new ArrayList<>();
+    long source = sourceOf(database, entry);
+    if (source != 0) {
+      names.add(Entry.key(source));
+    }
+    for (long rule = Series.firstRule(Series.of(entry)); rule != 0; rule = Rule.next(rule)) {
+      if (destinationOf(database, entry, rule) != 0) {
+        names.add(Name.bytes(Rule.destination(rule)));
+      }
+    }
+    return names;
   }
 
   /** The number of rules in force. */

@@ -143,6 +143,11 @@ public final class SeriesType implements ModuleType {
   }
 
   @Override
+  public List<byte[]> linkedKeys(Database database, long entry) {
+    return links.partners(database, entry);
+  }
+
+  @Override
   public long externalBytes(long entry) {
     long series = Series.of(entry);
     long bytes = Series.BYTES + chunks.bytes(series);
