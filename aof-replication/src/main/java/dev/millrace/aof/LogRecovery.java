@@ -16,6 +16,7 @@ import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.LogDamagedException;
 import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.Ledger;
+import dev.millrace.aof.ledger.LedgerFiles;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.retention.Claim;
@@ -57,6 +58,7 @@ final class LogRecovery {
 
   private Ledger ledger;
   private LedgerState state = new LedgerState();
+  private final boolean hadLedger;
   private boolean ledgerRead;
   private boolean ledgerLost;
   private boolean tailLost;
@@ -79,6 +81,7 @@ final class LogRecovery {
     this.clockMillis = clockMillis;
     this.random = random;
     this.compressed = new CompressedAtStart(store, report);
+    this.hadLedger = store.exists(LedgerFiles.DIRECTORY);
     this.ledger = ledgers.open(false);
   }
 
@@ -191,16 +194,21 @@ final class LogRecovery {
   }
 
   private RecoveredLog beginFresh() throws IOException {
+    ReplicationHistory history = ReplicationHistory.startingWith(ReplicationId.random(random));
+    long now = clockMillis.getAsLong();
+    ledger.append(new LedgerRecord.Restarted(0, now));
+    ledger.append(new LedgerRecord.HistoryChanged(0, now, history));
+    if (hadLedger) {
+      // Otherwise a power failure could give the new stream the replication ID of the deleted one
+      // (law L5). A first start need not wait for the ledger to open.
+      ledger.sync();
+    }
     SegmentName first = new SegmentName(0);
     store.create(first.fileName()).close();
     store.syncDirectory();
     Manifest manifest = Manifest.EMPTY.plus(first);
     late.add(() -> manifest.write(store, options.name()));
-    ReplicationHistory history = ReplicationHistory.startingWith(ReplicationId.random(random));
-    long now = clockMillis.getAsLong();
-    // Invalidate any ledger records of a previous AOF. This need not wait for the ledger to open.
-    ledger.append(new LedgerRecord.Restarted(0, now));
-    ledger.append(new LedgerRecord.HistoryChanged(0, now, history));
+
     Segment open = new Segment(first);
     Recovery recovery =
         new Recovery(null, List.of(open.info(0)), 0, 0, history, true, false, 0, false, report);

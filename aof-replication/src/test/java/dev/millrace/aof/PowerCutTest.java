@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.files.DiskFullException;
 import dev.millrace.aof.integrity.LogDamagedException;
+import dev.millrace.aof.ledger.LedgerFiles;
+import dev.millrace.aof.ledger.LedgerState;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -209,6 +211,21 @@ class PowerCutTest {
       assertThat(Arrays.equals(after, expected)).as(when).isTrue();
     } catch (LogDamagedException e) {
       throw new AssertionError("in its second life: " + when, e);
+    }
+  }
+
+  @Test
+  void l5_aNewAofShouldNotInheritTheIdOfADeletedOneAfterAPowerCut() throws IOException {
+    LogFixture deleted = LogFixture.fresh();
+    MemoryStore store = new MemoryStore();
+    store.create(LedgerFiles.DIRECTORY).close();
+    LogFixture fresh = new LogFixture(store, deleted.ledger.reopened(), LogFixture.OPTIONS);
+
+    for (int seed = 0; seed < 10; seed++) {
+      assertThat(
+              LedgerState.of(fresh.ledger.afterPowerCut(new SplittableRandom(seed)).all())
+                  .history())
+          .isNotEqualTo(LedgerState.of(deleted.ledger.all()).history());
     }
   }
 }
