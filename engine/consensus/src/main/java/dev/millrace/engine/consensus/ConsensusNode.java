@@ -421,12 +421,14 @@ final class ConsensusNode
     voterWatch.write(out);
   }
 
-  private static void writeNodes(InfoWriter out, Availability availability) {
+  private void writeNodes(InfoWriter out, Availability availability) {
     Collection<NodeStatus> nodes = availability.nodes();
     out.field("consensus_nodes", nodes.size());
+    // Without a quorum, no failed node can be dismissed or replaced.
+    boolean hasQuorum = voterWatch.toleratedFailures() >= 0;
     availability
         .toleratedFailures()
-        .ifPresent(count -> out.field("consensus_tolerated_node_failures", count));
+        .ifPresent(count -> out.field("consensus_tolerated_node_failures", hasQuorum ? count : 0));
     int number = 0;
     for (NodeStatus node : nodes) {
       String state = node.state().name().toLowerCase(Locale.ROOT).replace('_', '-');

@@ -51,9 +51,14 @@ final class VoterWatch {
         .forEach(line -> states.put(line.group(1), line.group(2)));
   }
 
-  void write(InfoWriter out) {
+  /** How many more voters may fail, or -1 if there is no quorum. */
+  long toleratedFailures() {
     long voting = states.values().stream().filter(VOTING::contains).count();
-    out.field("consensus_tolerated_voter_failures", Math.max(-1, voting - (states.size() / 2 + 1)));
+    return Math.max(-1, voting - (states.size() / 2 + 1));
+  }
+
+  void write(InfoWriter out) {
+    out.field("consensus_tolerated_voter_failures", toleratedFailures());
     int number = 0;
     for (Map.Entry<String, String> voter : states.entrySet()) {
       out.field(

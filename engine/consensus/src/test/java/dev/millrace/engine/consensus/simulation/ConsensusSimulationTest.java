@@ -165,6 +165,18 @@ class ConsensusSimulationTest {
   }
 
   @Test
+  void noNodeShouldBeSpareWithoutAQuorumOfVoters() {
+    play(
+        ONE_SITE,
+        (_, sites) -> {
+          sites.voter.kill();
+          sites.world.sleep(Duration.ofSeconds(7));
+          assertThat(Sites.info(sites.leader(), "consensus_tolerated_node_failures"))
+              .isEqualTo("0");
+        });
+  }
+
+  @Test
   void aStoppedNodeShouldCountThroughRestartsUntilItIsForgotten() {
     play(
         ONE_SITE,

@@ -30,7 +30,7 @@ final class Sites {
   final Layout layout;
   final List<Service> nodes = new ArrayList<>();
   private final Set<Service> far = new HashSet<>();
-  private final Service voter;
+  final Service voter;
   private final ModelVoter register;
   private int installed;
 
