@@ -141,8 +141,7 @@ class InternalErrorsTest {
   static final class Doomed extends ProcessPeer {
     Doomed(Path directory) {
       super("millrace", directory);
-      List<String> command = new ArrayList<>(LiveServer.program());
-      command.set(command.size() - 1, Doomed.class.getName());
+      List<String> command = new ArrayList<>(LiveServer.program(Doomed.class));
       command.addAll(List.of("bind 127.0.0.1", "port " + port(), "dir " + directory));
       launch(command);
     }

@@ -159,6 +159,13 @@ public final class LiveServer extends ProcessPeer {
     return program(testFlags());
   }
 
+  /** The command line for a main class of the tests, which a server's class path lacks. */
+  public static List<String> program(Class<?> main) {
+    List<String> command = withFlags();
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), main.getName()));
+    return command;
+  }
+
   /** The class path and AOT cache options of a server. */
   public static List<String> classPath() {
     return CLASS_PATH;
