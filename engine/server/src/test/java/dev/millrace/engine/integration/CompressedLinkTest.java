@@ -235,7 +235,11 @@ class CompressedLinkTest {
                   link.send(good);
                   link.send(bad);
                 }),
-                ScriptedMaster.Link::handshake);
+                link -> {
+                  link.handshake();
+                  // The retry comes at once, and its failure would replace the reason.
+                  link.readUntilClosed();
+                });
         InProcessServer replica = InProcessServer.start(compressing())) {
       replica.follow(master.port());
       await()
