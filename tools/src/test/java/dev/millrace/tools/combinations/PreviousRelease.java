@@ -11,8 +11,8 @@ import java.util.Locale;
 
 /** The last release, which is built from the repository's history once and then cached. */
 final class PreviousRelease implements Release {
-  static final String VERSION = "0.2.0";
-  private static final String COMMIT = "5ab28786";
+  private static final String VERSION = "0.3.0";
+  private static final String COMMIT = "e7b3dece";
 
   private final Path home = Path.of(System.getenv("HOME"), ".cache/millrace/checkout-" + COMMIT);
 
@@ -35,6 +35,11 @@ final class PreviousRelease implements Release {
     // Running the launcher script builds the checkout if necessary.
     Process build = new ProcessBuilder(launcher(), "--version").redirectErrorStream(true).start();
     assertThat(build.getInputStream()).asString(UTF_8).contains("Millrace " + VERSION);
+  }
+
+  /** Goes by the command line, because an unreleased build reports the same version number. */
+  boolean isRunBy(Server server) {
+    return server.process().process().info().commandLine().orElseThrow().contains(home.toString());
   }
 
   private String launcher() {

@@ -24,10 +24,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("server")
 @Tag("long")
 class RollingUpgradeTest {
-  /**
-   * A value long enough that the master puts a checksum before the command in the replication
-   * stream. This tests compatibility with release 0.2.0, which predates these checksums.
-   */
+  /** Long enough that the master puts a checksum before the command in the replication stream. */
   private static final String LONG_VALUE = "v".repeat(5000);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -52,7 +49,7 @@ class RollingUpgradeTest {
   }
 
   private void run(Site site, int scratchPort) throws Exception {
-    Release previous = new PreviousRelease();
+    PreviousRelease previous = new PreviousRelease();
     SplittableRandom random = new SplittableRandom(site.plan.seed());
     site.install(previous);
     Deployment deployment = Deployment.of(site);
@@ -64,18 +61,16 @@ class RollingUpgradeTest {
 
       site.install(site.jvm);
       restartAll(deployment, operator, workload);
-      assertThat(deployment.nodes()).noneMatch(RollingUpgradeTest::runsPreviousRelease);
+      assertThat(deployment.servers()).noneMatch(previous::isRunBy);
+      deployment.shards.forEach(NewTypes::write);
 
+      deployment.shards.forEach(NewTypes::remove);
       site.install(previous);
       restartAll(deployment, operator, workload);
-      assertThat(deployment.nodes()).allMatch(RollingUpgradeTest::runsPreviousRelease);
+      assertThat(deployment.servers()).allMatch(previous::isRunBy);
 
       workload.check(trace.secondsToRestore());
     }
-  }
-
-  private static boolean runsPreviousRelease(Server node) {
-    return node.run("INFO", "server").contains("millrace_version:" + PreviousRelease.VERSION);
   }
 
   /**
