@@ -28,7 +28,7 @@ class DocumentedTestsTest {
   @TempDir private Path bin;
 
   @ParameterizedTest
-  @ValueSource(strings = {"CONTRIBUTING.md", "docs/reliability.md"})
+  @ValueSource(strings = {"CONTRIBUTING.md", "TESTING.md"})
   void shouldFindEveryTestMentionedInTheDocs(String page) throws Exception {
     String text = Files.readString(ROOT.resolve(page));
     List<String> named = TEST_CLASS.matcher(text).results().map(m -> m.group()).distinct().toList();
