@@ -252,9 +252,9 @@ public final class SegmentCheck {
    */
   public void rewriteAndFsync(long durable, long end) throws IOException {
     try (SegmentFile file = store.open(name().fileName())) {
-      ByteBuffer bytes = ByteBuffer.allocateDirect(REWRITTEN_BYTES);
       long at = Math.max(0, durable - name().startOffset());
       long last = end - name().startOffset();
+      ByteBuffer bytes = ByteBuffer.allocateDirect(Math.clamp(last - at, 0, REWRITTEN_BYTES));
       while (at < last) {
         bytes.clear().limit((int) Math.min(REWRITTEN_BYTES, last - at));
         if (!file.readFully(bytes, at)) {
