@@ -5,25 +5,32 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import java.util.function.LongUnaryOperator;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests cluster hash slots, and how the slot is embedded in a key's hash. */
 class SlotHashingTest {
-  /** Copies the key into an exactly sized block, so that an out-of-bounds read fails. */
-  private static long withKey(String key, LongUnaryOperator function) {
-    byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
-    try (SlabAllocator memory = new SlabAllocator()) {
-      long address = memory.allocate(Math.max(1, bytes.length));
-      Memory.put(address, bytes, 0, bytes.length);
-      long result = function.applyAsLong(address);
-      memory.free(address);
-      return result;
-    }
+  private final SlabAllocator memory = new SlabAllocator();
+
+  @AfterEach
+  void close() {
+    memory.close();
   }
 
-  private static int slot(String key) {
+  /** Copies the key into an exactly sized block, so that an out-of-bounds read fails. */
+  private long withKey(String key, LongUnaryOperator function) {
+    byte[] bytes = key.getBytes(StandardCharsets.ISO_8859_1);
+
+    long address = memory.allocate(Math.max(1, bytes.length));
+    Memory.put(address, bytes, 0, bytes.length);
+    long result = function.applyAsLong(address);
+    memory.free(address);
+    return result;
+  }
+
+  private int slot(String key) {
     return (int) withKey(key, address -> SlotHashing.slot(address, key.length()));
   }
 

@@ -210,9 +210,10 @@ class ListpackTest {
   private void walkCorruptListpacks(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     int refused = 0;
-    for (int round = 0; round < 3000; round++) {
-      try (SlabAllocator memory = new SlabAllocator();
-          Pack pack = new Pack()) {
+    try (SlabAllocator memory = new SlabAllocator();
+        Pack pack = new Pack()) {
+      for (int round = 0; round < 3000; round++) {
+        Listpack.create(pack.lp);
         for (int i = random.nextInt(6); i >= 0; i--) {
           pack.insert(0, random.nextInt(20) == 0 ? "z".repeat(20_000) : text(random));
         }

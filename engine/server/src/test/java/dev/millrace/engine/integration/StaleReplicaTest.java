@@ -3,6 +3,8 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
@@ -166,19 +168,22 @@ class StaleReplicaTest {
   }
 
   @Test
+  @Simulated
   void aDelayedReplicaIsNotTreatedAsStale() {
-    try (InProcessServer master = InProcessServer.start("--min-replicas-max-lag", "2");
-        InProcessServer replica =
-            replicaOf(master.port(), "--appendonly", "yes", "--repl-apply-delay", "3600")) {
-      awaitCurrent(master, replica);
-      master.client().text("SET", "a", 1);
-      master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
+    SimulatedServer master = SimulatedServer.start("min-replicas-max-lag 2");
+    SimulatedServer replica =
+        SimulatedServer.start(
+            "replica-max-staleness 2", "replica-serve-stale-data no", "repl-apply-delay 3600");
+    replica.follow(master);
+    SimulatedServer.eventually(() -> replica.infoNumber("replication", AGE) >= 0);
+    assertThat(replica.infoNumber("replication", AGE)).isLessThan(1500);
+    master.client().text("SET", "a", 1);
+    master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
 
-      awaitField(replica, AGE, age -> age > 4000);
+    SimulatedServer.eventually(() -> replica.infoNumber("replication", AGE) > 4000);
 
-      awaitReply(replica, "$-1", "GET", "a");
-      awaitReply(master, "+OK", "SET", "a", 2);
-    }
+    assertThat(replica.client().wire("GET", "a")).startsWith("$-1");
+    assertThat(master.client().wire("SET", "a", 2)).startsWith("+OK");
   }
 
   @Test

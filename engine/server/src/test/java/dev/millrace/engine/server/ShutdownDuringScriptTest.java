@@ -3,6 +3,7 @@ package dev.millrace.engine.server;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.charset.StandardCharsets;
@@ -30,8 +31,7 @@ class ShutdownDuringScriptTest {
 
       server.connect().send("SHUTDOWN", "NOSAVE");
       server.awaitExit();
-      server.restart();
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(storedValue(server, "no")).isEqualTo("before");
     }
   }
 
@@ -46,8 +46,7 @@ class ShutdownDuringScriptTest {
       runEndlessly(server, "redis.call('" + command + "', 'k')");
       server.terminate();
       server.awaitExit();
-      server.restart();
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(storedValue(server, appendonly)).isEqualTo("before");
     }
   }
 
@@ -64,9 +63,7 @@ class ShutdownDuringScriptTest {
 
       server.terminate();
       server.awaitExit();
-      server.restart();
-
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(storedValue(server, "yes")).isEqualTo("before");
       assertThat(caller.isAtEnd()).isTrue();
     }
   }
@@ -88,9 +85,7 @@ class ShutdownDuringScriptTest {
         server.connect().send("SHUTDOWN", "NOSAVE");
       }
       server.awaitExit();
-      server.restart();
-
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(storedValue(server, appendonly)).isEqualTo("before");
     }
   }
 
@@ -100,8 +95,7 @@ class ShutdownDuringScriptTest {
       runEndlessly(server, "pcall(function() while true do end end) redis.call('DEL', 'k')");
       server.terminate();
       server.awaitExit();
-      server.restart();
-      assertThat(server.client().text("GET", "k")).isEqualTo("before");
+      assertThat(storedValue(server, "no")).isEqualTo("before");
     }
   }
 
@@ -130,6 +124,14 @@ class ShutdownDuringScriptTest {
   private static void runEndlessly(LiveServer server, String first) {
     server.connect().send("EVAL", first + " while true do end", 0);
     awaitBusy(server);
+  }
+
+  /** What a restart loads. It needs no signals, and so no process of its own. */
+  private static String storedValue(LiveServer stopped, String appendonly) {
+    try (InProcessServer restarted =
+        InProcessServer.start(stopped.directory(), "--appendonly", appendonly)) {
+      return restarted.client().text("GET", "k");
+    }
   }
 
   private static void awaitBusy(LiveServer server) {
