@@ -78,6 +78,10 @@ class QuickStartTest {
     command.addAll(arguments);
     command.addAll(List.of("--bind", "127.0.0.1"));
     int port = Integer.parseInt(arguments.get(arguments.indexOf("--port") + 1));
+    // A server closes its connections before it has exited.
+    assertThat(servers)
+        .filteredOn(server -> server.port() == port)
+        .allMatch(ServerProcess::awaitExit);
     servers.add(
         new ServerProcess(
             "server", port, new ProcessBuilder(command), root.resolve(port + ".log")));

@@ -49,8 +49,8 @@ class RestorablePeriodTest {
       await()
           .atMost(PATIENCE)
           .until(() ->
-              field(client, "aof_rewrite_in_progress") + field(client, "aof_rewrite_scheduled")
-                  == 0);
+              field(client, "aof_rewrite_scheduled") == 0
+                  && field(client, "aof_rewrite_in_progress") == 0);
     }
     return ends;
   }
@@ -101,8 +101,10 @@ class RestorablePeriodTest {
     try (LiveServer server = new LiveServer(data, "--aof-retention-size", "1")) {
       Jedis client = server.client();
       long oldest = rewriteThreeTimes(client).getLast();
+      // INFO lacks the time until the last write has its timestamp.
       await()
           .atMost(PATIENCE)
+          .ignoreException(NumberFormatException.class)
           .untilAsserted(() -> {
             long seconds = field(client, "log_oldest_restorable_time");
             assertThat(field(client, "log_oldest_restorable_offset")).isEqualTo(oldest);

@@ -16,6 +16,7 @@ import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -159,8 +160,10 @@ class EarlierSkippingTest {
 
   @Test
   void aFullSyncWithASearchIndexShouldBeRefused() {
-    try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync("a".repeat(40), 100, rdb(INDEX)));
+    // A retry that fails in another way would replace the reason in INFO.
+    ScriptedMaster.Script[] attempts = new ScriptedMaster.Script[100];
+    Arrays.fill(attempts, ScriptedMaster.fullSync("a".repeat(40), 100, rdb(INDEX)));
+    try (ScriptedMaster master = ScriptedMaster.start(attempts);
         InProcessServer replica = InProcessServer.start(PLAIN)) {
       replica.follow(master.port());
       await().until(() -> replica.info("replication").toString().contains("search index"));

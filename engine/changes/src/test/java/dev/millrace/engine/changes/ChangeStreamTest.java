@@ -164,13 +164,13 @@ class ChangeStreamTest {
       client.text("REPLICAOF", "127.0.0.1", master.port());
       await().until(() -> client.text("INFO", "replication").contains("link_status:up"));
       master.client().text("SET", "b", 2);
-      await().until(() -> client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1).contains("b"));
+      await().until(() -> client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1).contains("key, b"));
       // Make the replica start a new AOF segment. The master does not repeat its SELECT, so the new
       // segment does not say which database is selected.
       client.text("BGREWRITEAOF");
       await().until(() -> client.text("INFO", "persistence").contains("rewrite_in_progress:0"));
       master.client().text("SET", "c", 3);
-      await().until(() -> client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1).contains("c"));
+      await().until(() -> client.text("XREVRANGE", KEY, "+", "-", "COUNT", 1).contains("key, c"));
 
       server.stop();
       server.restart("--replicaof", "127.0.0.1 " + master.port());

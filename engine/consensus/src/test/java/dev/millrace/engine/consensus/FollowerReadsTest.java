@@ -30,7 +30,9 @@ class FollowerReadsTest {
 
   @Test
   void aFollowerShouldNeverServeStaleReads() throws Exception {
-    try (LiveGroup group = new LiveGroup(2, ON)) {
+    // A cold leader that stalls for the timeout would make the follower disconnect its readers.
+    try (LiveGroup group =
+        new LiveGroup(2, "--consensus-follower-reads", "yes", "--consensus-timeout", "2000")) {
       int follower = awaitFollower(group);
       RespClient writer = group.node(1 - follower).connect();
       RespClient reader = group.node(follower).connect();

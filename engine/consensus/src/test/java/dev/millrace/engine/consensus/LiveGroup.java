@@ -38,6 +38,8 @@ final class LiveGroup implements AutoCloseable {
     for (int i = 0; i < size; i++) {
       SlowLink link = SlowLink.to(port, UNLIMITED);
       toVoter.add(link);
+      // The voter must not record the node's direct address, which no partition cuts.
+      link.failAfter(0);
       List<String> options = new ArrayList<>(List.of("--consensus-timeout", "500"));
       options.addAll(List.of("--consensus-voters", VoterProcess.address(link.port())));
       options.addAll(List.of("--bind-source-addr", SOURCE_OF_NODES));
@@ -54,6 +56,7 @@ final class LiveGroup implements AutoCloseable {
               "127.0.0.1",
               "replica-announce-port",
               others.port());
+      link.heal();
     }
   }
 

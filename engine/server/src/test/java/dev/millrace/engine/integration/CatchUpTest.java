@@ -39,6 +39,7 @@ class CatchUpTest {
             InProcessServer.start(
                 "--slowlog-log-slower-than", "0", "--slowlog-max-len", "100000")) {
       replica.follow(master.port());
+      Followers.awaitLink(replica);
       SplittableRandom random = new SplittableRandom(1);
       StringBuilder writes = new StringBuilder();
       for (int i = 0; i < 5000; i++) {

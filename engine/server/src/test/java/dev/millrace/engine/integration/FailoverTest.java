@@ -8,6 +8,7 @@ import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
+import dev.millrace.engine.testing.Signals;
 import dev.millrace.engine.testing.Traffic;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
@@ -88,7 +89,7 @@ class FailoverTest {
         RealRedis stock = RealRedis.start(DEBUG)) {
       stock.follow(ours.port());
       awaitEqual(ours, stock);
-      new ProcessBuilder("kill", "-STOP", Long.toString(stock.processId())).start().waitFor();
+      Signals.freeze(stock.processId());
       RespClient client = ours.client();
       client.text("SET", "ahead", "1");
       assertThat(client.text("FAILOVER", "TO", "127.0.0.1", port(stock))).isEqualTo("OK");
@@ -116,7 +117,7 @@ class FailoverTest {
           .until(
               () -> "no-failover".equals(ours.infoField("replication", "master_failover_state")));
       assertThat(ours.infoField("replication", "role")).isEqualTo("master");
-      new ProcessBuilder("kill", "-CONT", Long.toString(stock.processId())).start().waitFor();
+      Signals.thaw(stock.processId());
       awaitEqual(ours, stock);
     }
   }

@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.engine.testing.Conversation;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RawReplica;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
@@ -150,8 +151,7 @@ class ReplicationTest {
       try (RealRedis first = Followers.stock(master.port());
           RealRedis second = Followers.stock(master.port());
           RealRedis third = Followers.stock(master.port());
-          SteadyWriter writer = SteadyWriter.start(master.port(), "counter", 200)) {
-        Followers.awaitAttached(master, 3);
+          SteadyWriter writer = writeOnceAttached(master, 3)) {
         await()
             .atMost(Followers.TIMEOUT)
             .until(() -> master.info("replication").toString().split("state=online").length == 4);
@@ -166,6 +166,12 @@ class ReplicationTest {
         Followers.awaitEqual(master, first, second, third);
       }
     }
+  }
+
+  /** A write between the end of the snapshot and a late PSYNC would require another snapshot. */
+  private static SteadyWriter writeOnceAttached(Peer master, int replicas) {
+    Followers.awaitAttached(master, replicas);
+    return SteadyWriter.start(master.port(), "counter", 200);
   }
 
   @Test

@@ -65,9 +65,8 @@ class UnsupportedCommandTest {
   private static void replicateUntilStuck(InProcessServer replica, ScriptedMaster master) {
     replica.follow(master.port());
     await().until(() -> replica.info("replication").containsKey("repl_stuck"));
-    assertThat(replica.info("replication"))
-        .containsEntry("master_link_status", "down")
-        .containsEntry("slave_priority", "0");
+    assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
+    await().until(() -> replica.infoField("replication", "master_link_status").equals("down"));
   }
 
   @ParameterizedTest

@@ -15,22 +15,22 @@ public final class Signals {
 
   /** Sends SIGSTOP: the process is suspended, but its sockets stay open. */
   public static void freeze(long processId) {
-    run("kill", "-STOP", Long.toString(processId));
+    send("STOP", processId);
   }
 
   /** Sends SIGCONT to resume the process. */
   public static void thaw(long processId) {
-    run("kill", "-CONT", Long.toString(processId));
+    send("CONT", processId);
   }
 
   /** Sends SIGHUP, as closing a terminal does. */
   public static void hangUp(long processId) {
-    run("kill", "-HUP", Long.toString(processId));
+    send("HUP", processId);
   }
 
   /** Sends SIGINT, as Ctrl-C does. */
   public static void interrupt(long processId) {
-    run("kill", "-INT", Long.toString(processId));
+    send("INT", processId);
   }
 
   /**
@@ -66,6 +66,11 @@ public final class Signals {
    */
   public static void pinToCpus(long processId, String cpuList) {
     run("taskset", "-acp", cpuList, Long.toString(processId));
+  }
+
+  /** Uses the shell's built-in kill, because minimal systems have no kill executable. */
+  private static void send(String signal, long processId) {
+    run("/bin/sh", "-c", "kill -s " + signal + " " + processId);
   }
 
   private static void run(String... command) {
