@@ -31,6 +31,7 @@ class BenchArchitectureTest {
       noClasses()
           .that()
           .resideInAnyPackage(
+              "dev.millrace.bench.applications",
               "dev.millrace.bench.commands",
               "dev.millrace.bench.comparison",
               "dev.millrace.bench.latency",

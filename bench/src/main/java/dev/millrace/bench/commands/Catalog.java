@@ -1,5 +1,7 @@
 package dev.millrace.bench.commands;
 
+import dev.millrace.bench.applications.Application;
+import dev.millrace.bench.applications.Driver;
 import dev.millrace.bench.commands.Workload.Kind;
 import dev.millrace.bench.commands.Workload.Step;
 import dev.millrace.bench.servers.PlainClient;
@@ -7,12 +9,14 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
@@ -42,8 +46,20 @@ final class Catalog {
       }
     }
     all.addAll(Shapes.all());
-    all.add(BullMq.workload());
+    all.add(bullMq());
     return all;
+  }
+
+  private static Workload bullMq() {
+    Application bullMq = Application.BULLMQ;
+    return new Workload(
+        Kind.APPLICATION,
+        "a job of " + bullMq.title(),
+        Set.of(),
+        (clients, _) -> {
+          Driver driver = clients.resources().add(bullMq.start(System.err::println));
+          return () -> driver.run(clients.port(), Duration.ZERO);
+        });
   }
 
   /** Patterns of the commands that {@code unmeasured.txt} exempts from benchmarking. */
@@ -108,7 +124,7 @@ final class Catalog {
     return text(resource).lines().filter(line -> !line.isBlank() && !line.startsWith("#")).toList();
   }
 
-  static String text(String resource) {
+  private static String text(String resource) {
     try (InputStream in = Objects.requireNonNull(Catalog.class.getResourceAsStream(resource))) {
       return new String(in.readAllBytes(), StandardCharsets.UTF_8);
     } catch (IOException e) {

@@ -31,8 +31,8 @@ public final class LineupOptions {
       description =
           "Any of millrace, epoll (Millrace with io-transport epoll), redis7, redis8, valkey9."
               + " Default: all that are installed; bench/latency leaves out redis7, and"
-              + " bench/replication also epoll. REDIS8 and VALKEY9 name the directories of the last"
-              + " two.")
+              + " bench/applications, bench/commands and bench/replication also epoll. REDIS8 and"
+              + " VALKEY9 name the directories of the last two.")
   private @Nullable List<String> contenders;
 
   @Option(

@@ -1,6 +1,6 @@
 /**
- * Code shared by {@code bench/side-by-side} and {@code bench/latency}: server selection, CPU
- * pinning, and computing ratios from samples.
+ * Code shared by the benchmarks that compare servers: server selection, CPU pinning, and computing
+ * ratios from samples.
  */
 @NullMarked
 package dev.millrace.bench.comparison;

@@ -5,6 +5,7 @@ import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.MachineOptions;
 import dev.millrace.bench.comparison.Progress;
+import dev.millrace.bench.comparison.RatioChart;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.ConstantRate;
@@ -130,7 +131,7 @@ public final class SideBySide implements Callable<Integer> {
     if (chart != null) {
       List<String> drawn =
           lineup.ours().isEmpty() ? lineup.ratedTitles() : Lineup.titles(lineup.ours());
-      Files.writeString(chart, RatioChart.svg(report.comparisons(), drawn));
+      Files.writeString(chart, RatioChart.svg(report.comparisons(), drawn, "request"));
     }
     return status;
   }

@@ -1,9 +1,5 @@
-package dev.millrace.bench.sidebyside;
+package dev.millrace.bench.comparison;
 
-import dev.millrace.bench.comparison.Comparison;
-import dev.millrace.bench.comparison.Figure;
-import dev.millrace.bench.comparison.Quartiles;
-import dev.millrace.bench.comparison.Reports;
 import java.util.List;
 import java.util.Locale;
 
@@ -12,7 +8,7 @@ import java.util.Locale;
  * quartiles. Throughput is on the left and CPU time on the right. Plain SVG 1.1, in colors that are
  * legible on light and dark pages.
  */
-final class RatioChart {
+public final class RatioChart {
   private static final int LABEL_WIDTH = 230;
   private static final int BARS_WIDTH = 260;
   private static final int PANEL_WIDTH = BARS_WIDTH + 50;
@@ -37,11 +33,12 @@ final class RatioChart {
     this.bottom = TOP + rows.size() * rowHeight;
   }
 
-  static String svg(List<Comparison> rows, List<String> contenders) {
-    return new RatioChart(rows, contenders).draw();
+  /** Draws the chart. {@code unit} is what the samples count, such as "request". */
+  public static String svg(List<Comparison> rows, List<String> contenders, String unit) {
+    return new RatioChart(rows, contenders).draw(unit);
   }
 
-  private String draw() {
+  private String draw(String unit) {
     svg.append(
         String.format(
             Locale.ROOT,
@@ -57,8 +54,8 @@ final class RatioChart {
     for (int i = 0; i < rows.size(); i++) {
       text(LABEL_WIDTH - GAP, TOP + (i + 0.5) * rowHeight, "end", rows.get(i).title());
     }
-    panel(LABEL_WIDTH, Figure.THROUGHPUT, "Requests per second: higher is better");
-    panel(LABEL_WIDTH + PANEL_WIDTH, Figure.CPU_TIME, "CPU time per request: lower is better");
+    panel(LABEL_WIDTH, Figure.THROUGHPUT, "Throughput: higher is better");
+    panel(LABEL_WIDTH + PANEL_WIDTH, Figure.CPU_TIME, "CPU time per " + unit + ": lower is better");
     return svg.append("</svg>\n").toString();
   }
 

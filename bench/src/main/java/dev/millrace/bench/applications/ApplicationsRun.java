@@ -1,0 +1,191 @@
+package dev.millrace.bench.applications;
+
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import dev.millrace.bench.comparison.Figure;
+import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.LineupOptions;
+import dev.millrace.bench.comparison.MachineOptions;
+import dev.millrace.bench.comparison.Progress;
+import dev.millrace.bench.comparison.Reports;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.Durability;
+import dev.millrace.bench.servers.MeasuredServer;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Callable;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.ExitCode;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The {@code bench/applications} benchmark: its options and main loop. */
+@Command(
+    name = "bench/applications",
+    mixinStandardHelpOptions = true,
+    showDefaultValues = true,
+    sortOptions = false,
+    description = "Compares Millrace with Redis and Valkey under real applications.")
+@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
+public final class ApplicationsRun implements Callable<Integer> {
+  private static final List<String> CONTENDERS = List.of("millrace", "redis8", "valkey9");
+
+  @Option(names = "--only", split = ",", paramLabel = "NAME", description = "The applications.")
+  private List<Application> applications = List.of(Application.values());
+
+  @Option(names = "--rounds", description = "Turns of each server, alone and with a replica.")
+  private int rounds = 3;
+
+  @Option(names = "--seconds", description = "The length of a turn.")
+  private double seconds = 1;
+
+  @Option(names = "--warmup-seconds", description = "A JVM's warm-up with each application.")
+  private double warmupSeconds = 45;
+
+  @Option(names = "--replica-warmup-seconds", description = "Its further warm-up with the replica.")
+  private double replicaWarmupSeconds = 5;
+
+  @Option(names = "--out", description = "Also write the report into this Markdown file.")
+  private @Nullable Path out;
+
+  @Option(names = "--chart", description = "Draw the ratios into this SVG file.")
+  private @Nullable Path chart;
+
+  @Mixin private LineupOptions lineupOptions;
+  @Spec private CommandSpec spec;
+
+  private final Progress progress = new Progress(() -> spec.commandLine().getErr());
+  private final Contender checkout;
+
+  ApplicationsRun(Contender checkout) {
+    this.checkout = checkout;
+  }
+
+  public static void main(String[] arguments) throws IOException {
+    System.exit(new CommandLine(new ApplicationsRun(Contender.millrace())).execute(arguments));
+  }
+
+  @Override
+  public Integer call() throws IOException, InterruptedException {
+    Lineup lineup = checkedLineup();
+    Report report = new Report(lineup);
+    StringBuilder text = new StringBuilder(method());
+    int status = ExitCode.OK;
+    for (Application application : applications) {
+      try {
+        measure(application, lineup, report);
+      } catch (IOException e) {
+        progress.println(application.title() + " failed: " + e.getMessage());
+        text.append(format("\n**Incomplete: %s failed.**\n", application.title()));
+        status = ExitCode.SOFTWARE;
+      }
+    }
+    text.append(report.markdown());
+    spec.commandLine().getOut().append(text).flush();
+    if (out != null) {
+      Files.writeString(out, text);
+    }
+    if (chart != null && status == ExitCode.OK) {
+      Files.writeString(chart, report.chart());
+    }
+    return status;
+  }
+
+  private Lineup checkedLineup() throws IOException {
+    require(rounds >= 1, "--rounds must be at least 1");
+    require(
+        seconds >= 0 && warmupSeconds >= 0 && replicaWarmupSeconds >= 0,
+        "a time must not be negative");
+    require(
+        !spec.commandLine().getParseResult().hasMatchedOption("--clusters"),
+        "--clusters: the applications need standalone servers");
+    try {
+      Reports.requireDirectoryOf("--out", out);
+      Reports.requireDirectoryOf("--chart", chart);
+      Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::println);
+      require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
+      return lineup;
+    } catch (IllegalArgumentException e) {
+      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
+    }
+  }
+
+  private void require(boolean condition, String message) {
+    if (!condition) {
+      throw new CommandLine.ParameterException(spec.commandLine(), message);
+    }
+  }
+
+  private String method() {
+    return format(
+        "%s; %s.\nMedians and quartiles of %d rounds of %s s, after a warm-up of %s s and of %s s with the replica.\n",
+        new MachineOptions().describe(),
+        Durability.EVERYSEC.title(),
+        rounds,
+        seconds,
+        warmupSeconds,
+        replicaWarmupSeconds);
+  }
+
+  /** Uses new servers, so that no application inherits another's memory or compiled code. */
+  private void measure(Application application, Lineup lineup, Report report)
+      throws IOException, InterruptedException {
+    String title = application.title();
+    try (Resources resources = new Resources();
+        Driver driver = application.start(progress::println)) {
+      progress.println(title + ": starting the servers");
+      Map<Contender, RunningServer> servers = new LinkedHashMap<>();
+      for (Contender each : lineup.all()) {
+        RunningServer server =
+            resources.add(
+                new RunningServer(
+                    new MeasuredServer(each, List.of(), Durability.EVERYSEC.directives())));
+        server.prepare();
+        server.call("CONFIG SET repl-diskless-sync-delay 0");
+        servers.put(each, server);
+      }
+      Measurement measurement =
+          new Measurement(driver, List.copyOf(servers.values()), duration(seconds));
+      Report.Row alone = row(title, measurement, lineup, duration(warmupSeconds));
+      for (Map.Entry<Contender, RunningServer> each : servers.entrySet()) {
+        String program = lineup.replicaProgram(each.getKey(), lineupOptions.redisServer());
+        each.getValue().attachReplica(program, List.of());
+      }
+      report.add(
+          alone,
+          row(title + ", with a replica", measurement, lineup, duration(replicaWarmupSeconds)));
+    }
+  }
+
+  private Report.Row row(String title, Measurement measurement, Lineup lineup, Duration warmup)
+      throws IOException, InterruptedException {
+    progress.println(title + ": warming up for " + warmup.toSeconds() + " s");
+    measurement.warmUp(warmup);
+    progress.println(title + ": measuring");
+    Report.Row row = measurement.measure(title, lineup.peerTitles(), rounds);
+    for (String server : lineup.ratedTitles()) {
+      progress.println(
+          format(
+              "  %s / best peer: CPU time %.2f, throughput %.2f",
+              server,
+              row.comparison().ratioToBestPeer(server, Figure.CPU_TIME).median(),
+              row.comparison().ratioToBestPeer(server, Figure.THROUGHPUT).median()));
+    }
+    return row;
+  }
+
+  private static Duration duration(double seconds) {
+    return Duration.ofMillis(Math.round(seconds * 1000));
+  }
+}

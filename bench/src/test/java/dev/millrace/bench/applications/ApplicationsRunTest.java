@@ -1,0 +1,128 @@
+package dev.millrace.bench.applications;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.bench.comparison.Comparison;
+import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.Sample;
+import dev.millrace.bench.load.Run;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.engine.testing.LiveServer;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import picocli.CommandLine;
+import picocli.CommandLine.ExitCode;
+
+/** Tests the options and the report, and runs the benchmark at minimal size. */
+class ApplicationsRunTest {
+  private static final String SHORT =
+      "--rounds 1 --seconds 0.2 --warmup-seconds 0.1 --replica-warmup-seconds 0 ";
+
+  private final StringWriter tables = new StringWriter();
+  private final StringWriter progress = new StringWriter();
+
+  private int run(Contender millrace, String arguments) {
+    return new CommandLine(new ApplicationsRun(millrace))
+        .setOut(new PrintWriter(tables))
+        .setErr(new PrintWriter(progress))
+        .execute(arguments.split(" ", -1));
+  }
+
+  private static Contender millrace(String... directives) {
+    return new Contender("Millrace", LiveServer.program(), List.of(directives));
+  }
+
+  private static Contender neverStarted(String title) {
+    return Contender.redis(title, "false");
+  }
+
+  private static Sample second(long operations, long microsEach) {
+    return new Sample(
+        new Run(operations, 1_000_000_000, 0), Map.of("main", operations * microsEach * 1000));
+  }
+
+  private static Report.Row row(String title, Sample ours) {
+    Comparison comparison = new Comparison(title, List.of("Fast", "Frugal"));
+    comparison.add(Map.of("Ours", ours, "Fast", second(2000, 20), "Frugal", second(1000, 10)));
+    return new Report.Row(
+        comparison, Map.of("Ours", 90L << 20, "Fast", 9L << 20, "Frugal", 8L << 20));
+  }
+
+  @Test
+  void theReportShouldCompareEachFigureWithItsBestPeer() {
+    Report report =
+        new Report(
+            new Lineup(
+                List.of(neverStarted("Ours")),
+                List.of(),
+                List.of(neverStarted("Fast"), neverStarted("Frugal"))));
+    report.add(row("A", second(3000, 5)), row("A+", second(1000, 10)));
+    report.add(row("B", second(3000, 80)), row("B+", second(4000, 90)));
+
+    assertThat(report.markdown())
+        .containsSubsequence(
+            "CPU time",
+            "| application | Ours | Fast | Frugal | Ours / best peer |",
+            "| A | 5.0 | 20.0 | 10.0 | **0.50**",
+            "alone |  |  |  | **2.00** |",
+            "replica |  |  |  | **3.00** |",
+            "Operations per second",
+            "| A | 3,000 | 2,000 | 1,000 | **1.50**",
+            "replica |  |  |  | **1.00** |",
+            "Resident memory",
+            "| B+ | 90 | 9 | 8 |");
+    assertThat(report.chart()).contains(">B+<", ">9.00<", "CPU time per operation");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--only nothing, socketio",
+    "--rounds 0, --rounds must be at least 1",
+    "--seconds -1, must not be negative",
+    "--clusters, need standalone servers",
+    "--out /missing/report.md, does not exist",
+    "--contenders millrace, at least two servers"
+  })
+  void shouldRejectInvalidOptions(String arguments, String message) {
+    assertThat(run(neverStarted("Millrace"), arguments)).isEqualTo(ExitCode.USAGE);
+    assertThat(progress.toString()).contains(message);
+  }
+
+  @Test
+  @Tag("server")
+  @Tag("long")
+  void everyApplicationShouldRunAloneAndWithAReplica(@TempDir Path directory) {
+    Path out = directory.resolve("report.md");
+    Path chart = directory.resolve("chart.svg");
+
+    assertThat(run(millrace(), SHORT + "--out " + out + " --chart " + chart))
+        .as("%s", progress)
+        .isZero();
+
+    assertThat(out).content(StandardCharsets.UTF_8).isEqualTo(tables.toString());
+    for (Application each : Application.values()) {
+      assertThat(tables.toString())
+          .contains(each.title() + " |", each.title() + ", with a replica |");
+      assertThat(chart).content().contains(each.title());
+    }
+  }
+
+  @Test
+  @Tag("server")
+  @Tag("long")
+  void aFailedApplicationShouldFailTheRunWithItsCause() {
+    assertThat(run(millrace("--maxmemory", "1"), SHORT + "--only bullmq"))
+        .isEqualTo(ExitCode.SOFTWARE);
+    assertThat(progress.toString()).contains("failed: Millrace", "OOM command not allowed");
+    assertThat(tables.toString()).contains("Incomplete: BullMQ");
+  }
+}
