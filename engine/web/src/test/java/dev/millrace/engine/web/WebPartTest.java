@@ -131,9 +131,8 @@ class WebPartTest {
         .untilAsserted(() ->
             assertThat(get("/prefixes?again&from=0&to=99999999999").body())
                 .contains("[\"*\",1,", "\"partial\":false"));
-    await()
-        .untilAsserted(() ->
-            assertThat(get("/prefixes?from=0&to=" + second).body()).contains("\"partial\":true"));
+    // Scans again, because the result is complete until that second is over.
+await().untilAsserted(() -> assertThat(get("/prefixes?again&from=0&to=" + second).body()).contains("\"partial\":true"));
   }
 
   @Test
