@@ -6,11 +6,13 @@ import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.StreamScanner;
+import dev.millrace.aof.integrity.Checksums;
 import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.aof.ledger.LedgerRecord;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -139,6 +141,25 @@ public final class FileChecks {
       throw new IOException("the base at offset " + base.offset() + " was replaced or deleted");
     }
     return opened.getFirst();
+  }
+
+  /**
+   * Verifies a base that loading cannot verify, because it was written with {@code rdbchecksum no}
+   * and ends with zeros instead of a checksum. Reads only the end of any other base.
+   */
+  public void checkBeforeLoading(BaseInfo base) throws IOException {
+    Integer recorded = checksumOf(base);
+    if (recorded == null || base.bytes() < Long.BYTES) {
+      return;
+    }
+    ByteBuffer end = ByteBuffer.allocate(Long.BYTES);
+    try (SegmentFile file = store.openToRead(new BaseName(base.offset()).fileName())) {
+      if (file.readFully(end, base.bytes() - Long.BYTES)
+          && end.getLong(0) == 0
+          && Checksums.crc32c(file, base.bytes()) != recorded) {
+        throw new IOException(base.path() + ": checksum mismatch; restore the file from a backup");
+      }
+    }
   }
 
   /** Checks the segments that a replica at {@code offset} needs, before its resync is accepted. */

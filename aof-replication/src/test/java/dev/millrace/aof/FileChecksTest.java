@@ -7,6 +7,7 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -242,5 +243,26 @@ class FileChecksTest {
     scrub.step(0);
 
     assertThat(log.checks().repairOffset()).isEqualTo(stream.end());
+  }
+
+  @Test
+  void l5_aCorruptBaseWithoutItsOwnChecksumShouldNotBeLoaded() throws IOException {
+    TestStream written = new TestStream(1);
+    LogFixture made = LogFixture.threeSegments(written);
+    made.writer.roll(0);
+    byte[] rdb = {1, 2, 3, 0, 0, 0, 0, 0, 0, 0, 0};
+    BaseDraft draft = made.log.drafts().newBase(written.end(), 0);
+    draft.write(ByteBuffer.wrap(rdb));
+    draft.adopt();
+    MemoryStore disk = made.store.copy();
+    SegmentedLog intact = LogRecoveryTest.reopen(disk, made.ledger.reopened());
+    intact.checks().checkBeforeLoading(intact.bases().getFirst());
+
+    rdb[1]++;
+    disk.put(new BaseName(written.end()).fileName(), rdb);
+    SegmentedLog corrupt = LogRecoveryTest.reopen(disk, made.ledger.reopened());
+
+    assertThatThrownBy(() -> corrupt.checks().checkBeforeLoading(corrupt.bases().getFirst()))
+        .hasMessageContaining("checksum mismatch");
   }
 }

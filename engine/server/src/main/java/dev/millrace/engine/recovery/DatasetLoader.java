@@ -108,6 +108,9 @@ public final class DatasetLoader {
           long keys = 0;
           long baseBytes = from == null ? 0 : from.bytes();
           if (from != null) {
+            if (config.persistence.rdbchecksum.value()) {
+              log.checks().checkBeforeLoading(from);
+            }
             KeyspaceLoader base =
                 load(
                         from.path(),
