@@ -279,11 +279,13 @@ public final class Storage implements StorageAtShutdown {
   }
 
   /**
-   * Returns the snapshot rate limit. There is no limit (0) during a shutdown or an AOF replacement,
-   * because writing clients are waiting. Runs on the snapshot thread.
+   * Returns the snapshot rate limit. There is no limit (0) during a shutdown, or while the AOF has
+   * failed or is being replaced, because writing clients are waiting. Runs on the snapshot thread.
    */
   private long snapshotRate() {
-    return core.shutdown().isInProgress() || keeper.state() == LogState.RENEWING
+    return core.shutdown().isInProgress()
+            || keeper.state() == LogState.RENEWING
+            || keeper.state() == LogState.FAILED
         ? 0
         : core.config().persistence.snapshotMaxRate.value();
   }
