@@ -122,7 +122,9 @@ class PlantedServerMistakesTest {
         new Mutation(
             "engine.following.link.DatasetReceiver", "offerResumption", CodeBuilder::return_)),
     REPLICAS_ARE_SENT_WHAT_THE_JOURNAL_HAS_NOT_WRITTEN(
-        "without a cause", SEEDS_MAX, new Mutation("engine.replication.Feeder", "limit", NO_LIMIT)),
+        "what the AOF does not have",
+        DEFAULT_SEEDS,
+        new Mutation("engine.replication.Feeder", "limit", NO_LIMIT)),
     A_MISSING_SEGMENT_IS_OFFERED_AGAIN_AND_AGAIN(
         "has caught up|its link",
         SEEDS_MAX,

@@ -64,6 +64,32 @@ final class ReplyRules {
 
   void executed(Write write) {
     links.forEach(link -> link.executed(write));
+    links.stream().filter(link -> link.keepsUpSince(world.nanos())).forEach(this::checkNotAhead);
+  }
+
+  /** A replica that is ahead of the AOF would need a full sync after a crash of its master. */
+  private void checkNotAhead(ReplicaLink link) {
+    boolean mayBeAhead =
+        member.events.since(
+            member.startedNanos(),
+            SLOW_DISK,
+            HUNG_DISK,
+            TIGHT_DISK,
+            FAILING_DISK,
+            FILE_REMOVED,
+            NO_AOF,
+            Event.CORRUPTION,
+            Event.CLOCK_JUMP,
+            Event.PAUSE);
+    if (member.settings.is("appendonly", "yes")
+        && checks
+            .tally()
+            .shouldRun(
+                Check.AOF_BEFORE_REPLICA, mayBeAhead ? "a fault of the disk or the clock" : "")) {
+      member.require(
+          link.sentOffset() <= AofFiles.of(member).writtenOffset(),
+          "sends a replica what the AOF does not have");
+    }
   }
 
   /** Notes a stalled AOF. The sockets do not show it, because senders stop waiting for it. */

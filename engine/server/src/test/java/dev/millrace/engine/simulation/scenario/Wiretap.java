@@ -1,6 +1,8 @@
 package dev.millrace.engine.simulation.scenario;
 
 import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -80,10 +82,20 @@ final class Wiretap {
     ClientLink.Write write =
         new ClientLink.Write(stream.offset(), world.nanos(), name.contains("FLUSHALL"));
     rules.executed(write);
-    // A message is replicated, but it is not a write.
-    if (!name.contains("PUBLISH")) {
+    if (isClientsWrite(client, name)) {
       linkOf(client).ifPresent(link -> link.executed(write, client.reply().bytesPending()));
     }
+  }
+
+  /**
+   * The stream also carries messages, the side effects of reads, and evictions before a command
+   * that is then refused. No reply acknowledges those.
+   */
+  private static boolean isClientsWrite(Client client, String effect) {
+    Command command = client.lastCommand();
+    boolean isRead = command != null && command.has(CommandFlag.READONLY);
+    boolean isEviction = effect.contains("\nDEL\r") && !client.sawData();
+    return !effect.contains("PUBLISH") && !isRead && !isEviction;
   }
 
   private void roundEnded() {
