@@ -27,6 +27,11 @@ final class NativeListener implements Listener {
   private static final int EAFNOSUPPORT = 97;
   private static final int ECONNABORTED = 103;
 
+  /**
+   * The default of {@code tcp-keepalive}. Only another value costs system calls for each client.
+   */
+  private static final KeepAlive INHERITED = new KeepAlive(300);
+
   private enum Option {
     REUSEADDR(1, 2),
     KEEPALIVE(1, 9),
@@ -59,6 +64,11 @@ final class NativeListener implements Listener {
     descriptor = (int) Linux.require("socket", socket);
     try {
       set(descriptor, Option.REUSEADDR, 1);
+      if (address instanceof InetSocketAddress) {
+        // Accepted sockets inherit these options.
+        set(descriptor, Option.NODELAY, 1);
+        configure(descriptor, INHERITED);
+      }
       if (name.family() == NativeAddress.AF_INET6) {
         set(descriptor, Option.V6ONLY, ipv6Only ? 1 : 0);
       }
@@ -108,8 +118,9 @@ final class NativeListener implements Listener {
     int socket = (int) Linux.require("accept", result);
     try {
       InetSocketAddress remote = name.get();
-      if (remote != null) {
-        configure(socket, keepAlive.get());
+      KeepAlive wanted = keepAlive.get();
+      if (remote != null && wanted.idleSeconds() != INHERITED.idleSeconds()) {
+        configure(socket, wanted);
       }
       return new AcceptedSocket.Native(socket, remote, localAddress(socket));
     } catch (IOException e) {
@@ -119,9 +130,8 @@ final class NativeListener implements Listener {
   }
 
   private void configure(int socket, KeepAlive keepAlive) {
-    set(socket, Option.NODELAY, 1);
+    set(socket, Option.KEEPALIVE, keepAlive.isOn() ? 1 : 0);
     if (keepAlive.isOn()) {
-      set(socket, Option.KEEPALIVE, 1);
       set(socket, Option.KEEPIDLE, keepAlive.idleSeconds());
       set(socket, Option.KEEPINTVL, keepAlive.intervalSeconds());
       set(socket, Option.KEEPCNT, KeepAlive.PROBES);
