@@ -10,8 +10,9 @@ import java.util.function.LongSupplier;
  * poll. A request is never delayed in order to batch it with later ones (decision 0009).
  *
  * <p>Waking an idle CPU core is slow. So at light load, the loop lets the executor run on the
- * loop's own core. We call this "lending" the core. If the executor or another process keeps the
- * core for too long, the loop stops lending for a while.
+ * loop's own core. We call this "lending" the core. The loop also yields the core, unless the
+ * executor or another process has recently kept it for too long. Without the yield, the executor
+ * runs once the loop sleeps.
  *
  * <p>If a few clients send requests in quick succession, the loop keeps its core and busy-polls
  * between the requests ({@link Polling}).
@@ -41,14 +42,14 @@ final class Offering {
 
   /**
    * When the event loop lends its CPU core to the executor, it expects the core back within this
-   * time. Any overrun counts toward a {@link Backoff} that suspends lending. The value is roughly
+   * time. Any overrun counts toward a {@link Backoff} that suspends yielding. The value is roughly
    * the time that lending saves: one round trip between two cores on a virtual machine.
    */
   private static final long LOAN_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
 
   /**
-   * The event loop may lend its CPU core to the executor and get it back late. It then suspends
-   * lending for the delay times this factor: 200 ms after a delay of 1 ms. Such delays therefore
+   * The event loop may lend its CPU core to the executor and get it back late. It then stops
+   * yielding for the delay times this factor: 200 ms after a delay of 1 ms. Such delays therefore
    * take at most 0.5 % of the loop's time.
    */
   private static final int BACKOFF_FACTOR = 200;
@@ -73,8 +74,9 @@ final class Offering {
   private final BooleanSupplier mayLendCore;
 
   private final RequestRate rate = new RequestRate();
+  private final PollingTrial trial = new PollingTrial();
   private final Polling polling;
-  private final Backoff lending;
+  private final Backoff yielding;
 
   private int pendingCommands;
   private long pendingBytes;
@@ -101,7 +103,7 @@ final class Offering {
 
     this.largePollAt = environment.nanoTime() - AFTER_LARGE_POLL_NANOS;
     this.polling = new Polling(environment.nanoTime());
-    this.lending = new Backoff(BACKOFF_FACTOR, LOSS_NANOS_MAX, environment.nanoTime());
+    this.yielding = new Backoff(BACKOFF_FACTOR, LOSS_NANOS_MAX, environment.nanoTime());
   }
 
   /** Offers a batch to the executor. Returns false if the executor's queue is full. */
@@ -147,7 +149,10 @@ final class Offering {
     // Do not busy-poll after receiving a deep pipeline or a large value. For such requests, it is
     // cheaper to sleep and be woken.
     boolean polls =
-        !isLarge && rate.isWorthPolling(nanos) && polling.begin(firstRequestAt, now + nanos);
+        !isLarge
+            && rate.isWorthPolling(nanos)
+            && trial.shouldPoll(firstRequestAt, 2 * nanos)
+            && polling.begin(firstRequestAt, now + nanos);
     if (polls) {
       sink.expectMore(now + nanos);
     }
@@ -159,7 +164,7 @@ final class Offering {
     pendingCommands = 0;
     pendingBytes = 0;
 
-    if (isLight && mayLendCore.getAsBoolean() && !lending.isSuspended(now)) {
+    if (isLight && mayLendCore.getAsBoolean()) {
       lendCore(now);
     } else {
       sink.offered();
@@ -167,10 +172,15 @@ final class Offering {
   }
 
   private void lendCore(long since) {
-    sink.offeredOnThisCore();
+    if (!sink.offeredOnThisCore() || yielding.isSuspended(since)) {
+      return;
+    }
+    // Yielding is cheaper than sleeping: Linux would move this thread to an idle core when the
+    // executor's replies wake it.
+    environment.yieldCore();
     long now = environment.nanoTime();
     if (now - since > LOAN_NANOS) {
-      lending.recordLoss(now - since - LOAN_NANOS, now);
+      yielding.recordLoss(now - since - LOAN_NANOS, now);
     }
   }
 

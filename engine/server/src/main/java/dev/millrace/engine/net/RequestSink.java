@@ -16,10 +16,11 @@ public interface RequestSink {
   void offered();
 
   /**
-   * Like {@link #offered}, but wakes the executor on the caller's CPU core and yields that core to
-   * it.
+   * Like {@link #offered}, but wakes the executor on the caller's CPU core.
+   *
+   * @return whether the executor is now waiting for that core
    */
-  void offeredOnThisCore();
+  boolean offeredOnThisCore();
 
   /**
    * Tells the executor that more batches are likely to arrive soon, so that it can busy-poll

@@ -35,6 +35,12 @@ public final class RequestRing {
    */
   private static final long SPIN_NANOS = 10_000;
 
+  /**
+   * While clients connect and disconnect more often than this, they do not wake the executor. It
+   * handles them before the next request, and after this time at the latest.
+   */
+  static final long CONNECTION_POLL_NANOS = 10_000_000;
+
   private static final EventTranslatorOneArg<Slot, RequestBatch> INTO_SLOT =
       (slot, sequence, batch) -> slot.batch = batch;
 
@@ -70,10 +76,14 @@ public final class RequestRing {
   private final BooleanSupplier somethingToDo = this::hasWork;
   private final BooleanSupplier controlToDo = this::hasControl;
   private volatile boolean woken;
+  private volatile boolean pollsConnections;
   private volatile long pollUntilNanos;
 
   // The next sequence to consume. Executor thread only.
   private long next;
+
+  // Executor thread only.
+  private long connectionPollEndNanos;
 
   /**
    * Creates an empty ring.
@@ -86,6 +96,7 @@ public final class RequestRing {
     this.doorbell = new Doorbell(environment);
     this.affinity = new CoreAffinity(doorbell::isAsleep);
     this.pollUntilNanos = environment.nanoTime();
+    this.connectionPollEndNanos = pollUntilNanos;
     this.ring = RingBuffer.createMultiProducer(Slot::new, capacity, new Unsignalled());
     ring.addGatingSequences(consumed);
     this.next = consumed.get() + 1;
@@ -109,22 +120,14 @@ public final class RequestRing {
   }
 
   /**
-   * Lets a sleeping executor run on the caller's CPU core: binds the executor to that core, wakes
-   * it, and yields the core. Any thread.
+   * Wakes a sleeping executor on the caller's CPU core. Any thread.
+   *
+   * @return whether the executor is now waiting for that core
    */
-  public void lendCore() {
+  public boolean lendCore() {
     boolean isBound = affinity.bindHere();
     doorbell.ring();
-    // Yield, so that the executor can run on this I/O thread's CPU core. Do not sleep instead:
-    // Linux would then move this thread to another core when the executor's replies wake it.
-    if (isBound && !doorbell.isAsleep()) {
-      environment.yieldCore();
-    }
-    if (!doorbell.isAsleep()) {
-      // This I/O thread needs its CPU core back, but the executor is still using it, perhaps for a
-      // long command. Unpin the executor, so that Linux can move it to another core.
-      affinity.release();
-    }
+    return isBound && !doorbell.isAsleep();
   }
 
   CoreAffinity affinity() {
@@ -148,7 +151,10 @@ public final class RequestRing {
    */
   public void submitConnection(Runnable task) {
     connectionTasks.offer(task);
-    doorbell.ring();
+    // The offer is a full fence: either the executor sees the task, or this thread sees false.
+    if (!pollsConnections) {
+      doorbell.ring();
+    }
   }
 
   /** Wakes the executor for another loop iteration. Any thread. */
@@ -173,10 +179,11 @@ public final class RequestRing {
    *     batch now
    */
   public void await(long deadlineNanos, boolean batchesToo) {
+    long untilNanos = pollsConnections ? limitForConnections(deadlineNanos) : deadlineNanos;
     if (!batchesToo) {
-      doorbell.await(controlToDo, deadlineNanos);
-    } else if (affinity.isBound() || !spinForWork(deadlineNanos)) {
-      doorbell.await(somethingToDo, deadlineNanos);
+      doorbell.await(controlToDo, untilNanos);
+    } else if (affinity.isBound() || !spinForWork(untilNanos)) {
+      doorbell.await(somethingToDo, untilNanos);
     }
     woken = false;
     if (!batchesToo || !ring.isAvailable(next)) {
@@ -185,6 +192,14 @@ public final class RequestRing {
       // an I/O thread's CPU core.
       affinity.release();
     }
+  }
+
+  private long limitForConnections(long deadlineNanos) {
+    if (environment.nanoTime() - connectionPollEndNanos >= 0) {
+      pollsConnections = false;
+      return deadlineNanos;
+    }
+    return deadlineNanos - connectionPollEndNanos < 0 ? deadlineNanos : connectionPollEndNanos;
   }
 
   private boolean spinForWork(long deadlineNanos) {
@@ -214,6 +229,12 @@ public final class RequestRing {
 
   /** Runs the tasks queued by {@link #submitConnection}. Executor thread. */
   public void runConnections() {
+    if (connectionTasks.isEmpty()) {
+      return;
+    }
+    long now = environment.nanoTime();
+    pollsConnections = now - connectionPollEndNanos < 0;
+    connectionPollEndNanos = now + CONNECTION_POLL_NANOS;
     for (Runnable task = connectionTasks.poll(); task != null; task = connectionTasks.poll()) {
       task.run();
     }

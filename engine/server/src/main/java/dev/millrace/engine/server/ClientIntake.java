@@ -61,8 +61,8 @@ final class ClientIntake implements RequestSink {
   }
 
   @Override
-  public void offeredOnThisCore() {
-    ring.lendCore();
+  public boolean offeredOnThisCore() {
+    return ring.lendCore();
   }
 
   @Override

@@ -104,8 +104,9 @@ final class FakeExecutor implements RequestSink, AutoCloseable {
   }
 
   @Override
-  public void offeredOnThisCore() {
+  public boolean offeredOnThisCore() {
     offered();
+    return false;
   }
 
   @Override

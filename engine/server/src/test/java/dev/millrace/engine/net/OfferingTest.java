@@ -22,6 +22,7 @@ class OfferingTest {
   private long pollNanos;
   private boolean mayShareCore = true;
   private int sameCoreRuns;
+  private int yields;
   private int wakeUpsElsewhere;
 
   private final Offering offering =
@@ -30,6 +31,12 @@ class OfferingTest {
             @Override
             public long nanoTime() {
               return now;
+            }
+
+            @Override
+            public void yieldCore() {
+              yields++;
+              now += sameCoreNanos;
             }
           },
           new Sink(),
@@ -43,9 +50,9 @@ class OfferingTest {
     }
 
     @Override
-    public void offeredOnThisCore() {
+    public boolean offeredOnThisCore() {
       sameCoreRuns++;
-      now += sameCoreNanos;
+      return true;
     }
 
     @Override
@@ -131,31 +138,56 @@ class OfferingTest {
   }
 
   @Test
-  void underCpuContentionTheExecutorShouldTemporarilyRunOnAnotherCore() {
+  void underCpuContentionTheEventLoopShouldTemporarilyStopYielding() {
     long start = now;
     sameCoreNanos = 3000 * MICROS;
     serve(REQUESTS, RARELY);
-    assertThat(sameCoreRuns * sameCoreNanos).isLessThan((now - start) / 100);
+    assertThat(sameCoreRuns).isEqualTo(REQUESTS);
+    assertThat(yields * sameCoreNanos).isLessThan((now - start) / 100);
 
     sameCoreNanos = QUICK_RUN_NANOS;
     now += TimeUnit.SECONDS.toNanos(1);
-    sameCoreRuns = 0;
+    yields = 0;
     serve(100, RARELY);
-    assertThat(sameCoreRuns).isEqualTo(100);
+    assertThat(yields).isEqualTo(100);
   }
 
   @Test
-  void oneSlowCommandShouldNotMoveTheExecutorToAnotherCore() {
+  void oneSlowCommandShouldNotStopTheEventLoopFromYielding() {
     sameCoreNanos = TimeUnit.SECONDS.toNanos(5);
     serve(1, RARELY);
     sameCoreNanos = QUICK_RUN_NANOS;
     serve(1, RARELY);
 
-    assertThat(sameCoreRuns).isEqualTo(2);
+    assertThat(yields).isEqualTo(2);
+  }
+
+  @Test
+  void shouldRarelyBusyPollForAClientThatGainsLittle() {
+    pollNanos = 200 * MICROS;
+    serve(REQUESTS, 100 * MICROS);
+
+    assertThat(sameCoreRuns).isGreaterThan(REQUESTS * 95 / 100);
+  }
+
+  @Test
+  void busyPollingShouldFollowAChangeOfItsGain() {
+    pollNanos = 200 * MICROS;
+    for (long gainMicros : new long[] {5, 50, 5}) {
+      sameCoreNanos = gainMicros * MICROS;
+      serve(20_000, 100 * MICROS);
+      sameCoreRuns = 0;
+      serve(10_000, 100 * MICROS);
+
+      assertThat(sameCoreRuns < 500)
+          .as("polls for a gain of %d µs", gainMicros)
+          .isEqualTo(gainMicros == 50);
+    }
   }
 
   @Test
   void theExecutorShouldBusyPollForASingleFastClient() {
+    sameCoreNanos = 50 * MICROS;
     pollNanos = 200 * MICROS;
     serve(REQUESTS, 100 * MICROS);
     sameCoreRuns = 0;
@@ -167,6 +199,7 @@ class OfferingTest {
 
   @Test
   void shouldNotBusyPollForADeepPipelineOrALargeValue() {
+    sameCoreNanos = 50 * MICROS;
     pollNanos = 200 * MICROS;
     serve(REQUESTS, 100 * MICROS);
 

@@ -132,7 +132,10 @@ class WebPartTest {
             assertThat(get("/prefixes?again&from=0&to=99999999999").body())
                 .contains("[\"*\",1,", "\"partial\":false"));
     // Scans again, because the result is complete until that second is over.
-await().untilAsserted(() -> assertThat(get("/prefixes?again&from=0&to=" + second).body()).contains("\"partial\":true"));
+    await()
+        .untilAsserted(() ->
+            assertThat(get("/prefixes?again&from=0&to=" + second).body())
+                .contains("\"partial\":true"));
   }
 
   @Test
