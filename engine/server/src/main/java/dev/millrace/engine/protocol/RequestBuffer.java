@@ -58,6 +58,7 @@ public class RequestBuffer implements AutoCloseable {
   private int argumentsPeak;
 
   private final int initialArguments;
+  private final Region initialArgumentRegion;
   private Region argumentRegion;
   private long arguments;
   private int argumentCapacity;
@@ -95,7 +96,8 @@ public class RequestBuffer implements AutoCloseable {
 
   private RequestBuffer(int initialBytes, int initialArguments, @Nullable SpareRegions spares) {
     this.initialArguments = initialArguments;
-    argumentRegion = Region.staggered(8L * initialArguments);
+    initialArgumentRegion = Region.staggered(8L * initialArguments);
+    argumentRegion = initialArgumentRegion;
     arguments = argumentRegion.address();
     argumentCapacity = initialArguments;
     this.spares = spares;
@@ -345,11 +347,7 @@ public class RequestBuffer implements AutoCloseable {
     }
     base = initial.address();
     capacity = (int) initial.bytes();
-    if (argumentCapacity > initialArguments) {
-      argumentRegion = argumentRegion.exchange(8L * initialArguments);
-      arguments = argumentRegion.address();
-      argumentCapacity = initialArguments;
-    }
+    useArgumentRegion(initialArgumentRegion, initialArguments);
     Arrays.fill(commands, 0, count, null);
     filled = 0;
     expected = 0;
@@ -363,6 +361,7 @@ public class RequestBuffer implements AutoCloseable {
   public void close() {
     initial.close();
     region.close();
+    initialArgumentRegion.close();
     argumentRegion.close();
   }
 
@@ -463,7 +462,7 @@ public class RequestBuffer implements AutoCloseable {
     if (target > Integer.MAX_VALUE) {
       throw new IllegalStateException("a request buffer of " + target + " bytes");
     }
-    Region larger = spares == null ? new Region(target) : spares.take(target);
+    Region larger = takeRegion(target);
     Memory.copy(base, larger.address(), filled);
     if (region != initial) {
       releaseRegion(region);
@@ -479,6 +478,10 @@ public class RequestBuffer implements AutoCloseable {
     }
   }
 
+  private Region takeRegion(long bytes) {
+    return spares == null ? new Region(bytes) : spares.take(bytes);
+  }
+
   private void releaseRegion(Region grown) {
     if (spares == null) {
       grown.close();
@@ -489,11 +492,17 @@ public class RequestBuffer implements AutoCloseable {
 
   private void growArguments() {
     int larger = argumentCapacity * 2;
-    Region grown = new Region(8L * larger);
+    Region grown = takeRegion(8L * larger);
     Memory.copy(arguments, grown.address(), 8L * argumentCount);
-    argumentRegion.close();
-    argumentRegion = grown;
-    arguments = grown.address();
-    argumentCapacity = larger;
+    useArgumentRegion(grown, larger);
+  }
+
+  private void useArgumentRegion(Region next, int nextCapacity) {
+    if (argumentRegion != initialArgumentRegion) {
+      releaseRegion(argumentRegion);
+    }
+    argumentRegion = next;
+    arguments = next.address();
+    argumentCapacity = nextCapacity;
   }
 }
