@@ -198,7 +198,7 @@ public final class SortCommands implements CommandGroup {
       if (!computeWeights(call)) {
         throw NOT_A_NUMBER;
       }
-      sorter.sort(alpha, byArgument > 0, descending, storeArgument > 0);
+      sorter.sort(alpha, byArgument > 0, descending, storeArgument > 0, (int) (from + count));
     } else if (type == Entry.SET) {
       collect(entry, type);
     } else {

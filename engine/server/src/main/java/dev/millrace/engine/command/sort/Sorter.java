@@ -1,5 +1,6 @@
 package dev.millrace.engine.command.sort;
 
+import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.RealParser;
 import dev.millrace.engine.memory.SlabAllocator;
@@ -103,12 +104,13 @@ final class Sorter {
   }
 
   private boolean setNumericWeight(int i, long address, int bytes) {
+    if (Decimal.isLong(address, bytes)) {
+      putScore(i, (double) Decimal.parse(address, bytes));
+      return true;
+    }
     // Parse the text as C's strtod would: an empty string is 0, and a NUL byte ends the text. The
     // number must extend to that end.
-    int end = 0;
-    while (end < bytes && Memory.getByte(address + end) != 0) {
-      end++;
-    }
+    int end = lengthToNul(address, bytes);
     parser.parse(address, end);
     putScore(i, parser.value());
     return parser.consumed() == end && !parser.outOfRange() && !Double.isNaN(parser.value());
@@ -125,8 +127,10 @@ final class Sorter {
    * @param byOtherWeight whether a string sort compares the values of SORT's BY pattern instead of
    *     the elements
    * @param pastNul whether a string comparison continues after a NUL byte
+   * @param wanted the number of leading ranks to compute; the others are undefined afterwards
    */
-  void sort(boolean alphabetically, boolean byOtherWeight, boolean reverse, boolean pastNul) {
+  void sort(
+      boolean alphabetically, boolean byOtherWeight, boolean reverse, boolean pastNul, int wanted) {
     alpha = alphabetically;
     byWeight = byOtherWeight;
     descending = reverse;
@@ -134,7 +138,7 @@ final class Sorter {
     for (int width = 1; width < size && width > 0; width *= 2) {
       for (long from = 0; from < size; from += 2L * width) {
         int middle = (int) Math.min(from + width, size);
-        merge((int) from, middle, (int) Math.min(from + 2L * width, size));
+        merge((int) from, middle, (int) Math.min(from + 2L * width, size), wanted);
       }
       long sorted = spare;
       spare = order;
@@ -142,10 +146,12 @@ final class Sorter {
     }
   }
 
-  private void merge(int from, int middle, int to) {
+  /** Merges the first {@code wanted} elements, which takes no more than that from either run. */
+  private void merge(int from, int middle, int to, int wanted) {
     int left = from;
     int right = middle;
-    for (int rank = from; rank < to; rank++) {
+    int end = from + Math.min(to - from, wanted);
+    for (int rank = from; rank < end; rank++) {
       boolean takeLeft = right == to || (left < middle && compare(left, right) <= 0);
       int taken = takeLeft ? left++ : right++;
       Memory.putInt(spare + 4L * rank, Memory.getInt(order + 4L * taken));
