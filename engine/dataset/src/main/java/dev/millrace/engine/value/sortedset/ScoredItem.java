@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Tree;
+import dev.millrace.engine.struct.TreeCursor;
 import dev.millrace.engine.value.set.MemberItem;
 
 /**
@@ -82,5 +83,15 @@ final class ScoredItem {
     // Adding zero turns minus zero into zero.
     long bits = Double.doubleToRawLongBits(score + 0.0);
     return bits >= 0 ? bits : bits ^ Long.MAX_VALUE;
+  }
+
+  /**
+   * The score at a cursor. Its prefix saves a cache miss on the item, but lacks the sign of zero.
+   */
+  static double scoreAt(TreeCursor slot) {
+    long prefix = slot.prefix();
+    return prefix == 0
+        ? score(slot.item())
+        : Double.longBitsToDouble(prefix > 0 ? prefix : prefix ^ Long.MAX_VALUE);
   }
 }

@@ -71,6 +71,6 @@ public final class SortedSetCursor {
   }
 
   public double score() {
-    return lp == 0 ? ScoredItem.score(slot.item()) : pack.score(lp, pos);
+    return lp == 0 ? ScoredItem.scoreAt(slot) : pack.score(lp, pos);
   }
 }

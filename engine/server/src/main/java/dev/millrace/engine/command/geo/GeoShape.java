@@ -29,6 +29,8 @@ final class GeoShape {
 
   private static final double NARROWER = 80;
 
+  private static final double MARGIN_DEGREES = 1e-6;
+
   double longitude;
   double latitude;
 
@@ -56,6 +58,10 @@ final class GeoShape {
   private int steps;
   private double distance;
 
+  // No position in the circle is more than this many degrees from the centre.
+  private double latitudeReach;
+  private double longitudeReach;
+
   /**
    * Whether a position is inside the shape; if so, {@link #distance} returns its distance from the
    * centre.
@@ -66,6 +72,11 @@ final class GeoShape {
       return polygon.contains(x, y);
     }
     if (!isBox) {
+      double across = Math.abs(x - longitude);
+      if (Math.abs(y - latitude) > latitudeReach
+          || Math.min(across, 360 - across) > longitudeReach) {
+        return false;
+      }
       distance = GeoDistance.between(longitude, latitude, x, y);
       return !(distance > radius * unit);
     }
@@ -104,6 +115,7 @@ final class GeoShape {
     double reach =
         unit
             * (isBox ? Math.sqrt((width / 2) * (width / 2) + (height / 2) * (height / 2)) : radius);
+    boundCircle(up);
     placeCells(stepsFor(reach, latitude));
     if (steps > 1
         && (GeoHash.latitudeMax(cells[1], steps) < north
@@ -124,6 +136,21 @@ final class GeoShape {
                 || (noWest && EAST[i] < 0)
                 || (noEast && EAST[i] > 0));
       }
+    }
+  }
+
+  /**
+   * Most positions in the cells are far outside a circle, and a bounding box rejects them without
+   * trigonometry. Its margin exceeds any rounding error. A circle that could reach a pole gets no
+   * box.
+   */
+  private void boundCircle(double radiusDegrees) {
+    latitudeReach = Double.POSITIVE_INFINITY;
+    longitudeReach = Double.POSITIVE_INFINITY;
+    double reach = radiusDegrees + MARGIN_DEGREES;
+    if (reach < GeoHash.POLE - GeoHash.LATITUDE_MAX) {
+      latitudeReach = reach;
+      longitudeReach = reach / CMath.cos(GeoDistance.radians(Math.abs(latitude) + reach));
     }
   }
 
