@@ -7,6 +7,7 @@ import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.persistence.LogKeeper.Purpose;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
+import java.util.Collections;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -184,7 +185,7 @@ public final class BaseRequests implements Slice {
 
   /** Whether a base snapshot was requested and has not started yet. */
   boolean isBaseQueued() {
-    return FOR_BASE.stream().anyMatch(queue::contains);
+    return !Collections.disjoint(FOR_BASE, queue);
   }
 
   /** Whether a base snapshot is queued or being written. */

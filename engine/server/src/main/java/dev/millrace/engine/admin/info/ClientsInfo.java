@@ -8,6 +8,7 @@ import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.command.Pauses.Reason;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.tracking.Tracking;
+import java.util.function.Predicate;
 
 /**
  * The Clients section of INFO.
@@ -24,7 +25,7 @@ public record ClientsInfo(
   }
 
   private void write(InfoWriter out) {
-    long replicas = clients.all().stream().filter(client -> client.isReplica()).count();
+    long replicas = count(Client::isReplica);
     int masters = clients.master() == null ? 0 : 1;
     out.field("connected_clients", clients.size() + masters - replicas);
     out.field("cluster_connections", server.nodeConnections());
@@ -47,19 +48,22 @@ public record ClientsInfo(
 
   private void writeLaterFields(InfoWriter out) {
     long activeSince = call.serverMillis() - ACTIVE_MILLIS;
-    out.field(
-        "active_clients",
-        clients.all().stream()
-            .filter(client -> client.lastInteractionMillis() > activeSince)
-            .count());
-    out.field("pubsub_clients", clients.all().stream().filter(Client::isSubscriber).count());
-    out.field(
-        "watching_clients",
-        clients.all().stream().filter(client -> client.watcher().isWatching()).count());
+    out.field("active_clients", count(client -> client.lastInteractionMillis() > activeSince));
+    out.field("pubsub_clients", count(Client::isSubscriber));
+    out.field("watching_clients", count(client -> client.watcher().isWatching()));
     out.field("total_watched_keys", call.watches().watchedKeys());
     out.field("total_blocking_keys", call.waiters().waitedKeys());
     out.field("total_blocking_keys_on_nokey", call.waiters().keysWaitedForAnything());
     writePause(out, clients.pauses(), call.serverMillis());
+  }
+
+  /** INFO is too rare to be JIT-compiled, and a stream is slow in the interpreter. */
+  private int count(Predicate<Client> condition) {
+    int count = 0;
+    for (Client client : clients.all()) {
+      count += condition.test(client) ? 1 : 0;
+    }
+    return count;
   }
 
   private static void writePause(InfoWriter out, Pauses pauses, long nowMillis) {
