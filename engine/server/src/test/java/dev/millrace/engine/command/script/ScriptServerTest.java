@@ -264,14 +264,15 @@ class ScriptServerTest {
     String string = "local s = string.rep(string.rep('x', 4096), ARGV[1] / 4096 + 1) return ";
     try (LiveServer server = LiveServer.startWithResidentHeap(heapMegabytes)) {
       RespClient client = server.client();
-      for (String use :
+      // These libraries work off the heap.
+      for (String roundTrip :
           List.of(
-              "cjson.encode(s)",
-              "cmsgpack.pack(s)",
-              "struct.pack('s', s)",
-              "loadstring(s)",
-              "load(function() return s end)",
-              "error(s)")) {
+              "cjson.decode(cjson.encode(s))",
+              "cmsgpack.unpack(cmsgpack.pack(s))",
+              "struct.unpack('s', struct.pack('s', s))")) {
+        assertThat(client.call("EVAL", string + roundTrip + " == s", 0, tooLong)).isEqualTo(1L);
+      }
+      for (String use : List.of("loadstring(s)", "load(function() return s end)", "error(s)")) {
         assertThat(text(client, "EVAL", string + use, 0, tooLong)).contains("not enough memory");
       }
       assertThat(text(client, "EVAL", string + "redis.log(3, s) or 1", 0, tooLong)).isEqualTo("1");
