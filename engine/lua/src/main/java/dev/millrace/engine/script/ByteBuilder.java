@@ -1,5 +1,8 @@
 package dev.millrace.engine.script;
 
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.RealText;
+
 /**
  * Builds one string at a time for the Lua libraries. The buffer is off the Java heap and counts
  * toward the state's memory limit.
@@ -54,6 +57,15 @@ final class ByteBuilder {
       add(ascii.charAt(i));
     }
     return this;
+  }
+
+  /** Adds a number as {@code printf("%.<precision>g")} writes it. */
+  void addNumber(double value, int precision) {
+    reserve(RealText.MAX_LENGTH);
+    long end = address + length;
+    Memory.adopt(end, RealText.MAX_LENGTH);
+    length += RealText.write(value, precision, end);
+    Memory.disown(end);
   }
 
   /** Adds the low {@code count} bytes of a value, most significant first. */

@@ -1,45 +1,11 @@
 package dev.millrace.engine.script;
 
-import java.math.BigDecimal;
-import java.math.MathContext;
-import java.math.RoundingMode;
+import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.RealParser;
 
-/**
- * C-compatible number conversion: {@code strtod(3)}, which parses the longest numeric prefix, and
- * {@code printf("%g")}.
- */
+/** Parses the longest numeric prefix of a Lua string, as {@code strtod(3)} does. */
 final class CNumbers {
   private CNumbers() {}
-
-  /** A finite number as {@code printf("%.<precision>g")} writes it. */
-  static String text(double value, int precision) {
-    if (value == 0) {
-      return 1 / value < 0 ? "-0" : "0";
-    }
-    MathContext kept = new MathContext(precision, RoundingMode.HALF_EVEN);
-    BigDecimal rounded = new BigDecimal(value).round(kept).stripTrailingZeros();
-    String digits = rounded.unscaledValue().abs().toString();
-    int exponent = digits.length() - 1 - rounded.scale();
-    StringBuilder text = new StringBuilder(28);
-    if (value < 0) {
-      text.append('-');
-    }
-    if (exponent < -4 || exponent >= precision) {
-      text.append(digits.charAt(0));
-      if (digits.length() > 1) {
-        text.append('.').append(digits, 1, digits.length());
-      }
-      int size = Math.abs(exponent);
-      text.append('e').append(exponent < 0 ? '-' : '+').append(size < 10 ? "0" : "").append(size);
-    } else if (exponent < 0) {
-      text.append("0.").append("0".repeat(-exponent - 1)).append(digits);
-    } else if (digits.length() <= exponent + 1) {
-      text.append(digits).append("0".repeat(exponent + 1 - digits.length()));
-    } else {
-      text.append(digits, 0, exponent + 1).append('.').append(digits.substring(exponent + 1));
-    }
-    return text.toString();
-  }
 
   private static boolean isDigit(int c) {
     return c >= '0' && c <= '9';
@@ -112,20 +78,11 @@ final class CNumbers {
   }
 
   /** Parses a number whose extent was found by {@link #end}. */
-  static double parse(LuaBytes text, int from, int end) {
-    boolean minus = text.at(from) == '-';
-    int p = minus || text.at(from) == '+' ? from + 1 : from;
-    double value;
-    if (isWord(text, p, "inf")) {
-      value = Double.POSITIVE_INFINITY;
-    } else if (isWord(text, p, "nan")) {
-      value = Double.NaN;
-    } else {
-      String digits = text.slice(p, end - p).text();
-      boolean hex = digits.regionMatches(true, 0, "0x", 0, 2);
-      boolean scaled = digits.indexOf('p') >= 0 || digits.indexOf('P') >= 0;
-      value = Double.parseDouble(hex && !scaled ? digits + "p0" : digits);
-    }
-    return minus ? -value : value;
+  static double parse(LuaBytes number, RealParser parser) {
+    LuaValues.requireHeap(number.length());
+    Memory.adopt(number.address(), number.length());
+    parser.parse(number.address(), number.length());
+    Memory.disown(number.address());
+    return parser.value();
   }
 }

@@ -13,7 +13,6 @@ final class JsonLibrary {
   private static final List<String> OFF_ON_NULL = List.of("off", "on", "null");
   private static final int INVALID_REFUSED = 0;
   private static final int INVALID_NULL = 2;
-  private static final double SHORT_INTEGER = 1e14;
   private static final int DEFAULT_PRECISION = 14;
 
   /** The field of a metatable that marks its tables as arrays, even if they are empty. */
@@ -206,13 +205,8 @@ final class JsonLibrary {
       } else {
         out.add(Double.isNaN(value) ? "nan" : value > 0 ? "inf" : "-inf");
       }
-    } else if (value == Math.rint(value)
-        && Math.abs(value) < SHORT_INTEGER
-        && precision == DEFAULT_PRECISION
-        && (value != 0 || 1 / value > 0)) {
-      out.add(Long.toString((long) value));
     } else {
-      out.add(CNumbers.text(value, precision));
+      out.addNumber(value, precision);
     }
   }
 

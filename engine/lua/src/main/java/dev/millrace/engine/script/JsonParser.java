@@ -1,5 +1,7 @@
 package dev.millrace.engine.script;
 
+import dev.millrace.engine.memory.RealParser;
+
 /**
  * Parses one JSON text onto the Lua stack. Like lua-cjson, it accepts control characters inside
  * strings. Unless disabled, it also accepts hexadecimal numbers, infinities, leading zeros and a
@@ -32,6 +34,7 @@ final class JsonParser {
   private final LuaState state;
   private final LuaBytes text;
   private final ByteBuilder string;
+  private final RealParser reals = new RealParser();
   private final int depthMax;
   private final boolean lenientNumbers;
 
@@ -237,7 +240,7 @@ final class JsonParser {
     if (end == at) {
       return error("invalid number");
     }
-    number = CNumbers.parse(text, at, end);
+    number = CNumbers.parse(text.slice(at, end - at), reals);
     at = end;
     return Token.NUMBER;
   }

@@ -19,7 +19,7 @@ public final class RealParser {
   private static final int POWER_MIN = -342;
   private static final int POWER_MAX = 308;
   private static final int DIGITS_MAX = 19;
-  private static final int EXPONENT_MAX = 100_000;
+  private static final int EXPONENT_MAX = 100_000_000;
   private static final int BIAS = 1023;
   private static final int MANTISSA_BITS = 52;
   private static final int INFINITE = 0x7FF;
@@ -201,7 +201,7 @@ public final class RealParser {
       if (c < '0' || c > '9') {
         break;
       }
-      exponent = Math.min(exponent * 10 + (c - '0'), EXPONENT_MAX * 10);
+      exponent = Math.min(exponent * 10 + (c - '0'), EXPONENT_MAX);
     }
     if (at == begin) {
       return 0;

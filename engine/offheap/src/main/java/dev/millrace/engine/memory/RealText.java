@@ -18,13 +18,9 @@ public final class RealText {
 
   private static final int DIGITS = 17;
   private static final long MANTISSA_MASK = (1L << 52) - 1;
-  private static final double WHOLE_MAX = 1e17;
   private static final double EXACT_MIN = 1e-5;
-  private static final long POWER_16 = 10_000_000_000_000_000L;
-  private static final long POWER_17 = POWER_16 * 10;
   private static final int POWER_MAX = 19;
   private static final long[] POWERS = new long[POWER_MAX + 1];
-  private static final MathContext SEVENTEEN = new MathContext(DIGITS, RoundingMode.HALF_EVEN);
 
   static {
     POWERS[0] = 1;
@@ -41,6 +37,11 @@ public final class RealText {
    * @return the length written, at most {@link #MAX_LENGTH}
    */
   public static int write(double value, long to) {
+    return write(value, DIGITS, to);
+  }
+
+  /** Like {@link #write(double, long)}, with 1 to 17 significant digits. */
+  public static int write(double value, int precision, long to) {
     if (Double.isNaN(value)) {
       return word(to, 'n', 'a', 'n');
     }
@@ -50,17 +51,19 @@ public final class RealText {
       Memory.putByte(at++, (byte) '-');
     }
     double size = Math.abs(value);
+    double wholeMax = (double) POWERS[precision];
     if (Double.isInfinite(size)) {
       at += word(at, 'i', 'n', 'f');
-    } else if (size < WHOLE_MAX && size == Math.rint(size)) {
+    } else if (size < wholeMax && size == Math.rint(size)) {
       at = Decimal.write(at, (long) size);
-    } else if (size >= EXACT_MIN && size < WHOLE_MAX) {
-      at = exact(size, at);
+    } else if (size >= EXACT_MIN && size < wholeMax) {
+      at = exact(size, precision, at);
     } else {
-      BigDecimal rounded = new BigDecimal(size).round(SEVENTEEN).stripTrailingZeros();
+      MathContext kept = new MathContext(precision, RoundingMode.HALF_EVEN);
+      BigDecimal rounded = new BigDecimal(size).round(kept).stripTrailingZeros();
       long digits = rounded.unscaledValue().longValue();
       int count = Decimal.length(digits);
-      at = layOut(digits, count, count - 1 - rounded.scale(), at);
+      at = layOut(digits, count, count - 1 - rounded.scale(), precision, at);
     }
     return (int) (at - to);
   }
@@ -122,16 +125,16 @@ public final class RealText {
   }
 
   /**
-   * Formats a non-integer value in [1e-5, 1e17) with exact integer arithmetic. Such a value equals
-   * m / 2^k, with m below 2^53 and k below 70. To get 17 digits, this method multiplies m by a
-   * power of ten, divides by 2^k and rounds.
+   * Formats a non-integer value in [1e-5, 10^precision) with exact integer arithmetic. Such a value
+   * equals m / 2^k, with m below 2^53 and k below 70. To get the digits, this method multiplies m
+   * by a power of ten, divides by 2^k and rounds.
    */
-  private static long exact(double size, long to) {
+  private static long exact(double size, int precision, long to) {
     long bits = Double.doubleToRawLongBits(size);
     long mantissa = (bits & MANTISSA_MASK) | (MANTISSA_MASK + 1);
     int shift = 1075 - (int) (bits >>> 52);
     int exponent = exponent(size);
-    int power = DIGITS - 1 - exponent;
+    int power = precision - 1 - exponent;
     long low = mantissa * POWERS[Math.min(power, POWER_MAX)];
     long high = Math.unsignedMultiplyHigh(mantissa, POWERS[Math.min(power, POWER_MAX)]);
     if (power > POWER_MAX) {
@@ -140,16 +143,16 @@ public final class RealText {
       low *= more;
     }
     long digits = rounded(high, low, shift);
-    if (digits == POWER_17) {
-      digits = POWER_16;
+    if (digits == POWERS[precision]) {
+      digits /= 10;
       exponent++;
     }
-    int count = DIGITS;
+    int count = precision;
     while (digits % 10 == 0) {
       digits /= 10;
       count--;
     }
-    return layOut(digits, count, exponent, to);
+    return layOut(digits, count, exponent, precision, to);
   }
 
   /**
@@ -200,8 +203,8 @@ public final class RealText {
    * @param digits the significant digits, without trailing zeros
    * @param exponent the exponent in scientific notation
    */
-  private static long layOut(long digits, int count, int exponent, long to) {
-    if (exponent < -4 || exponent >= DIGITS) {
+  private static long layOut(long digits, int count, int exponent, int precision, long to) {
+    if (exponent < -4 || exponent >= precision) {
       return layOutScientific(digits, count, exponent, to);
     }
     if (exponent < 0) {
