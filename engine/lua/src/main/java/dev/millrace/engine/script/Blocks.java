@@ -45,14 +45,24 @@ final class Blocks {
    * Works like {@code realloc}: allocates a new block if the address is 0, and returns 0 on
    * failure.
    */
-  long resize(long block, long bytes) throws Throwable {
+  long resize(long block, long oldBytes, long bytes) throws Throwable {
     long size = sizeClass(bytes);
     if (size >= SIZES) {
       return (long) REALLOC.invokeExact(block, bytes);
     }
+    // With realloc, growing tables would drain the free lists of small sizes and flood the others.
+    long moved = take(size);
+    if (block != 0 && moved != 0) {
+      Native.copy(block, moved, Math.min(oldBytes, bytes));
+      free(block, oldBytes);
+    }
+    return moved;
+  }
+
+  private long take(long size) throws Throwable {
     long spare = freeLists[(int) size];
-    if (block != 0 || spare == 0) {
-      return (long) REALLOC.invokeExact(block, capacity(size));
+    if (spare == 0) {
+      return (long) REALLOC.invokeExact(0L, capacity(size));
     }
     freeLists[(int) size] = Native.getLong(spare);
     spareBytes -= capacity(size);
@@ -62,9 +72,13 @@ final class Blocks {
   /** Frees a block, given the size last passed to {@link #resize}. */
   void free(long block, long bytes) throws Throwable {
     long size = sizeClass(bytes);
-    if (size >= SIZES || spareBytes >= SPARE_BYTES_MAX) {
+    if (size >= SIZES) {
       FREE.invokeExact(block);
       return;
+    }
+    if (spareBytes >= SPARE_BYTES_MAX) {
+      // Start over, or sizes that no script needs any more would occupy the lists forever.
+      release();
     }
     Native.putLong(block, freeLists[(int) size]);
     freeLists[(int) size] = block;
@@ -76,7 +90,7 @@ final class Blocks {
     try {
       for (int size = 0; size < SIZES; size++) {
         while (freeLists[size] != 0) {
-          FREE.invokeExact(resize(0, capacity(size)));
+          FREE.invokeExact(take(size));
         }
       }
     } catch (Throwable impossible) {

@@ -80,7 +80,8 @@ public final class LuaApi {
       LuaLibrary.criticalHandle(
           "lua_tocfunction", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle OBJECT_LENGTH =
-      LuaLibrary.handle("lua_objlen", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle(
+          "lua_objlen", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_NIL =
       LuaLibrary.criticalHandle("lua_pushnil", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final MethodHandle PUSH_NUMBER =
@@ -115,7 +116,7 @@ public final class LuaApi {
   private static final MethodHandle SET_METATABLE =
       LuaLibrary.handle("lua_setmetatable", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle NEXT =
-      LuaLibrary.handle("lua_next", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
+      LuaLibrary.criticalHandle("lua_next", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle PROTECTED_CALL =
       LuaLibrary.handle(
           "lua_pcall", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT, JAVA_INT, JAVA_INT));
@@ -283,7 +284,9 @@ public final class LuaApi {
     }
   }
 
+  /** The value must not be a number, because Lua would allocate its text in a critical call. */
   public static long objectLength(long state, int index) {
+    assert type(state, index) != TYPE_NUMBER;
     try {
       return (long) OBJECT_LENGTH.invokeExact(state, index);
     } catch (Throwable impossible) {

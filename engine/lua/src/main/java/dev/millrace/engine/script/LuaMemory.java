@@ -117,7 +117,7 @@ final class LuaMemory {
       if (grown > 0 && !unbounded && usedBytes + grown > bytesMax) {
         return 0;
       }
-      long moved = blocks.resize(block, newBytes + margin);
+      long moved = blocks.resize(block, taken, newBytes + margin);
       if (moved != 0) {
         usedBytes += grown;
         if (stack && moved != block) {

@@ -43,15 +43,20 @@ final class LuaReplies {
   private static final LuaText STRING = new LuaText("string");
   private static final String TOO_DEEP = "ERR reached lua stack limit";
   private static final int SLOTS = 10;
+  private static final int PRESIZED_MAX = 1 << 16;
 
   private long at;
+
+  /** The RESP version of the reply at {@link #at}. */
+  private int replyProtocol;
 
   /**
    * Pushes a complete reply onto the Lua stack and releases its buffers.
    *
    * @return false if the reply is an error, which is pushed as a table
    */
-  boolean push(long lua, ReplyBuffer first) {
+  boolean push(long lua, ReplyBuffer first, int protocol) {
+    replyProtocol = protocol;
     try {
       if (first.next() == null) {
         return push(lua, first.address());
@@ -193,9 +198,11 @@ final class LuaReplies {
       LuaApi.pushBoolean(lua, 0);
       return;
     }
-    // Do not presize the table. If the array contains nils, presizing changes the result of Lua's
-    // length operator.
-    LuaApi.createTable(lua, 0, 0);
+    // A table's capacity affects Lua's length operator, so it must be what appending would give:
+    // the
+    // next power of two. That holds only without nils, which RESP3 can have.
+    int capacity = replyProtocol == 2 && count > 0 ? (int) Long.highestOneBit(2 * count - 1) : 0;
+    LuaApi.createTable(lua, Math.min(capacity, PRESIZED_MAX), 0);
     for (int i = 1; i <= count; i++) {
       value(lua);
       LuaApi.rawSetAt(lua, -2, i);

@@ -178,7 +178,7 @@ final class ScriptCalls implements AutoCloseable {
       first.discardChain();
       throw LuaError.NO_MEMORY;
     }
-    return replies.push(lua, first);
+    return replies.push(lua, first, reply.protocol());
   }
 
   private void takeArguments(long lua) {
