@@ -41,6 +41,9 @@ local flat, fields = redis.call('HGETALL', KEYS[1]), {}
 for i = 1, #flat, 2 do fields[flat[i]] = flat[i + 1] end
 return cmsgpack.pack(fields)
 
+-- @codecs: converts nested tables between JSON and MessagePack
+return cjson.encode(cmsgpack.unpack(cmsgpack.pack(cjson.decode(ARGV[1]))))
+
 -- @text: the string and table libraries
 local words = {}
 for word in string.gmatch(ARGV[1], '%a+') do words[#words + 1] = string.upper(word) end
