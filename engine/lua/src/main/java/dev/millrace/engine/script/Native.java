@@ -1,5 +1,6 @@
 package dev.millrace.engine.script;
 
+import dev.millrace.engine.memory.Memory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
@@ -16,27 +17,27 @@ final class Native {
   private Native() {}
 
   static byte getByte(long address) {
-    return ALL.get(ValueLayout.JAVA_BYTE, address);
+    return Memory.rawByte(address);
   }
 
   static void putByte(long address, byte value) {
-    ALL.set(ValueLayout.JAVA_BYTE, address, value);
+    Memory.rawPutByte(address, value);
   }
 
   static void copy(long from, long to, long bytes) {
-    MemorySegment.copy(ALL, from, ALL, to, bytes);
+    Memory.rawCopy(from, to, bytes);
   }
 
   static int getInt(long address) {
-    return ALL.get(ValueLayout.JAVA_INT_UNALIGNED, address);
+    return Memory.rawInt(address);
   }
 
   static long getLong(long address) {
-    return ALL.get(ValueLayout.JAVA_LONG_UNALIGNED, address);
+    return Memory.rawLong(address);
   }
 
   static void putLong(long address, long value) {
-    ALL.set(ValueLayout.JAVA_LONG_UNALIGNED, address, value);
+    Memory.rawPutLong(address, value);
   }
 
   static byte[] bytes(long address, int length) {

@@ -139,14 +139,14 @@ public final class Memory {
   }
 
   /**
-   * The raw accessors never validate the address. They are for the allocator and for ranges that
-   * are already validated.
+   * The raw accessors never validate the address. They are for the allocator, for memory that C
+   * code owns, and for ranges that are already validated.
    */
-  static byte rawByte(long address) {
+  public static byte rawByte(long address) {
     return UNSAFE.getByte(address);
   }
 
-  static void rawPutByte(long address, byte value) {
+  public static void rawPutByte(long address, byte value) {
     UNSAFE.putByte(address, value);
   }
 
@@ -159,7 +159,7 @@ public final class Memory {
     UNSAFE.putShort(address, SWAPPED ? Short.reverseBytes(value) : value);
   }
 
-  static int rawInt(long address) {
+  public static int rawInt(long address) {
     int value = UNSAFE.getInt(address);
     return SWAPPED ? Integer.reverseBytes(value) : value;
   }
@@ -168,12 +168,12 @@ public final class Memory {
     UNSAFE.putInt(address, SWAPPED ? Integer.reverseBytes(value) : value);
   }
 
-  static long rawLong(long address) {
+  public static long rawLong(long address) {
     long value = UNSAFE.getLong(address);
     return SWAPPED ? Long.reverseBytes(value) : value;
   }
 
-  static void rawPutLong(long address, long value) {
+  public static void rawPutLong(long address, long value) {
     UNSAFE.putLong(address, SWAPPED ? Long.reverseBytes(value) : value);
   }
 
@@ -181,7 +181,7 @@ public final class Memory {
     ALL.asSlice(address, bytes).fill(value);
   }
 
-  static void rawCopy(long from, long to, long bytes) {
+  public static void rawCopy(long from, long to, long bytes) {
     UNSAFE.copyMemory(from, to, bytes);
   }
 
@@ -312,7 +312,14 @@ public final class Memory {
     if (CHECKED) {
       CheckedMemory.require(address, n);
     }
-    for (int i = 0; i < n; i++) {
+    int i = 0;
+    for (; n - i >= 8; i += 8) {
+      if (UNSAFE.getLong(address + i)
+          != UNSAFE.getLong(other, (long) Unsafe.ARRAY_BYTE_BASE_OFFSET + i)) {
+        return false;
+      }
+    }
+    for (; i < n; i++) {
       if (rawByte(address + i) != other[i]) {
         return false;
       }

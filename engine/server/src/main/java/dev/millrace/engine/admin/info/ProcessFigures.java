@@ -1,9 +1,9 @@
 package dev.millrace.engine.admin.info;
 
 import dev.millrace.backlog.SystemCall;
+import dev.millrace.engine.memory.Memory;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 
 /**
  * Reads the CPU time of the process, its children or the calling thread with getrusage(2).
@@ -52,6 +52,6 @@ public final class ProcessFigures {
   }
 
   private static long word(MemorySegment usage, int index) {
-    return usage.getAtIndex(ValueLayout.JAVA_LONG, index);
+    return Memory.rawLong(usage.address() + (long) Long.BYTES * index);
   }
 }

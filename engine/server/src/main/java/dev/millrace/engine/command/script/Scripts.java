@@ -210,7 +210,12 @@ public final class Scripts implements AutoCloseable {
       return null;
     }
     Script script = bySha.get(prefix(Memory.getLong(sha), Memory.getLong(sha + Long.BYTES)));
-    return script != null && Memory.equalIgnoreCase(sha, length, script.shaBytes) ? script : null;
+    // The exact comparison is much faster, and clients rarely send upper case.
+    boolean matches =
+        script != null
+            && (Memory.equalAscii(sha, length, script.shaBytes)
+                || Memory.equalIgnoreCase(sha, length, script.shaBytes));
+    return matches ? script : null;
   }
 
   /**
