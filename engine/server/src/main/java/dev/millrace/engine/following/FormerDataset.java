@@ -134,12 +134,16 @@ final class FormerDataset {
       return Optional.of(
           "this delayed replica has not applied all that it has received (see MILLRACE APPLY)");
     }
-    long startNanos = executor.environment().nanoTime();
     Failure last = lastFailure;
-    if (last != null && startNanos - last.retryNanos < 0) {
+    if (last != null && executor.environment().nanoTime() - last.retryNanos < 0) {
       return Optional.of(last.cause);
     }
-    Optional<String> failure = write(link);
+    CompletableFuture<Optional<String>> outcome = startSave(link);
+    long startNanos = executor.environment().nanoTime();
+    while (!outcome.isDone()) {
+      pause(link);
+    }
+    Optional<String> failure = outcome.join();
     if (failure.isPresent() && FileErrors.isLackOfSpace(failure.get())) {
       failure = Optional.of(failure.get() + space.saveRanOut());
     }
@@ -163,15 +167,14 @@ final class FormerDataset {
     return new Version(position.history().id(), position.offset());
   }
 
-  private Optional<String> write(MasterLink link) throws IOException, InterruptedException {
+  /** Waits until no other snapshot is running, and starts the save. */
+  private CompletableFuture<Optional<String>> startSave(MasterLink link)
+      throws IOException, InterruptedException {
     CompletableFuture<Optional<String>> failure = new CompletableFuture<>();
     while (!executor.call(() -> !link.isClosed() && trySave(failure::complete))) {
       pause(link);
     }
-    while (!failure.isDone()) {
-      pause(link);
-    }
-    return failure.join();
+    return failure;
   }
 
   private boolean trySave(Consumer<Optional<String>> ended) {
