@@ -199,8 +199,7 @@ final class LuaReplies {
       return;
     }
     // A table's capacity affects Lua's length operator, so it must be what appending would give:
-    // the
-    // next power of two. That holds only without nils, which RESP3 can have.
+    // the next power of two. That holds only without nils, which RESP3 can have.
     int capacity = replyProtocol == 2 && count > 0 ? (int) Long.highestOneBit(2 * count - 1) : 0;
     LuaApi.createTable(lua, Math.min(capacity, PRESIZED_MAX), 0);
     for (int i = 1; i <= count; i++) {
