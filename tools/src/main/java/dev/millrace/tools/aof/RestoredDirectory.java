@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
@@ -120,7 +121,10 @@ final class RestoredDirectory {
       Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       FileSegmentStore.syncDirectory(data);
     } catch (IOException e) {
-      throw LocalFiles.withPath(data, e);
+      // The exception of a failed copy names its source, even if the target is full.
+      throw LocalFiles.withPath(
+          data,
+          FileErrors.isLackOfSpace(e.getMessage()) ? new IOException(FileErrors.cause(e), e) : e);
     } finally {
       if (Files.exists(unfinished)) {
         LocalFiles.delete(unfinished);
