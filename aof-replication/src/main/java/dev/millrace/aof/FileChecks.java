@@ -157,7 +157,9 @@ public final class FileChecks {
       if (file.readFully(end, base.bytes() - Long.BYTES)
           && end.getLong(0) == 0
           && Checksums.crc32c(file, base.bytes()) != recorded) {
-        throw new IOException(base.path() + ": checksum mismatch; restore the file from a backup");
+        throw new IOException(
+            base.path()
+                + ": checksum mismatch; restore the file from a backup, or load it as it is with --rdbchecksum no");
       }
     }
   }
