@@ -56,7 +56,8 @@ final class Blocks {
       Native.copy(block, moved, Math.min(oldBytes, bytes));
       free(block, oldBytes);
     }
-    return moved;
+    // Lua assumes that shrinking never fails.
+    return moved == 0 && bytes <= oldBytes ? block : moved;
   }
 
   private long take(long size) throws Throwable {

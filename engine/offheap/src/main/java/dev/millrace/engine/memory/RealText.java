@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
  * Formats doubles into off-heap memory like C's {@code printf("%.17g")}. The text parses back to
  * the same double. Stateless and thread-safe.
  *
- * <p>Formatting does not allocate for zero, or for magnitudes from 1e-5 up to 1e17. In that range,
- * the digits are computed exactly with 128-bit integers, and rounded half to even.
+ * <p>Formatting does not allocate for zero, or for magnitudes from 1e-5 up to 10^precision. In that
+ * range, the digits are computed exactly with 128-bit integers, and rounded half to even.
  */
 public final class RealText {
   /** The longest text: a minus, 17 digits, a point, e, a sign and three digits. */
