@@ -410,7 +410,7 @@ final class Intake implements Endpoint {
         if (requests.hasUnfinished()) {
           return true;
         }
-        if (connection.isOpen()) {
+        if (connection.isOpen() && connection.bytesOutstanding() > 0) {
           closeAfterReplies();
           return true;
         }
