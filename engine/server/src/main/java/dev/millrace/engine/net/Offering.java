@@ -151,7 +151,8 @@ final class Offering {
     boolean polls =
         !isLarge
             && rate.isWorthPolling(nanos)
-            && trial.shouldPoll(firstRequestAt, 2 * nanos)
+            && !polling.isSuspended(firstRequestAt)
+            && trial.shouldPoll(firstRequestAt, clientsInPoll, 2 * nanos)
             && polling.begin(firstRequestAt, now + nanos);
     if (polls) {
       sink.expectMore(now + nanos);

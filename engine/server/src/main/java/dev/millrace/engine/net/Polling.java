@@ -53,6 +53,10 @@ final class Polling {
     return state == State.FOR_REPLY;
   }
 
+  boolean isSuspended(long now) {
+    return backoff.isSuspended(now);
+  }
+
   /** Called when the executor has sent replies. */
   void replied(long now) {
     if (shouldContinue(now)) {

@@ -22,12 +22,12 @@ final class PollingTrial {
   private long unpolledNanos;
 
   /**
-   * Records a request, and returns whether to poll after it.
+   * Records requests from {@code clients} clients, and returns whether to poll after them.
    *
    * @param intervalNanosMax longer intervals count as this, so that one pause cannot decide
    */
-  boolean shouldPoll(long now, long intervalNanosMax) {
-    long interval = Math.min(now - lastRequestAt, intervalNanosMax);
+  boolean shouldPoll(long now, int clients, long intervalNanosMax) {
+    long interval = Math.min((now - lastRequestAt) / clients, intervalNanosMax);
     lastRequestAt = now;
     int current = request;
     request = (current + 1) % PERIOD_REQUESTS;

@@ -282,6 +282,7 @@ public final class Executor implements Runnable {
    * @param refusal the error reply for commands that are not allowed during a script
    */
   public void serveOthers(Client running, String refusal) {
+    ring.affinity().release();
     ring.runConnections();
     gate.release();
     busyError = refusal;

@@ -126,6 +126,10 @@ public final class RequestRing {
    */
   public boolean lendCore() {
     boolean isBound = affinity.bindHere();
+    if (!isBound) {
+      // The executor may still be running on another core, and must be free to leave it.
+      affinity.release();
+    }
     doorbell.ring();
     return isBound && !doorbell.isAsleep();
   }
