@@ -10,11 +10,11 @@ package dev.millrace.engine.net;
  * <p>Owned by: one event loop.
  */
 final class PollingTrial {
-  private static final int WINDOW_REQUESTS = 96;
-  private static final int PERIOD_REQUESTS = 4096;
+  private static final int WINDOW_REQUESTS = 128;
+  private static final int PERIOD_REQUESTS = 8192;
 
   /** Polling about doubles the CPU time of a request, so a smaller gain is not worth it. */
-  private static final int GAIN_PERCENT_MIN = 15;
+  private static final int GAIN_PERCENT_MIN = 10;
 
   private int request;
   private long lastRequestAt;
@@ -33,8 +33,8 @@ final class PollingTrial {
     request = (current + 1) % PERIOD_REQUESTS;
     if (current == 0) {
       // Earlier periods keep some weight, because a single window is noisy.
-      polledNanos /= 2;
-      unpolledNanos /= 2;
+      polledNanos -= polledNanos / 4;
+      unpolledNanos -= unpolledNanos / 4;
     } else if (current <= WINDOW_REQUESTS) {
       polledNanos += interval;
     } else if (current <= 2 * WINDOW_REQUESTS) {

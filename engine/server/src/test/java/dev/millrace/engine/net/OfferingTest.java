@@ -175,7 +175,7 @@ class OfferingTest {
     pollNanos = 200 * MICROS;
     for (long gainMicros : new long[] {5, 50, 5}) {
       sameCoreNanos = gainMicros * MICROS;
-      serve(20_000, 100 * MICROS);
+      serve(REQUESTS, 100 * MICROS);
       sameCoreRuns = 0;
       serve(10_000, 100 * MICROS);
 
