@@ -28,6 +28,8 @@ final class RangeReader {
   private final LatestBucket latest;
   private final Neighbor earlier;
   private final Neighbor later;
+  private final Neighbor secondEarlier;
+  private final Neighbor secondLater;
   private final Accumulator[] buckets = new Accumulator[RangeQuery.AGGREGATORS_MAX];
   private final double[] values = new double[RangeQuery.AGGREGATORS_MAX];
 
@@ -51,6 +53,8 @@ final class RangeReader {
     SampleScan aside = type.newScan();
     earlier = new Neighbor(aside, Direction.REVERSE, limits);
     later = new Neighbor(aside, Direction.FORWARD, limits);
+    secondEarlier = new Neighbor(aside, Direction.REVERSE, limits);
+    secondLater = new Neighbor(aside, Direction.FORWARD, limits);
     Arrays.setAll(buckets, _ -> new Accumulator());
   }
 
@@ -108,6 +112,8 @@ final class RangeReader {
     isWeighted = query.aggregators.contains(Aggregator.TWA);
     earlier.open(series);
     later.open(series);
+    secondEarlier.open(series);
+    secondLater.open(series);
     for (int i = 0; i < width; i++) {
       buckets[i].begin(query.aggregators.get(i));
     }
@@ -256,12 +262,33 @@ final class RangeReader {
     return switch (bucket.aggregator()) {
       case SUM, COUNT, COUNTNAN, COUNTALL -> 0;
       case LAST -> bucket.result();
-      case TWA ->
-          earlier.find(low() - 1) && later.find(high())
-              ? (between(low()) + between(high())) / 2
-              : Double.NaN;
+      case TWA -> fromNeighbors();
       default -> Double.NaN;
     };
+  }
+
+  /**
+   * The time-weighted average of a bucket without numbers. Beyond the oldest or newest number, that
+   * number holds for half of the time between it and its own neighbor.
+   */
+  private double fromNeighbors() {
+    boolean hasEarlier = earlier.find(low() - 1);
+    boolean hasLater = later.find(high());
+    if (hasEarlier && hasLater) {
+      return (between(low()) + between(high())) / 2;
+    }
+    if (hasEarlier && secondEarlier.find(earlier.time - 1)) {
+      return heldAt(low(), earlier, secondEarlier);
+    }
+    if (hasLater && secondLater.find(Buckets.plus(later.time, 1))) {
+      return heldAt(high(), later, secondLater);
+    }
+    return Double.NaN;
+  }
+
+  private static double heldAt(long time, Neighbor nearest, Neighbor second) {
+    long reach = Math.abs(second.time - nearest.time) / 2;
+    return Math.abs(time - nearest.time) < reach ? nearest.value : Double.NaN;
   }
 
   private double between(long time) {

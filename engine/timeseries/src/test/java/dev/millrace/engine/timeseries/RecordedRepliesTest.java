@@ -24,7 +24,7 @@ class RecordedRepliesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"arguments.txt", "random-resp2.txt", "random-resp3.txt"})
+  @ValueSource(strings = {"arguments.txt", "random-resp2.txt", "random-resp3.txt", "twa-edges.txt"})
   void shouldReplyAsRedisDoes(String name) throws IOException {
     try (SeriesRunner series = new SeriesRunner()) {
       series.runner.client().protocol(name.contains("resp3") ? 3 : 2);
