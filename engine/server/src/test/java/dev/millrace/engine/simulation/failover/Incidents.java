@@ -224,7 +224,11 @@ final class Incidents {
   }
 
   private void refuseHandover() {
+    // The replicas fall behind only if the master accepts writes without them.
+    Member master = model.master();
+    configure(master, "min-replicas-to-write", "0");
     catchUpSlowly(model.replicas(), Shard.MAX_STALENESS.plus(draw.millis(1000, 2000)));
+    configure(master, "min-replicas-to-write", Integer.toString(shard.minReplicasToWrite));
     model.override();
     Reply reply = mechanism.handOver(draw.of(model.replicas()));
     require(reply instanceof Reply.Failure, "a planned failover to a stale replica begins");
