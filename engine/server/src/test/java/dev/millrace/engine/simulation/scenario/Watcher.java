@@ -120,16 +120,22 @@ final class Watcher {
   }
 
   private void checkStockDoesNotStartEmpty() {
-    member.require(AofFiles.of(member).hasManifest(), "leaves no manifest, so Redis starts empty");
+    member.require(
+        AofFiles.of(member).hasManifest() || cannotRestoreManifest(),
+        "leaves no manifest, so Redis starts empty");
     tally.countSkipped(Check.STOCK_AFTER_CRASH, "the AOF was being replaced");
+  }
+
+  /** Whether someone else removed a file, and the disk takes no new one. */
+  private boolean cannotRestoreManifest() {
+    return member.events.since(hadManifestAtLastEnd ? member.startedNanos() : 0, REMOVAL)
+        && member.events.within(Duration.ofSeconds(1), TIGHT_DISK, FAILING_DISK);
   }
 
   private void checkStock(LastRound round, boolean isClean) {
     Check check = isClean ? Check.STOCK_AFTER_CLEAN_STOP : Check.STOCK_AFTER_CRASH;
     AofFiles files = AofFiles.of(member);
-    if (!files.hasManifest()
-        && member.events.since(hadManifestAtLastEnd ? member.startedNanos() : 0, REMOVAL)
-        && member.events.within(Duration.ofSeconds(1), TIGHT_DISK, FAILING_DISK)) {
+    if (!files.hasManifest() && cannotRestoreManifest()) {
       tally.countSkipped(check, "a removed manifest could not be written again");
       return;
     }
