@@ -100,9 +100,15 @@ final class ReplicaFitness {
       case FOLLOWED_MASTER -> false;
       case UNKNOWN ->
           master.lineage.isCurrentKnown()
-              && !hasLostItsLink
-              && !hasFollowedOnlyPredecessor(replica);
+              ? !hasLostItsLink && !hasFollowedOnlyPredecessor(replica)
+              : hasNoRecordOfASync(report);
     };
+  }
+
+  /** A Millrace server with an AOF remembers the age of its data, until it becomes a master. */
+  private static boolean hasNoRecordOfASync(InfoReport report) {
+    Following following = report.following();
+    return following.wasNeverLinked() && following.ageMillis() < 0 && report.durableOffset() > 0;
   }
 
   /**

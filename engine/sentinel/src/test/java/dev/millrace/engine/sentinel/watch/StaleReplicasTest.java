@@ -173,6 +173,29 @@ class StaleReplicasTest {
     assertThat(replica.received.contains(PROMOTION)).isEqualTo(isPromoted);
   }
 
+  @ParameterizedTest
+  @CsvSource({"-1, 500, false", "2000, 500, true", "-1, 0, true"})
+  void aRestartedSentinelShouldRefuseAServerWhoseAofHasNoRecordOfASync(
+      int ageMillis, int durableOffset, boolean isPromoted) {
+    FakeWorld restarted =
+        FakeWorld.watching(
+            "monitor m 10.0.0.1 6379 1",
+            "down-after-milliseconds m 3000",
+            "known-replica m 10.0.0.2 6379");
+    FakeServer dead = restarted.server("10.0.0.1", 6379);
+    FakeServer survivor = restarted.server("10.0.0.2", 6379).follow(dead);
+    dead.stop();
+    survivor.isLinkUp = false;
+    survivor.extraInfo =
+        fields(
+            "master_link_was_up:0 master_link_down_since_seconds:-1 master_data_age_ms:%d log_durable_offset:%d"
+                .formatted(ageMillis, durableOffset));
+
+    restarted.advance(10_000);
+
+    assertThat(survivor.received.contains(PROMOTION)).isEqualTo(isPromoted);
+  }
+
   @Test
   void aCatchUpShouldDelayNeitherCurrentReplicasNorTheSwitch() {
     FakeServer best = world.server("10.0.0.3", 6379).follow(master);
