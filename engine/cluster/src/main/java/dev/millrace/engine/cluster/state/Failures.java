@@ -98,15 +98,15 @@ final class Failures {
   }
 
   /**
-   * The time since a failed node was last alive. This node may have been partitioned, so its own
-   * view counts only together with that of a majority. Without one, only the node timeout is
-   * certain.
+   * The time since a failed node was last alive. Only the reports of a majority count: this node
+   * may have been partitioned, or may read old packets after a pause. Without a majority, only the
+   * node timeout is certain.
    */
   long deadMillis(Node failed) {
     if (failureReports(failed) < known.majority()) {
       return settings.nodeTimeout();
     }
-    long aliveMillis = failed.dataReceivedMillis;
+    long aliveMillis = 0;
     for (Report report : failed.failureReports.values()) {
       aliveMillis = Math.max(aliveMillis, report.aliveMillis);
     }
