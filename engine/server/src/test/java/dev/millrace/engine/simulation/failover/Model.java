@@ -90,6 +90,10 @@ final class Model {
   }
 
   void run() {
+    // A restart can fall between two polls.
+    for (Service arbiter : shard.mechanism.arbiters()) {
+      arbiter.onEnd(() -> unhealthyNanos.put(arbiter, world.nanos()));
+    }
     while (true) {
       for (Service service : shard.services()) {
         if (!shard.isHealthy(service)) {
