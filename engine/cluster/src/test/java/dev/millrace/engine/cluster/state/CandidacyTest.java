@@ -127,6 +127,8 @@ class CandidacyTest {
   @CsvSource({"3600, true", "5, false"})
   void theMastersOfAMajorityShouldTellWhenTheMasterDied(long silentSeconds, boolean isPromoted) {
     member.host.ageMillis = 3_600_000;
+    // After a pause, the replica reads packets that the master sent long ago.
+    master.dataReceivedMillis = member.world.now();
     member.failures.addReport(master, voter, 3_600_000);
     member.failures.addReport(master, other, silentSeconds * 1000);
     member.candidacy.onVote(voter, 4);
