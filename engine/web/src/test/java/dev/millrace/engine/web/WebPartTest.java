@@ -3,6 +3,7 @@ package dev.millrace.engine.web;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
 import dev.millrace.engine.testing.RawReplica;
@@ -120,7 +121,8 @@ class WebPartTest {
     server.client().text("CONFIG", "SET", "http-key-names", "yes");
     Path times = server.directory().resolve("appendonlydir/ledger/times");
     int markBytes = 24;
-    await().until(() -> times.toFile().length() >= 2L * markBytes);
+    WriteTimesFile marks = new WriteTimesFile(server.directory().resolve("appendonlydir"));
+    await().until(() -> marks.firstFrom(1) != null);
     // Remove the latest write's timestamp by truncating the AOF's timestamp file to one record.
     // Timestamps can be missing in production too: after a burst, the newest writes have none until
     // the server next appends to this file.
@@ -131,11 +133,10 @@ class WebPartTest {
         .untilAsserted(() ->
             assertThat(get("/prefixes?again&from=0&to=99999999999").body())
                 .contains("[\"*\",1,", "\"partial\":false"));
-    // Scans again, because the result is complete until that second is over.
+
     await()
         .untilAsserted(() ->
-            assertThat(get("/prefixes?again&from=0&to=" + second).body())
-                .contains("\"partial\":true"));
+            assertThat(get("/prefixes?from=0&to=" + second).body()).contains("\"partial\":true"));
   }
 
   @Test
