@@ -48,8 +48,8 @@ final class Inquiry {
   }
 
   /**
-   * Asks when the peer last heard from the master, which may have outlived its link to this
-   * Sentinel. The reply precedes the peer's vote, so a leader has heard a majority.
+   * Asks when the peer first and last knew the master, because a partition may have hidden either
+   * from this Sentinel. The reply precedes the peer's vote, so a leader has heard a majority.
    */
   private void askWhenAlive(Peer peer) {
     Master master = peer.master();
@@ -61,6 +61,8 @@ final class Inquiry {
               && field(reply, "config-epoch").equals(Long.toString(master.configEpoch))) {
             long silence = Numbers.leading(field(reply, "last-ok-ping-reply"));
             master.aliveAt = Math.max(master.aliveAt, clock.now() - silence);
+            long tenure = Numbers.leading(field(reply, "role-reported-time"));
+            master.promotedAt = Math.min(master.promotedAt, clock.now() - tenure);
           }
         });
   }

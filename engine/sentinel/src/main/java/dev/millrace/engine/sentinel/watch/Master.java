@@ -52,6 +52,9 @@ final class Master extends Server {
   /** When a Sentinel last saw the master ready for writes; at first, when monitoring began. */
   long aliveAt;
 
+  /** The earliest time at which a Sentinel knew this server as the master. */
+  long promotedAt;
+
   /** When the master began loading after a restart. */
   long rebootingSince = Clock.NEVER;
 
@@ -73,6 +76,7 @@ final class Master extends Server {
     super(address, link, Role.MASTER, now);
     this.name = name;
     this.aliveAt = now;
+    this.promotedAt = now;
     this.settings = settings;
   }
 

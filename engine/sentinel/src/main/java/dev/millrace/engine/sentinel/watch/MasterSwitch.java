@@ -85,6 +85,7 @@ final class MasterSwitch {
     master.link.close();
     master.link.restart();
     master.aliveAt = now;
+    master.promotedAt = now;
     master.isDown = false;
     master.downSince = Clock.NEVER;
     master.isObjectivelyDown = false;

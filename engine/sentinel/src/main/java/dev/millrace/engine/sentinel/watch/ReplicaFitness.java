@@ -69,7 +69,7 @@ final class ReplicaFitness {
     }
     if (hasFollowedOnlyPredecessor(replica)) {
       // The predecessor may have lived on, but the replica lacks every write since the failover.
-      return Math.max(following.ageMillis(), replica.reportedAt - replica.master().roleSince);
+      return Math.max(following.ageMillis(), replica.reportedAt - replica.master().promotedAt);
     }
     return reported > UNBOUNDED_MILLIS ? ReplicaFacts.UNBOUNDED : reported;
   }
@@ -112,8 +112,8 @@ final class ReplicaFitness {
   }
 
   /**
-   * Whether the replica has been in sync with an earlier master since its own start, no longer is,
-   * and has not reached the current one.
+   * Whether the replica has been in sync with an earlier master since its own start, and has not
+   * reached the current one.
    */
   private static boolean hasFollowedOnlyPredecessor(Replica replica) {
     Master master = replica.master();
@@ -124,6 +124,11 @@ final class ReplicaFitness {
         && master.lastRecognized.historyIds().contains(report.history().id())
         && following.ageMillis() >= 0
         && following.ageMillis() <= report.origin().uptimeMillis()
-        && (!following.isLinkUp() || report.linkDownMillis() > 0);
+        && (!following.isLinkUp() || report.linkDownMillis() > 0 || hasSeenAFailover(master));
+  }
+
+  /** A Sentinel that started later cannot tell for how long a predecessor has lived on. */
+  private static boolean hasSeenAFailover(Master master) {
+    return master.replicas.stream().anyMatch(one -> one.pastRole == Replica.Past.FORMER_MASTER);
   }
 }

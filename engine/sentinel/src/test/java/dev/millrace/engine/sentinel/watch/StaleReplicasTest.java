@@ -174,6 +174,35 @@ class StaleReplicasTest {
   }
 
   @ParameterizedTest
+  @CsvSource({"0, 8000, true", "40000, 8000, false", "0, 600000, false"})
+  void aReplicaThatStillFollowsTheFormerMasterShouldBeAsOldAsTheFailover(
+      int observedMillis, String peersMillis, boolean isPromoted) {
+    FakeServer successor = world.server("10.0.0.3", 6379).follow(master);
+    FakeServer peer = world.peer("10.0.0.9", "m").actAsSentinel(true);
+    peer.masterFields =
+        List.of(
+            "runid",
+            successor.runId,
+            "config-epoch",
+            "1",
+            "last-ok-ping-reply",
+            "4000",
+            "role-reported-time",
+            peersMillis);
+    replica.extraInfo = fields("master_data_age_ms:100 uptime_in_seconds:3600");
+    world.advance(12_000);
+    successor.promote();
+    successor.replicationId = "b".repeat(40);
+    successor.extraInfo = fields("master_replid2:" + replica.replicationId);
+    world.sentinel.hello("10.0.0.9,26379," + peer.runId + ",1,m,10.0.0.3,6379,1");
+    world.advance(2_000 + observedMillis);
+    successor.stop();
+    world.advance(8_000);
+    assertThat(replica.received.contains(PROMOTION)).isEqualTo(isPromoted);
+    assertThat(master.received).doesNotContain(PROMOTION);
+  }
+
+  @ParameterizedTest
   @CsvSource({"-1, 500, false", "2000, 500, true", "-1, 0, true"})
   void aRestartedSentinelShouldRefuseAServerWhoseAofHasNoRecordOfASync(
       int ageMillis, int durableOffset, boolean isPromoted) {
