@@ -16,6 +16,7 @@ import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.pipeline.Executor;
+import dev.millrace.engine.pipeline.OccasionalSlice;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pipeline.Ticks;
@@ -149,7 +150,7 @@ final class Rounds {
     slices.add(tracking);
     slices.add(housekeeping.unlessPaused(expiry));
     slices.add(limits.keyEviction());
-    slices.add(now -> keyspace.rehashSlice(SLICE_NANOS / 2));
+    slices.add(new OccasionalSlice(now -> keyspace.rehashSlice(SLICE_NANOS / 2)));
     // During a snapshot, freeing a flushed database first queues its unsaved keys for the snapshot
     // thread. So pause lazy freeing while that queue is long.
     Snapshots snapshots = server.storage().snapshots();
