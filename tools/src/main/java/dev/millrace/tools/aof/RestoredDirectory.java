@@ -1,6 +1,5 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
@@ -121,10 +120,7 @@ final class RestoredDirectory {
       Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       FileSegmentStore.syncDirectory(data);
     } catch (IOException e) {
-      // The exception of a failed copy names its source, even if the target is full.
-      throw LocalFiles.withPath(
-          data,
-          FileErrors.isLackOfSpace(e.getMessage()) ? new IOException(FileErrors.cause(e), e) : e);
+      throw LocalFiles.withPath(data, e);
     } finally {
       if (Files.exists(unfinished)) {
         LocalFiles.delete(unfinished);

@@ -1,5 +1,6 @@
 package dev.millrace.tools.store;
 
+import dev.millrace.aof.files.FileErrors;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.FileSystemException;
@@ -23,10 +24,13 @@ public final class LocalFiles {
     }
   }
 
-  /** Adds the directory's path to a disk-full error, because Java's message has no path. */
+  /**
+   * Adds the directory's path to a disk-full error, because Java's message has no path, or begins
+   * with the source of a copy.
+   */
   public static IOException withPath(Path directory, IOException failure) {
-    String reason = String.valueOf(failure.getMessage());
-    if (!reason.matches("No space left on device|(Disk quota|Quota) exceeded")) {
+    String reason = FileErrors.cause(failure);
+    if (!FileErrors.isLackOfSpace(reason)) {
       return failure;
     }
     IOException named = new FileSystemException(directory.toString(), null, reason);
