@@ -143,7 +143,7 @@ class DrawnRequestsTest {
         words(
             "--notify-keyspace-events EAmn --proto-max-bulk-len 1mb --databases "
                 + (Player.FIRST_ARCHIVE + LONG_RUN));
-    return Stream.of(common, List.of("--save", ""), List.of(more))
+    return Stream.of(common, List.of("--save", "", "--maxmemory", Player.MAXMEMORY), List.of(more))
         .flatMap(List::stream)
         .toArray(String[]::new);
   }

@@ -23,6 +23,9 @@ final class Player implements AutoCloseable {
   /** The keys of each episode are kept in a database from this one on. */
   static final int FIRST_ARCHIVE = 101;
 
+  /** Without a limit, one drawn number makes a sketch of gigabytes on each server. */
+  static final String MAXMEMORY = "700mb";
+
   private static final String KEYS =
       """
       MSET {t}string1 10 {t}string2 text {t}bitmap1 abc {t}bitmap2 z
@@ -131,7 +134,7 @@ final class Player implements AutoCloseable {
 
   private void cleanUp(Episode episode) {
     queue("RESET");
-    queue("CONFIG SET maxmemory 0");
+    queue("CONFIG SET maxmemory " + MAXMEMORY);
     queue("SWAPDB 0 " + archive++);
     boolean usesOthers =
         episode.steps().stream()

@@ -39,6 +39,20 @@ class BloomRestartTest {
   }
 
   @Test
+  @Tag("long")
+  @Timeout(300)
+  void debugShouldRefuseTheDigestOfAValueAboveTwoGibibytes() {
+    try (InProcessServer server =
+        InProcessServer.start(directory, "--appendonly", "no", "--save", "")) {
+      RespClient client = server.client();
+      client.text("BF.RESERVE", "f", "0.01", 1_700_000_000);
+      assertThat(client.wire("DEBUG", "DIGEST-VALUE", "absent", "f"))
+          .startsWith("-ERR a value above 2 GiB");
+      assertThat(client.text("PING")).isEqualTo("PONG");
+    }
+  }
+
+  @Test
   void shouldRecoverAFilterFromTheAofAndASnapshot() {
     String digest;
     try (InProcessServer server = InProcessServer.start(directory)) {

@@ -255,6 +255,8 @@ class ChangedCommandsTest {
               0 BITPOS l 1 a => -ERR value is not an integer or out of range
               0 BITPOS l 1 0 1 BIT => ~^-WRONGTYPE
               0 BLPOP none 1e100 => -ERR timeout is out of range
+              0 BLPOP none 9223372036854775 => -ERR timeout is out of range
+              0 XREAD BLOCK 9223372036854775807 STREAMS none $ => -ERR timeout is out of range
               0 CLIENT PAUSE 9223372036854775807 => -ERR timeout is out of range
               0 REPLICAOF NO ON => -ERR Invalid master port
               0 BLPOP none -1e100 => -ERR timeout is negative

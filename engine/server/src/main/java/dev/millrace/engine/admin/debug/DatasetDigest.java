@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin.debug;
 
+import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -107,8 +108,7 @@ final class DatasetDigest {
 
   private void collection(byte[] digest, long entry, StoredTypes types) {
     if (!payload.encode(entry, types, false)) {
-      throw new IllegalStateException(
-          "cannot compute the digest of a collection larger than 2 GiB");
+      throw new CommandError("ERR a value above 2 GiB is too large for DEBUG. Use MILLRACE DIGEST");
     }
     payload.decode(payload.address(), payload.length());
     try {

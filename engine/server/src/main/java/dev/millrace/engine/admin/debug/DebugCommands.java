@@ -18,7 +18,9 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.StoredTypes;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -297,12 +299,14 @@ public final class DebugCommands implements CommandGroup {
   }
 
   private void digestValues(Call call) {
-    call.reply().array(call.argc() - 2L);
+    // A value may be refused, so the reply begins after the last one.
+    List<String> digests = new ArrayList<>();
     for (int i = 2; i < call.argc(); i++) {
-      long hash = call.keyHash(i);
-      long entry = call.database().inspect(call.address(i), call.length(i), hash);
-      call.reply().simple(digest.ofValue(entry, call.keyspace()));
+      long entry = call.database().inspect(call.address(i), call.length(i), call.keyHash(i));
+      digests.add(digest.ofValue(entry, call.keyspace()));
     }
+    call.reply().array(digests.size());
+    digests.forEach(call.reply()::simple);
   }
 
   private void reload(Call call) {
