@@ -10,6 +10,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
@@ -152,14 +153,7 @@ class EngineArchitectureTest {
   static void subsystemsExposeOnlyTheListedClasses(JavaClasses classes) {
     Map<String, List<String>> exposed =
         Map.of(
-            "following",
-                List.of(
-                    "Following",
-                    "CurrentLink",
-                    "RoleGuard",
-                    "DelayAtStart",
-                    "ConfiguredLink",
-                    "StreamDecoder"),
+            "following", List.of("Following", "RoleGuard", "ConfiguredLink"),
             "limits", List.of("Limits"),
             "startup", List.of("Startup", "StartLoading"),
             "process",
@@ -270,13 +264,32 @@ class EngineArchitectureTest {
       slices().matching("dev.millrace.engine.(*)..").should().beFreeOfCycles();
 
   @ArchTest
+  static final ArchRule packagesOfTheReplicaFormNoCycle =
+      slices()
+          .matching(E + "(**)")
+          .that(
+              DescribedPredicate.describe(
+                  "belong to the replica", slice -> slice.getNamePart(1).startsWith("following")))
+          .should()
+          .beFreeOfCycles();
+
+  @ArchTest
+  static final ArchRule internalsOfTheReplicaAreNotUsedElsewhere =
+      noClasses()
+          .that()
+          .resideOutsideOfPackage(E + "following..")
+          .should()
+          .dependOnClassesThat()
+          .haveNameMatching(".*\\.following\\.(?!link)[a-z]+\\.(?!DelayAtStart|StreamDecoder).*");
+
+  @ArchTest
   static final ArchRule masterLinkDoesNotDependOnTheDataset =
       noClasses()
           .that()
           .resideInAPackage(E + "following.link")
           .should()
           .dependOnClassesThat()
-          .resideInAnyPackage(E + "following", E + "keyspace..");
+          .haveNameMatching(E + "(following\\.(?!link\\.)|keyspace\\.).*");
 
   /**
    * Classes that simulations do not run: TLS, process control, kernel probes and external links.

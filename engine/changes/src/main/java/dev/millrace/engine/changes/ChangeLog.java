@@ -8,7 +8,7 @@ import dev.millrace.backlog.OffsetRange;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.command.MigrationLabel;
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.protocol.KnownCommand;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;

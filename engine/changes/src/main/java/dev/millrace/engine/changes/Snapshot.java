@@ -1,6 +1,6 @@
 package dev.millrace.engine.changes;
 
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;

@@ -1,6 +1,7 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.link.MasterLinkSettings;
 import dev.millrace.engine.net.SocketLayer;
 import java.nio.file.Path;

@@ -10,7 +10,36 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.following.age.AgeWatch;
+import dev.millrace.engine.following.delay.ApplyLimit;
+import dev.millrace.engine.following.delay.ApplyLimitFile;
+import dev.millrace.engine.following.delay.Delay;
+import dev.millrace.engine.following.delay.DelayAtStart;
+import dev.millrace.engine.following.delay.DelayDirectives;
+import dev.millrace.engine.following.delay.LogReread;
+import dev.millrace.engine.following.delay.StreamIntake;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.following.queue.MasterStreamQueue;
+import dev.millrace.engine.following.queue.ReplicaPosition;
+import dev.millrace.engine.following.queue.StreamPipes;
+import dev.millrace.engine.following.state.ConditionFile;
+import dev.millrace.engine.following.stream.FailedCommands;
+import dev.millrace.engine.following.stream.MasterStream;
+import dev.millrace.engine.following.sync.DatasetSwitch;
+import dev.millrace.engine.following.sync.FormerDataset;
+import dev.millrace.engine.following.sync.FullSyncStarter;
+import dev.millrace.engine.following.sync.KeyspaceSwap;
+import dev.millrace.engine.following.sync.LiveDataset;
+import dev.millrace.engine.following.sync.LostMaster;
+import dev.millrace.engine.following.sync.MasterVetting;
+import dev.millrace.engine.following.sync.PartialBaseKeeper;
+import dev.millrace.engine.following.sync.Rejoin;
+import dev.millrace.engine.following.sync.Rollback;
+import dev.millrace.engine.following.sync.RollbackProgress;
+import dev.millrace.engine.following.sync.RollbackStart;
+import dev.millrace.engine.following.sync.SecondDatasetRoom;
+import dev.millrace.engine.following.sync.SyncSpace;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.ReplacedFiles;
@@ -189,16 +218,16 @@ public final class Following implements AutoCloseable {
     DiskLog disk = storage.store().log();
     Snapshots snapshots = storage.snapshots();
     Replication replication = masterSide.replication();
-    DatasetExchange datasets =
-        new DatasetExchange(
+    KeyspaceSwap datasets =
+        new KeyspaceSwap(
             dataset,
             dataset.dispatching.serving(),
             storage.store().stream(),
             snapshots,
             core.scripts(),
             listeners.tracking());
-    DatasetTakeover takeover =
-        new DatasetTakeover(
+    LiveDataset liveDataset =
+        new LiveDataset(
             link,
             core.loading(),
             queue,
@@ -208,7 +237,7 @@ public final class Following implements AutoCloseable {
             () -> snapshots.isRunning() || delay.isStillReadingLog(),
             replication,
             dataset.clock);
-    DatasetSwitch datasetSwitch = new DatasetSwitch(executor, takeover, disk);
+    DatasetSwitch datasetSwitch = new DatasetSwitch(executor, liveDataset, disk);
     Rollback rollback =
         new Rollback(
             config,
@@ -221,8 +250,8 @@ public final class Following implements AutoCloseable {
                 replication,
                 core.condition(),
                 dataset.keyspace,
-                takeover),
-            takeover,
+                liveDataset),
+            liveDataset,
             datasetSwitch,
             disk,
             rollbackProgress,
@@ -237,7 +266,7 @@ public final class Following implements AutoCloseable {
         new FullSyncStarter(
             config,
             executor,
-            takeover,
+            liveDataset,
             dataset.keyspace,
             disk,
             datasetSwitch,

@@ -1,6 +1,7 @@
 package dev.millrace.engine.following;
 
 import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.replication.Role;

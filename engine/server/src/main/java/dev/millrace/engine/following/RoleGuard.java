@@ -8,6 +8,7 @@ import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.pipeline.Gatekeeper;
 import org.jspecify.annotations.Nullable;
 

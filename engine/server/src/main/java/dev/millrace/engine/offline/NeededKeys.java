@@ -5,7 +5,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.command.LaterTypeGuard;
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;

@@ -3,7 +3,7 @@ package dev.millrace.engine.offline;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.protocol.Request;

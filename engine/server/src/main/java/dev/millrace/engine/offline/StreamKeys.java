@@ -4,7 +4,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.part.ServerParts;

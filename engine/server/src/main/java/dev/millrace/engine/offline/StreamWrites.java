@@ -3,7 +3,7 @@ package dev.millrace.engine.offline;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.KeyFinder;
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.protocol.Request;
 import java.io.IOException;

@@ -27,7 +27,6 @@ final class LogMaker {
   private static final Logger LOG = LoggerFactory.getLogger(LogMaker.class);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long READERS_POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
-  private static final int READERS_POLLS_MAX = 20;
 
   private final Environment environment;
   private final LogKeeper keeper;
@@ -182,13 +181,7 @@ final class LogMaker {
       }
       environment.parkNanos(POLL_NANOS);
     }
-    for (int polls = 0; log.isPinned(); polls++) {
-      if (polls == READERS_POLLS_MAX) {
-        throw new IOException("the previous AOF is still being read");
-      }
-      executor.execute(disconnectReaders);
-      environment.parkNanos(READERS_POLL_NANOS);
-    }
+    LogReaders.awaitNone(environment, log, () -> executor.execute(disconnectReaders));
     log.restart(draft, history);
     change.startJournal(log);
   }

@@ -8,7 +8,7 @@ import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.process.OwnProcess;

@@ -5,7 +5,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.PausedExpiry;
-import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.part.ServerParts;

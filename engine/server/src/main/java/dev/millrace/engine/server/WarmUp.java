@@ -4,7 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.following.CurrentLink;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Descriptors;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.process.OwnProcess;

@@ -13,8 +13,19 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.ReplicaCondition;
+import dev.millrace.engine.following.delay.ApplyLimitFile;
+import dev.millrace.engine.following.delay.Delay;
+import dev.millrace.engine.following.delay.LogReread;
+import dev.millrace.engine.following.delay.StreamIntake;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.following.queue.MasterStreamQueue;
+import dev.millrace.engine.following.queue.ReplicaPosition;
+import dev.millrace.engine.following.queue.StreamPipes;
+import dev.millrace.engine.following.stream.FailedCommands;
+import dev.millrace.engine.following.stream.MasterStream;
+import dev.millrace.engine.following.stream.StreamPipe;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Dispatcher;
@@ -42,36 +53,36 @@ import org.jspecify.annotations.Nullable;
  * <p>The fixture defines a test command, {@code NOTE word}, which adds its argument to {@link
  * #applied}. Tests replicate this command to see what the replica has applied.
  */
-final class FollowerParts implements AutoCloseable {
-  final Config config = new Config();
-  final Core core = Core.of(Environment.SYSTEM, config);
-  final Clients clients = core.clients();
-  final CommandTable commands = core.commands();
-  final RequestRing requests = core.requests();
-  final Dataset dataset = core.dataset();
-  final Storage storage = new Storage(core, StreamBounds.DEFAULT, () -> {});
-  final StreamStore store = storage.store();
+public final class FollowerParts implements AutoCloseable {
+  public final Config config = new Config();
+  public final Core core = Core.of(Environment.SYSTEM, config);
+  public final Clients clients = core.clients();
+  public final CommandTable commands = core.commands();
+  public final RequestRing requests = core.requests();
+  public final Dataset dataset = core.dataset();
+  public final Storage storage = new Storage(core, StreamBounds.DEFAULT, () -> {});
+  public final StreamStore store = storage.store();
   private final MasterSide master = new MasterSide(core, storage);
-  final Replication replication = master.replication();
-  final ReplicationStream stream;
-  final Dispatcher dispatcher;
-  final StreamPipes pipes =
+  public final Replication replication = master.replication();
+  public final ReplicationStream stream;
+  public final Dispatcher dispatcher;
+  public final StreamPipes pipes =
       new StreamPipes(
           commands,
           () -> new CommandTrial(Environment.SYSTEM, config, on -> table -> {}),
           () -> false);
   final MasterStream applier;
-  final Delay delay;
-  final ReplicaCondition condition = core.condition();
-  final CurrentLink link = new CurrentLink(condition);
-  final ReplicaPosition position;
-  final MasterStreamQueue queue;
+  public final Delay delay;
+  public final ReplicaCondition condition = core.condition();
+  public final CurrentLink link = new CurrentLink(condition);
+  public final ReplicaPosition position;
+  public final MasterStreamQueue queue;
 
   /**
    * Records what the replica has applied. Each {@code NOTE word} command appends its word to this
    * list.
    */
-  final List<String> applied = new ArrayList<>();
+  public final List<String> applied = new ArrayList<>();
 
   /**
    * The reader through which a delayed replica reads commands back from its own AOF. The fixture
@@ -81,10 +92,10 @@ final class FollowerParts implements AutoCloseable {
 
   private final List<StreamPipe> rereadPipes = new ArrayList<>();
 
-  long nowMillis = CommandRunner.START_MILLIS;
+  public long nowMillis = CommandRunner.START_MILLIS;
 
   /** Creates a replica with an empty replication stream. */
-  FollowerParts() {
+  public FollowerParts() {
     stream = store.stream();
     stream.following(true);
     dispatcher =
@@ -140,7 +151,7 @@ final class FollowerParts implements AutoCloseable {
    * Creates a master link whose dependencies are stubs. Tests never start the link, so the stubs
    * are never called.
    */
-  static MasterLink newLink() {
+  public static MasterLink newLink() {
     return new MasterLink(
         new ReplicaOf("nowhere", 1),
         unused(MasterLink.Follower.class),
@@ -162,7 +173,7 @@ final class FollowerParts implements AutoCloseable {
   }
 
   /** Encodes space-separated commands as RESP. */
-  static byte[] bytes(String... commands) {
+  public static byte[] bytes(String... commands) {
     ByteBuffer all = ByteBuffer.allocate(4096);
     for (String command : commands) {
       all.put(CommandRunner.encode((Object[]) command.split(" ")));
@@ -177,11 +188,11 @@ final class FollowerParts implements AutoCloseable {
    * to its AOF and read them back later. This fixture has no files, so it hands them directly to
    * {@link #reread}.
    */
-  void journal(String... sent) throws IOException {
+  public void journal(String... sent) throws IOException {
     journal(bytes(sent), bytes(sent));
   }
 
-  void journal(byte[] bytes, byte[] readBack) throws IOException {
+  public void journal(byte[] bytes, byte[] readBack) throws IOException {
     try (StreamPipe received = pipes.fromMaster(true, () -> {})) {
       received.write(bytes, bytes.length);
       delay.journal(Objects.requireNonNull(received.peek()));
@@ -193,7 +204,7 @@ final class FollowerParts implements AutoCloseable {
   }
 
   /** Applies whole commands without a link. */
-  void apply(byte[] bytes) throws IOException {
+  public void apply(byte[] bytes) throws IOException {
     try (StreamPipe received = pipes.fromMaster(false, () -> {})) {
       received.write(bytes, bytes.length);
       StreamBatch batch = Objects.requireNonNull(received.peek());

@@ -9,6 +9,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
+import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;

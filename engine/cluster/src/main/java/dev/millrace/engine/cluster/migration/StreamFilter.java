@@ -4,7 +4,7 @@ import static dev.millrace.engine.rewrite.CommandWriter.ascii;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CopyMarks;
-import dev.millrace.engine.following.StreamDecoder;
+import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;

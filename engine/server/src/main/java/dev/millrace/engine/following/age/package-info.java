@@ -1,0 +1,8 @@
+/**
+ * The age of a replica's data: {@code AgeWatch} samples it, and {@code AgeFile} keeps it across a
+ * restart.
+ */
+@NullMarked
+package dev.millrace.engine.following.age;
+
+import org.jspecify.annotations.NullMarked;

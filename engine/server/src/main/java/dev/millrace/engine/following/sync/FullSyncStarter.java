@@ -1,0 +1,110 @@
+package dev.millrace.engine.following.sync;
+
+import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.BaseTrailer;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.SystemMemory;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts a full sync whenever a master announces one.
+ *
+ * <p>Owned by: the master link thread.
+ */
+public final class FullSyncStarter {
+  private final Config config;
+  private final ExecutorCalls executor;
+  private final LiveDataset liveDataset;
+  private final Keyspace keyspace;
+  private final DiskLog disk;
+  private final DatasetSwitch datasetSwitch;
+  private final LostMaster lostMaster;
+  private final PartialBaseKeeper partialBase;
+  private final SecondDatasetRoom room =
+      new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes);
+
+  /**
+   * Creates the starter.
+   *
+   * @param datasetSwitch installs a received dataset
+   */
+  public FullSyncStarter(
+      Config config,
+      ExecutorCalls executor,
+      LiveDataset liveDataset,
+      Keyspace keyspace,
+      DiskLog disk,
+      DatasetSwitch datasetSwitch,
+      LostMaster lostMaster,
+      PartialBaseKeeper partialBase) {
+    this.config = config;
+    this.executor = executor;
+    this.liveDataset = liveDataset;
+    this.keyspace = keyspace;
+    this.disk = disk;
+    this.datasetSwitch = datasetSwitch;
+    this.lostMaster = lostMaster;
+    this.partialBase = partialBase;
+  }
+
+  /**
+   * Prepares to receive a full sync that cannot be resumed after a disconnect. The live dataset is
+   * not affected yet.
+   */
+  public MasterLink.Copy begin(FullSyncOffer offer) throws IOException, InterruptedException {
+    discardPartialBase(offer.link());
+    return begin(offer, executor.call(() -> terms(offer)), null);
+  }
+
+  /**
+   * Starts a resumable full sync.
+   *
+   * @param start says which base snapshot the master is sending, and from which byte
+   */
+  public MasterLink.Copy begin(
+      MasterLink link, ReplicationId id, BasePart start, BaseTrailer trailer)
+      throws IOException, InterruptedException {
+    FullSyncOffer offer = FullSyncOffer.of(link, id, start.base());
+    FullSyncConditions terms = executor.call(() -> terms(offer));
+    return begin(offer, terms, partialBase.acquire(link, start, trailer, terms.log()));
+  }
+
+  private MasterLink.Copy begin(
+      FullSyncOffer offer, FullSyncConditions terms, @Nullable FullSyncStore resumable)
+      throws IOException {
+    FullSyncStore log =
+        resumable != null
+            ? resumable
+            : new FullSyncLog(terms.log(), offer.offset(), config.persistence::directory);
+    return new FullSync(
+        config, executor, liveDataset, offer, terms, room, log, datasetSwitch, lostMaster);
+  }
+
+  public @Nullable BasePart receivedPart() throws InterruptedException {
+    return partialBase.receivedPart();
+  }
+
+  /**
+   * Deletes any partially received base snapshot, because this link's master will not send the
+   * rest.
+   */
+  public void discardPartialBase(MasterLink link) throws InterruptedException {
+    partialBase.discardFor(link);
+  }
+
+  private FullSyncConditions terms(FullSyncOffer offer) {
+    return new FullSyncConditions(
+        config.replication.replDisklessLoad.value(),
+        keyspace.size(),
+        keyspace.usedBytes(),
+        keyspace.evictionPolicy(),
+        liveDataset.belongsToHistory(offer.id()),
+        disk.log());
+  }
+}

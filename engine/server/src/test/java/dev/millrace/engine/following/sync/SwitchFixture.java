@@ -1,0 +1,133 @@
+package dev.millrace.engine.following.sync;
+
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.engine.config.ConfigException;
+import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.core.Scripting;
+import dev.millrace.engine.following.FollowerParts;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.StreamOnDisk;
+import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.pubsub.Messaging;
+import dev.millrace.engine.tracking.Tracking;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * A fixture for tests that replace a replica's dataset, replication stream and AOF. No server runs:
+ * the test thread acts as the executor, and a second thread acts as the master link.
+ */
+abstract class SwitchFixture {
+  @TempDir Path directory;
+  final FollowerParts parts = new FollowerParts();
+  final Loading loading = parts.core.loading();
+  final Scripting scripts = parts.core.scripts();
+  private final Messaging messaging =
+      new Messaging(parts.dataset.clientMemory, parts.clients, parts.config, () -> 0);
+  private final Tracking tracking =
+      new Tracking(
+          parts.dataset.clientMemory,
+          parts.clients,
+          parts.dataset.call,
+          messaging.outbox(),
+          () -> 0,
+          new SplittableRandom(1));
+  final LogKeeper keeper = parts.storage.keeper();
+  final MasterLink link = FollowerParts.newLink();
+  boolean isLogInUse;
+  int inUseChecks;
+
+  final ExecutorCalls executor = new ExecutorCalls(parts.requests);
+  LiveDataset liveDataset;
+  DatasetSwitch switching;
+
+  private boolean isLogInUse() {
+    inUseChecks++;
+    return isLogInUse;
+  }
+
+  final ReplicationHistory history() {
+    return parts.replication.history();
+  }
+
+  @BeforeEach
+  void follow() throws ConfigException {
+    parts.config.set(List.of("dir", directory.toString()), true);
+    parts.replication.history(StreamOnDisk.HISTORY);
+    parts.store.start();
+    parts.link.set(link);
+    KeyspaceSwap datasets =
+        new KeyspaceSwap(
+            parts.dataset,
+            parts.dispatcher,
+            parts.stream,
+            parts.storage.snapshots(),
+            scripts,
+            tracking);
+    liveDataset =
+        new LiveDataset(
+            parts.link,
+            loading,
+            parts.queue,
+            parts.position,
+            datasets,
+            keeper,
+            this::isLogInUse,
+            parts.replication,
+            () -> parts.nowMillis);
+    switching = new DatasetSwitch(executor, liveDataset, parts.store.log());
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    messaging.close();
+    tracking.close();
+    parts.close();
+  }
+
+  final SegmentedLog openLog() throws IOException {
+    SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, parts.config);
+    keeper.resume(log);
+    return log;
+  }
+
+  final void replicate(String word) throws IOException {
+    byte[] sent = FollowerParts.bytes("NOTE " + word);
+    parts.apply(sent);
+    parts.stream.publish();
+  }
+
+  final void round() {
+    parts.requests.runControl();
+    parts.stream.publish();
+  }
+
+  final void roundsUntil(BooleanSupplier reached) {
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(1))
+        .until(() -> {
+          round();
+          return reached.getAsBoolean();
+        });
+  }
+
+  final void finish(CompletableFuture<?> work) {
+    roundsUntil(work::isDone);
+    round();
+  }
+}
