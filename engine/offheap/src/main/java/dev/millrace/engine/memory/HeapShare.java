@@ -37,7 +37,9 @@ public final class HeapShare {
    */
   public static void require(long bytes, String what) {
     if (!fits(bytes)) {
-      throw new MemoryRefusedError(what + " of " + bytes + " bytes is too large for the Java heap");
+      throw new MemoryRefusedError(
+          MemoryRefusedError.Source.HEAP_SHARE,
+          what + " of " + bytes + " bytes is too large for the Java heap");
     }
   }
 }

@@ -8,8 +8,23 @@ package dev.millrace.engine.memory;
 public final class MemoryRefusedError extends OutOfMemoryError {
   private static final long serialVersionUID = 1;
 
+  /** Who refused the allocation. */
+  public enum Source {
+    /** A limit on what one request may take of the Java heap. */
+    HEAP_SHARE,
+    /** Any allocation can fail in this way, also in the middle of a change. */
+    OPERATING_SYSTEM
+  }
+
+  private final Source source;
+
   /** Creates an error whose message names the allocation and the reason. */
-  public MemoryRefusedError(String message) {
+  public MemoryRefusedError(Source source, String message) {
     super(message);
+    this.source = source;
+  }
+
+  public Source source() {
+    return source;
   }
 }

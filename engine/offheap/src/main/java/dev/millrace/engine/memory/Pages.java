@@ -58,6 +58,7 @@ public final class Pages {
     long address = MMAP.call(0, rounded, PROT_READ_WRITE, MAP_PRIVATE_ANONYMOUS_NORESERVE, -1, 0);
     if (address < 0) {
       throw new MemoryRefusedError(
+          MemoryRefusedError.Source.OPERATING_SYSTEM,
           "cannot allocate "
               + rounded
               + " bytes of memory (mmap: "
@@ -140,6 +141,7 @@ public final class Pages {
             from, roundUp(oldBytes), roundUp(newBytes), MREMAP_MAYMOVE | MREMAP_FIXED, to, 0);
     if (result < 0) {
       throw new MemoryRefusedError(
+          MemoryRefusedError.Source.OPERATING_SYSTEM,
           "mremap of "
               + oldBytes
               + " to "

@@ -329,11 +329,13 @@ public final class Dispatcher implements AutoCloseable {
     boolean failed;
     long errorsBefore = client.reply().errors();
     long replyMark = client.reply().bytesPending();
+    long edits = internalErrors.edits();
     try {
       handler.run(call);
       // Errors inside EXEC are counted against the individual commands.
       failed = client.reply().errors() != errorsBefore && !command.has(Trait.RUNS_QUEUE);
     } catch (CommandError | MemoryRefusedError error) {
+      internalErrors.requireWhole(error, client, command, edits);
       failed = true;
       errors.failed(client, replyMark, error);
       streams.failed(client, request, command, error);

@@ -6,6 +6,7 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.Keyspace;
+import dev.millrace.engine.memory.MemoryRefusedError;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -37,6 +38,20 @@ final class InternalErrors {
   /** Read this before each request, for {@link #contain}. */
   long edits() {
     return keyspace.edits();
+  }
+
+  /**
+   * Turns a failed allocation into an internal error if it may have left half of a client's write,
+   * which replicas and the AOF would lack. A replica or a replay stops at such a command anyway.
+   */
+  void requireWhole(Throwable failure, Client client, Command command, long editsBefore) {
+    if (failure instanceof MemoryRefusedError refused
+        && refused.source() == MemoryRefusedError.Source.OPERATING_SYSTEM
+        && command.isWrite()
+        && edits() != editsBefore
+        && !client.isMasterOrInternal()) {
+      throw new IllegalStateException("out of memory in the middle of " + command, failure);
+    }
   }
 
   /**

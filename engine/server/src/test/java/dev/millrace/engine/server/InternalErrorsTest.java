@@ -9,6 +9,7 @@ import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.command.KeyWaiters;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.testing.InProcessServer;
@@ -35,7 +36,7 @@ class InternalErrorsTest {
 
   @TempDir Path directory;
 
-  /** Makes GET, DEL and INCR throw after they have run, and BLPOP when it resumes. */
+  /** Makes GET, DEL, INCR and MSET throw after they have run, and BLPOP when it resumes. */
   private static final class Bugs implements ServerPart {
     @Override
     public CommandHandler around(String command, CommandHandler handler) {
@@ -44,6 +45,11 @@ class InternalErrorsTest {
             call -> {
               handler.run(call);
               throw new IllegalStateException("planted");
+            };
+        case "mset" ->
+            call -> {
+              handler.run(call);
+              throw new MemoryRefusedError(MemoryRefusedError.Source.OPERATING_SYSTEM, "planted");
             };
         case "blpop" ->
             call ->
@@ -110,6 +116,7 @@ class InternalErrorsTest {
   @ValueSource(
       strings = {
         "INCR half",
+        "MSET half 1",
         "MULTI;SET half 1;GET k;EXEC",
         "EVAL \"pcall(redis.call, 'INCR', 'half')\" 0"
       })
