@@ -677,28 +677,17 @@
       </properties>
     </profile>
     <profile>
-      <!-- Checkstyle, Error Prone and NullAway. A user's build needs none of them: the launcher passes -Dunchecked. -->
+      <!-- Checkstyle, the format check, Error Prone and NullAway. A user's build needs none of them: the launcher passes -Dunchecked. -->
       <id>checked</id>
       <activation>
         <property>
           <name>!unchecked</name>
         </property>
       </activation>
+      <modules>
+        <module>tools/lint</module>
+      </modules>
       <build>
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-checkstyle-plugin</artifactId>
-            <executions>
-              <execution>
-                <phase>validate</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
         <pluginManagement>
           <plugins>
             <plugin>
@@ -743,78 +732,6 @@
             </plugin>
           </plugins>
         </pluginManagement>
-      </build>
-    </profile>
-    <profile>
-      <!-- google-java-format runs inside Maven's own JVM and needs JDK 25 there. -->
-      <id>format</id>
-      <activation>
-        <jdk>[25,)</jdk>
-        <property>
-          <name>!unchecked</name>
-        </property>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <phase>validate</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-    <profile>
-      <!-- Where Maven runs on an older JDK, the first module starts a second Maven on JDK 25, which checks the format of all. -->
-      <id>format-on-another-jdk</id>
-      <activation>
-        <jdk>(,25)</jdk>
-        <property>
-          <name>!unchecked</name>
-        </property>
-      </activation>
-      <properties>
-        <spotless.check.skip>false</spotless.check.skip>
-      </properties>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>format</id>
-                <phase>validate</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>bash</executable>
-                  <arguments>
-                    <argument>${maven.multiModuleProjectDirectory}/config/format</argument>
-                    <argument>check</argument>
-                    <argument>-Dmaven.repo.local=${settings.localRepository}</argument>
-                  </arguments>
-                  <environmentVariables>
-                    <OUTER_MAVEN>${maven.home}/bin/mvn</OUTER_MAVEN>
-                    <OUTER_MODE>offline=${session.offline}</OUTER_MODE>
-                    <OUTER_SETTINGS>${session.request.userSettingsFile.path}</OUTER_SETTINGS>
-                    <OUTER_MODULE>${project.artifactId}</OUTER_MODULE>
-                    <OUTER_FIRST_MODULE>${session.topLevelProject.artifactId}</OUTER_FIRST_MODULE>
-                  </environmentVariables>
-                  <skip>${spotless.check.skip}</skip>
-                </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
       </build>
     </profile>
   </profiles>
