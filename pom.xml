@@ -715,6 +715,13 @@
                   <!-- For a javac process that compiles one module, the optimising JIT compiler costs more time than it saves. -->
                   <arg>-J-XX:TieredStopAtLevel=1</arg>
                   <arg>-J-XX:+UseSerialGC</arg>
+                  <!-- As in .mvn/jvm.config: fewer page faults, and no full collections while classes load. -->
+                  <arg>-J-XX:+UseTransparentHugePages</arg>
+                  <arg>-J-Xlog:pagesize=off</arg>
+                  <arg>-J-Xms600m</arg>
+                  <arg>-J-Xmn300m</arg>
+                  <arg>-J-XX:MetaspaceSize=300m</arg>
+                  <arg>-J-XX:ReservedCodeCacheSize=200m</arg>
                 </compilerArgs>
                 <annotationProcessorPaths>
                   <path>

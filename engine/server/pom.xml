@@ -14,8 +14,8 @@
   <name>Millrace: the server</name>
 
   <properties>
-    <!-- This module builds alone: earlier modules are done and later ones wait for it. With two test JVMs, its tests spend 25 % of the time waiting for disk I/O and each other. -->
-    <millrace.test.forks>3</millrace.test.forks>
+    <!-- This module builds alone: earlier modules are done and later ones wait for it. With three test JVMs, its tests spend 25 % of the time waiting for disk I/O and each other. -->
+    <millrace.test.forks>4</millrace.test.forks>
   </properties>
 
   <dependencies>
