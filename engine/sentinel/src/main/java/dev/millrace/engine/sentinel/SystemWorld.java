@@ -18,6 +18,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -70,6 +71,11 @@ final class SystemWorld implements World {
   @Override
   public long now() {
     return environment.currentTimeMillis();
+  }
+
+  @Override
+  public long monotonicMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(environment.nanoTime());
   }
 
   @Override

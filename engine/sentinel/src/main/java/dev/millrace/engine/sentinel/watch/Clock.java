@@ -10,23 +10,19 @@ final class Clock {
 
   private final World world;
   private final Map<Period, Long> periods = new EnumMap<>(Period.class);
-  private long lastSystemMillis;
-  private long correctionMillis;
+  private final long originMillis;
 
   Clock(World world) {
     this.world = world;
-    this.lastSystemMillis = world.now();
+    this.originMillis = world.now() - world.monotonicMillis();
   }
 
   /**
-   * The system time, adjusted never to go backwards, so that past events cannot appear to be in the
-   * future.
+   * The system time at startup, plus the time elapsed since. Other Sentinels rely on our durations,
+   * so a clock jump must not change them.
    */
   long now() {
-    long now = world.now();
-    correctionMillis += Math.max(0, lastSystemMillis - now);
-    lastSystemMillis = now;
-    return now + correctionMillis;
+    return originMillis + world.monotonicMillis();
   }
 
   /** The time elapsed since {@code moment}. */

@@ -3,8 +3,9 @@ package dev.millrace.engine.sentinel.watch;
 import dev.millrace.engine.sentinel.watch.World.Level;
 
 /**
- * TILT mode: detects a clock jump or a process stall. Either makes all instances look unresponsive,
- * so failure detection and failovers are suspended for a while.
+ * TILT mode: detects a clock jump or a process stall. A stall makes all instances look
+ * unresponsive, so failure detection and failovers are suspended for a while. As in Redis, a jump
+ * has the same effect.
  */
 final class Tilt {
   private final World world;

@@ -22,6 +22,9 @@ public interface World {
   /** Wall clock time in Unix milliseconds, which can jump. */
   long now();
 
+  /** Milliseconds from an arbitrary origin, which changes of the wall clock do not affect. */
+  long monotonicMillis();
+
   /** A random number from 0 (inclusive) to {@code bound} (exclusive). */
   int random(int bound);
 

@@ -25,6 +25,7 @@ final class FakeWorld implements World {
 
   final Sentinel sentinel;
   long now = 1_700_000_000_000L;
+  long clockJump;
   int random;
 
   /** All emitted events, as type and text. */
@@ -142,6 +143,11 @@ final class FakeWorld implements World {
 
   @Override
   public long now() {
+    return now + clockJump;
+  }
+
+  @Override
+  public long monotonicMillis() {
     return now;
   }
 

@@ -38,14 +38,21 @@ class TiltTest {
     world.advance(3_000);
     String[] request = {"is-master-down-by-addr", "10.0.0.1", "6379", "0", "*"};
     assertThat(String.valueOf(world.call(request))).contains("Number[value=1]");
-    world.now -= 5_000;
+    world.clockJump = -5_000;
     world.advance(100);
     assertThat(String.valueOf(world.call(request))).doesNotContain("Number[value=1]");
   }
 
   @Test
+  void aClockJumpShouldNotChangeTheDurationsThatOtherSentinelsRead() {
+    String tenure = world.field("role-reported-time", "master", "m");
+    world.clockJump = 3_600_000;
+    assertThat(world.field("role-reported-time", "master", "m")).isEqualTo(tenure);
+  }
+
+  @Test
   void shouldResumeAfterALargeBackwardClockJump() {
-    world.now -= 3_600_000;
+    world.clockJump = -3_600_000;
     world.advance(31_000);
     world.events.clear();
     master.stop();

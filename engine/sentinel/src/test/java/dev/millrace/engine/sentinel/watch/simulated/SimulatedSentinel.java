@@ -121,6 +121,11 @@ final class SimulatedSentinel extends Machine implements World {
   }
 
   @Override
+  public long monotonicMillis() {
+    return network.timeline.now();
+  }
+
+  @Override
   public int random(int bound) {
     return network.random.nextInt(bound);
   }
