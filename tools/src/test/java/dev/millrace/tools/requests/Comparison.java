@@ -26,6 +26,8 @@ final class Comparison implements AutoCloseable {
           # Replies that depend on time.
           | ^xinfo\\sstream.*=>\\s[*%].*(seen-time|iids-added..:[1-9])
           | ^xreadgroup.*CLAIM.*=>\\s[*%].*<>\\s[*%]
+          # The end of a relative TTL, on both sides. Drawn absolute times are round, and must be equal.
+          | ^h?p?expiretime.*=>.*:(?![34]0{9})\\d{10}.*<>.*:(?![34]0{9})\\d{10}
           # Orders that Redis leaves undefined.
           | ^(sort.*BY.*ALPHA | sort\\S*\\s\\S*}set.*BY | z.*(lex|LEX)) .*=>\\s[*:].*<>\\s[*:]
           # Valkey's options.

@@ -257,6 +257,7 @@ class ChangedCommandsTest {
               0 BLPOP none 1e100 => -ERR timeout is out of range
               0 BLPOP none 9223372036854775 => -ERR timeout is out of range
               0 XREAD BLOCK 9223372036854775807 STREAMS none $ => -ERR timeout is out of range
+              0 XIDMPRECORD none  i 1 => -ERR producer ID must be non-empty
               0 CLIENT PAUSE 9223372036854775807 => -ERR timeout is out of range
               0 REPLICAOF NO ON => -ERR Invalid master port
               0 BLPOP none -1e100 => -ERR timeout is negative

@@ -124,13 +124,13 @@ final class ProducerCommands implements CommandGroup {
 
   private void record(Call call) {
     StreamArguments.id(call, ENTRY_ID, id);
-    long stream = require(call);
     if (call.length(PRODUCER) == 0) {
       throw new CommandError("ERR producer ID must be non-empty");
     }
     if (call.length(IDEMPOTENT_ID) == 0) {
       throw new CommandError("ERR idempotent ID must be non-empty");
     }
+    long stream = require(call);
     if (!type.contains(stream, id.millis, id.sequence)) {
       throw CommandError.ofData("ERR No such message in stream");
     }
