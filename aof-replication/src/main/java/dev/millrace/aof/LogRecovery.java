@@ -592,9 +592,9 @@ final class LogRecovery {
     // Record the new replication ID first, so that a crash in between cannot leave the old ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
-    if (!clean) {
-      ledger.sync();
-    }
+    // Even after a clean stop: without this record, the next start would take the new writes for
+    // those of the old ID.
+    ledger.sync();
     return forked;
   }
 }
