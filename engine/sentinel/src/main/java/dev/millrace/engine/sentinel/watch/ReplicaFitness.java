@@ -124,11 +124,16 @@ final class ReplicaFitness {
         && master.lastRecognized.historyIds().contains(report.history().id())
         && following.ageMillis() >= 0
         && following.ageMillis() <= report.origin().uptimeMillis()
-        && (!following.isLinkUp() || report.linkDownMillis() > 0 || hasSeenAFailover(master));
+        && (!following.isLinkUp() || report.linkDownMillis() > 0 || knowsTimeOfFailover(master));
   }
 
-  /** A Sentinel that started later cannot tell for how long a predecessor has lived on. */
-  private static boolean hasSeenAFailover(Master master) {
-    return master.replicas.stream().anyMatch(one -> one.pastRole == Replica.Past.FORMER_MASTER);
+  /**
+   * A Sentinel that started after the failover cannot know its time. One that was partitioned may
+   * have learned of it late, and asks its peers only once the master is down ({@link Inquiry}).
+   */
+  private static boolean knowsTimeOfFailover(Master master) {
+    return master.isDown
+        && master.restart == null
+        && master.replicas.stream().anyMatch(one -> one.pastRole == Replica.Past.FORMER_MASTER);
   }
 }

@@ -196,6 +196,9 @@ class StaleReplicasTest {
     successor.extraInfo = fields("master_replid2:" + replica.replicationId);
     world.sentinel.hello("10.0.0.9,26379," + peer.runId + ",1,m,10.0.0.3,6379,1");
     world.advance(2_000 + observedMillis);
+    assertThat(world.call("failover", "m"))
+        .as("a planned failover")
+        .isInstanceOf(Reply.Failure.class);
     successor.stop();
     world.advance(8_000);
     assertThat(replica.received.contains(PROMOTION)).isEqualTo(isPromoted);
