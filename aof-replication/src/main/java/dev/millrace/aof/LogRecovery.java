@@ -592,8 +592,8 @@ final class LogRecovery {
     // Record the new replication ID first, so that a crash in between cannot leave the old ID.
     ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
     ledger.append(new LedgerRecord.Started(end, now));
-    // Even after a clean stop: without this record, the next start would take the new writes for
-    // those of the old ID.
+    // Even after a clean stop: a power failure could lose the ID but keep a later record, and new
+    // writes would then count as those of the old ID.
     ledger.sync();
     return forked;
   }

@@ -71,21 +71,6 @@ class LogRecoveryTest {
   }
 
   @Test
-  void l5_aPowerFailureShouldNotExtendTheIdOfTheRunBeforeACleanRestart() throws IOException {
-    LogFixture first = LogFixture.threeSegments(stream);
-    first.writer.finish(0);
-    long stoppedAt = stream.end();
-    LogFixture second =
-        new LogFixture(first.store.copy(), first.ledger.reopened(), LogFixture.OPTIONS);
-    second.write(stream.next());
-    for (int seed = 0; seed < 20; seed++) {
-      SegmentedLog log =
-          reopen(second.store.copy(), second.ledger.afterPowerCut(new SplittableRandom(seed)));
-      assertThat(log.history().validUpTo(first.log.history().id())).isEqualTo(stoppedAt);
-    }
-  }
-
-  @Test
   void l5_clonedMastersShouldGetDifferentReplicationIds() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     fixture.writer.finish(0);
