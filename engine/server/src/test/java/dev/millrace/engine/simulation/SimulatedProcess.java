@@ -34,6 +34,7 @@ public abstract class SimulatedProcess {
   private int incarnation;
   private long clockAhead;
   private double clockDrift;
+  private double earlierDriftMillis;
 
   /** Creates a process that is not started yet. */
   protected SimulatedProcess(SimulatedNetwork network, String name) {
@@ -63,8 +64,13 @@ public abstract class SimulatedProcess {
 
   /** The local wall-clock time, including skew and drift. */
   public final long clock() {
+    return EPOCH + clockAhead + monotonicClock();
+  }
+
+  /** The local time in milliseconds, which drifts but never jumps. */
+  public final long monotonicClock() {
     long now = net.timeline.now();
-    return EPOCH + clockAhead + now + (long) (now * clockDrift);
+    return now + (long) (earlierDriftMillis + now * clockDrift);
   }
 
   /** Steps the clock by the given amount. */
@@ -74,6 +80,7 @@ public abstract class SimulatedProcess {
 
   /** Makes the clock run fast or slow by the given fraction. */
   public final void setClockDrift(double fraction) {
+    earlierDriftMillis += net.timeline.now() * (clockDrift - fraction);
     clockDrift = fraction;
   }
 

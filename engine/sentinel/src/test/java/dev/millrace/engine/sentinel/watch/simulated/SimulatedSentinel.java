@@ -122,7 +122,7 @@ final class SimulatedSentinel extends Machine implements World {
 
   @Override
   public long monotonicMillis() {
-    return network.timeline.now();
+    return monotonicClock();
   }
 
   @Override
