@@ -72,7 +72,7 @@ final class MasterFacts {
     writeLink(out, settings.replicaof.value(), link);
     ageWatch.write(out);
     if (!version.isRedis70()) {
-      link.history().write(out, clockMillis.getAsLong());
+      link.history().write(out);
       out.field("replica_full_sync_buffer_size", link.streamAheadBytes());
     }
     if (link.isCompressed()) {
@@ -128,7 +128,7 @@ final class MasterFacts {
       out.field("master_link_down_since_seconds", absentSeconds);
     }
     if (!current.isConnected()) {
-      out.field("master_link_was_up", link.downSinceMillis() != 0);
+      out.field("master_link_was_up", link.wasLost());
       if (!link.downReason().isEmpty()) {
         out.field("master_link_down_reason", link.downReason());
       }
@@ -136,8 +136,7 @@ final class MasterFacts {
   }
 
   private long downSeconds(MasterLink link) {
-    long since = link.downSinceMillis();
-    return current.isConnected() || since == 0 ? -1 : (clockMillis.getAsLong() - since) / 1000;
+    return current.isConnected() || !link.wasLost() ? -1 : link.history().outageMillis() / 1000;
   }
 
   /**

@@ -202,7 +202,7 @@ final class ReplicaRole implements Role {
     if (open.isConnected()) {
       return TimeUnit.NANOSECONDS.toMillis(open.silentNanos());
     }
-    return open.downSinceMillis() == 0 ? ReplicaFacts.UNBOUNDED : open.outageMillis();
+    return open.wasLost() ? open.history().outageMillis() : ReplicaFacts.UNBOUNDED;
   }
 
   @Override

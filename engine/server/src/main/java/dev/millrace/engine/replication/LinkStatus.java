@@ -21,8 +21,8 @@ public interface LinkStatus {
     return nanos < 0 ? -1 : TimeUnit.NANOSECONDS.toSeconds(nanos);
   }
 
-  /** When the link was lost, in milliseconds since the epoch; 0 if it was never up. */
-  long downSinceMillis();
+  /** Whether the link has ever gone from up to down. */
+  boolean wasLost();
 
   /**
    * When replication stream data last arrived from the master, by {@code System.nanoTime()}; 0 if

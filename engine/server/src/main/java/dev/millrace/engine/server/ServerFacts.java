@@ -10,6 +10,7 @@ import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.Replication;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,8 @@ final class ServerFacts implements ServerStatus {
 
   private final String runId;
   private final RedisVersion version;
-  private final long startedMillis;
+  private final Environment environment;
+  private final long startedNanos;
   private final Supervision supervision;
   private final ClientListeners entrances;
 
@@ -34,7 +36,6 @@ final class ServerFacts implements ServerStatus {
   ServerFacts(
       Environment environment,
       RedisVersion version,
-      long startedMillis,
       Supervision supervision,
       ClientListeners entrances,
       Replication replication,
@@ -43,7 +44,8 @@ final class ServerFacts implements ServerStatus {
       @Nullable Membership membership) {
     this.runId = ReplicationId.random(environment.newRandom()).toString();
     this.version = version;
-    this.startedMillis = startedMillis;
+    this.environment = environment;
+    this.startedNanos = environment.nanoTime();
     this.supervision = supervision;
     this.entrances = entrances;
 
@@ -75,8 +77,8 @@ final class ServerFacts implements ServerStatus {
   }
 
   @Override
-  public long startedMillis() {
-    return startedMillis;
+  public long uptimeSeconds() {
+    return TimeUnit.NANOSECONDS.toSeconds(environment.nanoTime() - startedNanos);
   }
 
   @Override

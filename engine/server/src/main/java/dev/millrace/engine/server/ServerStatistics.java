@@ -35,7 +35,6 @@ final class ServerStatistics {
         new ServerFacts(
             core.environment(),
             core.commands().version(),
-            core.startedMillis(),
             supervision,
             server.entrances(),
             replication,

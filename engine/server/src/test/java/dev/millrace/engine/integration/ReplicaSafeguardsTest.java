@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
+import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -56,6 +57,26 @@ class ReplicaSafeguardsTest {
     }
     assertThat(savedMegabytes(replica)).containsExactlyInAnyOrder(4L, 3L, 1L);
     return replica;
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 1})
+  @Simulated
+  void aClockJumpShouldNotChangeTheDurationsThatSentinelsRead(int hours) {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = replicaOf(master, "replica-max-staleness 0");
+    awaitSync(master, replica);
+    sleepMillis(5_000);
+    master.kill();
+    sleepMillis(1_000);
+    replica.host.jumpClock(Duration.ofHours(hours));
+    sleepMillis(1_100);
+
+    assertThat(
+            List.of(
+                replica.infoNumber("server", "uptime_in_seconds"),
+                replica.infoNumber("replication", "master_link_down_since_seconds")))
+        .containsExactly(7L, 2L);
   }
 
   @Test

@@ -35,7 +35,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
 
   private void write(InfoWriter out) {
     long now = clockMillis.getAsLong();
-    long uptimeSeconds = Math.max(0, now - server.startedMillis()) / 1000;
+    long uptimeSeconds = server.uptimeSeconds();
     Path file = config.file();
     out.field("redis_version", server.redisVersion());
     out.field("redis_git_sha1", "00000000");

@@ -16,8 +16,8 @@ public interface ServerStatus {
   /** 40 random hex digits, generated at process startup. */
   String runId();
 
-  /** When the server started, in milliseconds since the epoch. */
-  long startedMillis();
+  /** By the monotonic clock, because Sentinels compare it with the age of a replica's data. */
+  long uptimeSeconds();
 
   /** The listening port. */
   int port();

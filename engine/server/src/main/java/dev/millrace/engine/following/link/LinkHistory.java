@@ -1,6 +1,9 @@
 package dev.millrace.engine.following.link;
 
 import dev.millrace.engine.admin.info.InfoWriter;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 
 /**
  * Uptime, downtime and connection attempts of the link to one master.
@@ -8,48 +11,72 @@ import dev.millrace.engine.admin.info.InfoWriter;
  * <p>Threads: the link's thread writes, any thread reads.
  */
 public final class LinkHistory {
-  private long attempts;
-  private long attemptsSinceLoss;
-  private long earlierOutagesMillis;
-
-  /** When the link came up; 0 while it is down. */
-  private long upSinceMillis;
-
-  private long lastLossMillis;
-
-  synchronized void attempted() {
-    attempts++;
-    attemptsSinceLoss++;
+  private enum State {
+    NEVER_UP,
+    UP,
+    LOST,
+    UP_AGAIN
   }
 
-  synchronized void up(long nowMillis) {
-    earlierOutagesMillis += outageMillis(nowMillis);
-    upSinceMillis = nowMillis;
+  private record Period(State state, long startNanos, long earlierOutagesMillis) {}
+
+  /** Monotonic, because the length of an outage can decide a promotion. */
+  private final LongSupplier clockNanos;
+
+  private final AtomicLong attempts = new AtomicLong();
+  private final AtomicLong attemptsSinceLoss = new AtomicLong();
+  private volatile Period current = new Period(State.NEVER_UP, 0, 0);
+
+  LinkHistory(LongSupplier clockNanos) {
+    this.clockNanos = clockNanos;
   }
 
-  synchronized void lost(long nowMillis) {
-    upSinceMillis = 0;
-    lastLossMillis = nowMillis;
-    attemptsSinceLoss = 0;
+  void attempted() {
+    attempts.incrementAndGet();
+    attemptsSinceLoss.incrementAndGet();
   }
 
-  /** When the link was last lost; 0 if never. */
-  synchronized long lastLossMillis() {
-    return lastLossMillis;
+  void up() {
+    enter(wasLost() ? State.UP_AGAIN : State.UP);
+  }
+
+  void lost() {
+    attemptsSinceLoss.set(0);
+    enter(State.LOST);
+  }
+
+  boolean wasLost() {
+    State state = current.state;
+    return state == State.LOST || state == State.UP_AGAIN;
   }
 
   /** For how long the link has been down; 0 if it is up or never was. */
-  synchronized long outageMillis(long nowMillis) {
-    return upSinceMillis == 0 && lastLossMillis != 0 ? Math.max(0, nowMillis - lastLossMillis) : 0;
+  public long outageMillis() {
+    Period period = current;
+    return period.state == State.LOST ? lengthMillis(period) : 0;
   }
 
   /** Writes the link statistics that Redis 8.2 added to INFO. */
-  public synchronized void write(InfoWriter out, long nowMillis) {
-    out.field("master_current_sync_attempts", attemptsSinceLoss);
-    out.field("master_total_sync_attempts", attempts);
-    if (upSinceMillis != 0) {
-      out.field("master_link_up_since_seconds", Math.max(0, nowMillis - upSinceMillis) / 1000);
+  public void write(InfoWriter out) {
+    Period period = current;
+    out.field("master_current_sync_attempts", attemptsSinceLoss.get());
+    out.field("master_total_sync_attempts", attempts.get());
+    if (period.state == State.UP || period.state == State.UP_AGAIN) {
+      out.field("master_link_up_since_seconds", lengthMillis(period) / 1000);
     }
-    out.field("total_disconnect_time_sec", (earlierOutagesMillis + outageMillis(nowMillis)) / 1000);
+    out.field("total_disconnect_time_sec", allOutagesMillis(period) / 1000);
+  }
+
+  private void enter(State next) {
+    Period ended = current;
+    current = new Period(next, clockNanos.getAsLong(), allOutagesMillis(ended));
+  }
+
+  private long allOutagesMillis(Period last) {
+    return last.earlierOutagesMillis + (last.state == State.LOST ? lengthMillis(last) : 0);
+  }
+
+  private long lengthMillis(Period period) {
+    return TimeUnit.NANOSECONDS.toMillis(clockNanos.getAsLong() - period.startNanos);
   }
 }

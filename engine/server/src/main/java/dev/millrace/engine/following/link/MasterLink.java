@@ -159,7 +159,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private volatile @Nullable StreamInput stream;
   private volatile long lastIoNanos;
   private volatile boolean hasReceivedData;
-  private final LinkHistory history = new LinkHistory();
+  private final LinkHistory history;
   private final LinkLoss loss = new LinkLoss();
   private volatile @Nullable LinkEnds endpoints;
   private final DatasetReceiver datasets;
@@ -186,6 +186,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       ReplicationCounters counters) {
     this.environment = settings.machine().environment();
     this.closing = new Wakeup(environment);
+    this.history = new LinkHistory(environment::nanoTime);
     this.counters = counters;
     this.master = master;
     this.follower = follower;
@@ -246,12 +247,8 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   }
 
   @Override
-  public long downSinceMillis() {
-    return history.lastLossMillis();
-  }
-
-  public long outageMillis() {
-    return history.outageMillis(environment.currentTimeMillis());
+  public boolean wasLost() {
+    return history.wasLost();
   }
 
   public LinkHistory history() {
@@ -372,7 +369,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
       } finally {
         wasConnected = state == State.CONNECTED;
         if (wasConnected) {
-          history.lost(environment.currentTimeMillis());
+          history.lost();
         }
         state = State.CONNECT;
         disconnect();
@@ -460,7 +457,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   private void connected(MasterConnection conn) {
     if (state != State.CONNECTED) {
       endpoints = conn.endpoints();
-      history.up(environment.currentTimeMillis());
+      history.up();
       state = State.CONNECTED;
       LOG.info("replicating from master {}:{}", master.host(), master.port());
       // After a diskless sync, the master waits for this ACK before it starts streaming.

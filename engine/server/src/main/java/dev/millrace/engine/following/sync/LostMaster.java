@@ -79,7 +79,7 @@ public final class LostMaster {
 
   private boolean awaitsFailover(MasterLink from) {
     long now = clockMillis.getAsLong();
-    boolean isReconnect = from.downSinceMillis() > 0;
+    boolean isReconnect = from.wasLost();
     boolean isWatched = sentinel != 0 && clients.byId(sentinel) != null;
     if (!isReconnect || !isWatched) {
       refused = null;

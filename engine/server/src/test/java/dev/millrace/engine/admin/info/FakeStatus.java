@@ -27,7 +27,7 @@ public final class FakeStatus
   }
 
   @Override
-  public long startedMillis() {
+  public long uptimeSeconds() {
     return 0;
   }
 
