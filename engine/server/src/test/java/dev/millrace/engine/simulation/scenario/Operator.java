@@ -93,6 +93,8 @@ final class Operator {
 
   private void killReplicaLinks() {
     Member member = anyMember();
+    // The links break before the reply arrives.
+    member.events.begin(BROKEN_LINK);
     send(member, "CLIENT", "KILL", "TYPE", "replica");
     member.events.mark(BROKEN_LINK);
   }
