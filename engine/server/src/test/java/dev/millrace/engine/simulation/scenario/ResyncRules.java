@@ -48,6 +48,7 @@ final class ResyncRules {
   private final Deployment deployment;
   private final Tally tally;
   private final Map<Member, Long> fullSyncNanos = new HashMap<>();
+  private final Map<Member, Integer> fullSyncPorts = new HashMap<>();
   private final Map<Member, Long> caughtUpNanos = new HashMap<>();
   private final Map<Member, LastSeen> lastSeen = new HashMap<>();
   private @Nullable Poll lastMasterPoll;
@@ -86,11 +87,14 @@ final class ResyncRules {
     Matcher decision = FULL.matcher(line);
     if (decision.find()) {
       Member replica = deployment.at(decision.group("ip"));
-      if (replica.host.isPortOfEarlierServer(Integer.parseInt(decision.group("port")))) {
-        // Ignore this full sync. The replica has restarted since it sent the request, so it never
-        // receives the data.
+      int port = Integer.parseInt(decision.group("port"));
+      if (replica.host.isPortOfEarlierServer(port)
+          || port < fullSyncPorts.getOrDefault(replica, 0)) {
+        // Ignore this full sync. Since it sent the request, the replica has restarted or begun
+        // another one on a newer connection, so it never receives the data.
         return;
       }
+      fullSyncPorts.put(replica, port);
       member.require(
           isRequired(member, replica, decision), "began a full sync without a cause: " + line);
       tally.countRun(Check.FULL_SYNC_CAUSE);
