@@ -104,7 +104,6 @@ public final class SlowLink implements AutoCloseable {
    */
   public void blackhole() {
     blackholed = true;
-    failAtBytes = 0;
   }
 
   /** Like {@link #blackhole}, but affects only connections from this IP address. */
@@ -113,7 +112,7 @@ public final class SlowLink implements AutoCloseable {
   }
 
   private boolean isBlackholed(Socket socket) {
-    return socket.getInetAddress().getHostAddress().equals(blackholedAddress);
+    return blackholed || socket.getInetAddress().getHostAddress().equals(blackholedAddress);
   }
 
   private boolean hasFailed() {
@@ -180,7 +179,7 @@ public final class SlowLink implements AutoCloseable {
         if (n < 0) {
           break;
         }
-        if (blackholed || isBlackholed(limited ? to : from)) {
+        if (isBlackholed(limited ? to : from)) {
           // Drop the data, but leave both sockets open.
           continue;
         }
