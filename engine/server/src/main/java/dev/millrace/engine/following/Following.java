@@ -190,7 +190,7 @@ public final class Following implements AutoCloseable {
             storage.snapshots()::isCongested);
 
     ownership = new StreamOwnership(storage, replication, core.condition(), dataset, clients);
-    LostMaster lostMaster = new LostMaster(clients, dataset.keyspace, dataset.clock);
+    LostMaster lostMaster = new LostMaster(clients, dataset.keyspace, core.environment()::nanoTime);
     LinkFollower follower = newFollower(lostMaster, plugins, listeners);
     role =
         new ReplicaRole(

@@ -79,6 +79,25 @@ class ReplicaSafeguardsTest {
         .containsExactly(7L, 2L);
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 1})
+  @Simulated
+  void aClockJumpShouldNotChangeHowLongAReplicaWaitsForAFailover(int hours) {
+    SimulatedServer master = SimulatedServer.start();
+    master.client().text("SET", "old", 1);
+    SimulatedServer replica = replicaOf(master);
+    awaitSync(master, replica);
+    replica.client().text("MILLRACE", "GUARD", 30_000);
+    becomeUnrelated(master, 0);
+    sleepMillis(3_000);
+    replica.host.jumpClock(Duration.ofHours(hours));
+
+    sleepMillis(25_000);
+    assertThat(replica.client().text("EXISTS", "old")).isEqualTo("1");
+    sleepMillis(25_000);
+    assertThat(replica.client().text("EXISTS", "old")).isEqualTo("0");
+  }
+
   @Test
   @Simulated
   void aSavedDatasetGivesWayToTheAof() {

@@ -52,8 +52,7 @@ public final class LinkHistory {
 
   /** For how long the link has been down; 0 if it is up or never was. */
   public long outageMillis() {
-    Period period = current;
-    return period.state == State.LOST ? lengthMillis(period) : 0;
+    return outageMillisOf(current);
   }
 
   /** Writes the link statistics that Redis 8.2 added to INFO. */
@@ -73,7 +72,11 @@ public final class LinkHistory {
   }
 
   private long allOutagesMillis(Period last) {
-    return last.earlierOutagesMillis + (last.state == State.LOST ? lengthMillis(last) : 0);
+    return last.earlierOutagesMillis + outageMillisOf(last);
+  }
+
+  private long outageMillisOf(Period period) {
+    return period.state == State.LOST ? lengthMillis(period) : 0;
   }
 
   private long lengthMillis(Period period) {

@@ -4,6 +4,7 @@ import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
+import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -24,16 +25,16 @@ public final class LostMaster {
 
   private final Clients clients;
   private final Keyspace keyspace;
-  private final LongSupplier clockMillis;
+  private final LongSupplier clockNanos;
   private long sentinel;
   private long failoverWaitMillis;
   private @Nullable MasterLink refused;
-  private long refusedSince;
+  private long refusedSinceNanos;
 
-  public LostMaster(Clients clients, Keyspace keyspace, LongSupplier clockMillis) {
+  public LostMaster(Clients clients, Keyspace keyspace, LongSupplier clockNanos) {
     this.clients = clients;
     this.keyspace = keyspace;
-    this.clockMillis = clockMillis;
+    this.clockNanos = clockNanos;
   }
 
   /**
@@ -78,17 +79,17 @@ public final class LostMaster {
   }
 
   private boolean awaitsFailover(MasterLink from) {
-    long now = clockMillis.getAsLong();
     boolean isReconnect = from.wasLost();
     boolean isWatched = sentinel != 0 && clients.byId(sentinel) != null;
     if (!isReconnect || !isWatched) {
       refused = null;
       return false;
     }
+    long now = clockNanos.getAsLong();
     if (refused != from) {
       refused = from;
-      refusedSince = now;
+      refusedSinceNanos = now;
     }
-    return now - refusedSince <= failoverWaitMillis;
+    return TimeUnit.NANOSECONDS.toMillis(now - refusedSinceNanos) <= failoverWaitMillis;
   }
 }

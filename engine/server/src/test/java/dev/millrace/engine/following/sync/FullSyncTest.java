@@ -41,7 +41,7 @@ class FullSyncTest extends SwitchFixture {
             parts.dataset.keyspace,
             parts.store.log(),
             switching,
-            new LostMaster(parts.clients, parts.dataset.keyspace, () -> parts.nowMillis),
+            new LostMaster(parts.clients, parts.dataset.keyspace, () -> 0),
             new PartialBaseKeeper(
                 parts.store.log(), () -> directory, new BackgroundThread(executor::submit)));
   }
