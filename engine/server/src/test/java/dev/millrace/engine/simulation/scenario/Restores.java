@@ -121,8 +121,11 @@ public final class Restores {
         return;
       }
       dueNanos = world.nanos() + draw.millis(1000, 8000).toNanos();
-      long oldest = log.oldestRestorableOffset();
-      long from = draw.of(List.of(0L, log.held().start(), Math.max(0, oldest)));
+      // The server reports -1 until the ledger has the first base, which the manifest lists
+      // earlier.
+      long reported = log.oldestRestorableOffset();
+      long oldest = reported == -1 ? log.held().start() : reported;
+      long from = draw.of(List.of(0L, log.held().start(), oldest));
       long offset = draw.oneIn(6) ? from : draw.random().nextLong(from, log.writtenOffset() + 1);
       SimulatedDisk copy = member.disk.snapshot();
       boolean mayRefuse =
