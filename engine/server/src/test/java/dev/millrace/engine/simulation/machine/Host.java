@@ -12,7 +12,10 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
@@ -30,6 +33,7 @@ public final class Host {
   private final String name;
   private final String address;
   private final long uptimeNanos;
+  private final Map<Integer, Long> connectNanos = new HashMap<>();
   private long clockErrorMicros;
   private int connections;
   private int connectionsAtStart;
@@ -140,9 +144,15 @@ public final class Host {
     return port - EPHEMERAL_PORTS < connectionsAtStart;
   }
 
+  /** When this host opened the connection with this source port, in the world's time. */
+  public long connectNanos(int port) {
+    return Objects.requireNonNull(connectNanos.get(port));
+  }
+
   InetSocketAddress ephemeralPort() {
-    return new InetSocketAddress(
-        InetAddress.ofLiteral(address), EPHEMERAL_PORTS + connections++ % EPHEMERAL_PORTS);
+    int port = EPHEMERAL_PORTS + connections++ % EPHEMERAL_PORTS;
+    connectNanos.put(port, world.nanos());
+    return new InetSocketAddress(InetAddress.ofLiteral(address), port);
   }
 
   @Override

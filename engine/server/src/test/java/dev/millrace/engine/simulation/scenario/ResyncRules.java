@@ -21,6 +21,9 @@ import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Tally.Check;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Set;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -48,8 +51,7 @@ final class ResyncRules {
   private final Deployment deployment;
   private final Tally tally;
   private final Map<Member, Long> fullSyncNanos = new HashMap<>();
-  private final Map<Member, Integer> fullSyncPorts = new HashMap<>();
-  private final Map<Member, Long> caughtUpNanos = new HashMap<>();
+  private final Map<Member, NavigableSet<Long>> caughtUpNanos = new HashMap<>();
   private final Map<Member, LastSeen> lastSeen = new HashMap<>();
   private @Nullable Poll lastMasterPoll;
 
@@ -71,7 +73,7 @@ final class ResyncRules {
         && info.isLinkUp()
         && info.is("master_replid", lastMasterPoll.info().text("master_replid"))
         && info.offset() >= lastMasterPoll.info().offset()) {
-      caughtUpNanos.put(member, lastMasterPoll.requestNanos());
+      caughtUpNanos(member).add(lastMasterPoll.requestNanos());
     }
   }
 
@@ -88,22 +90,23 @@ final class ResyncRules {
     if (decision.find()) {
       Member replica = deployment.at(decision.group("ip"));
       int port = Integer.parseInt(decision.group("port"));
-      if (replica.host.isPortOfEarlierServer(port)
-          || port < fullSyncPorts.getOrDefault(replica, 0)) {
-        // Ignore this full sync. Since it sent the request, the replica has restarted or begun
-        // another one on a newer connection, so it never receives the data.
+      if (replica.host.isPortOfEarlierServer(port)) {
+        // Ignore this full sync. The replica has restarted since it sent the request, so it never
+        // receives the data.
         return;
       }
-      fullSyncPorts.put(replica, port);
+      // On a slow link, a request can arrive after the replica has caught up with another master.
+      long since = caughtUpNanos(replica).headSet(replica.host.connectNanos(port), true).last();
       member.require(
-          isRequired(member, replica, decision), "began a full sync without a cause: " + line);
+          isRequired(member, replica, decision, since),
+          "began a full sync without a cause: " + line);
       tally.countRun(Check.FULL_SYNC_CAUSE);
       replica.events.mark(FULL_SYNC);
       fullSyncNanos.put(replica, world.nanos());
     } else if (line.contains("sync: Finished with success") && fullSyncNanos.containsKey(member)) {
       // The full sync has finished, so record the replica as caught up. Faults from before this
       // sync can no longer excuse another full sync.
-      caughtUpNanos.merge(member, fullSyncNanos.remove(member), Math::max);
+      caughtUpNanos(member).add(fullSyncNanos.remove(member));
       member.events.mark(FULL_SYNC);
     } else if (line.contains("is corrupt: ") && line.contains("CRC-32C")) {
       member.require(deployment.since(0, CORRUPTION), "has put a base together wrongly: " + line);
@@ -113,16 +116,21 @@ final class ResyncRules {
           "has lost its ledger: " + line);
       member.events.mark(LOST_HISTORY);
     } else if (line.contains("which the master never had")) {
-      member.require(mayHaveDiverged(member), "was ahead of its master without a cause: " + line);
+      member.require(
+          mayHaveDiverged(member, caughtUpNanos(member).last()),
+          "was ahead of its master without a cause: " + line);
     }
   }
 
-  private boolean isRequired(Member master, Member replica, Matcher decision) {
-    long since = caughtUpNanos.getOrDefault(replica, 0L);
+  private NavigableSet<Long> caughtUpNanos(Member replica) {
+    return caughtUpNanos.computeIfAbsent(replica, _ -> new TreeSet<>(Set.of(0L)));
+  }
+
+  private boolean isRequired(Member master, Member replica, Matcher decision, long since) {
     boolean hasNewAof = master.events.since(since, FULL_SYNC, RENEWAL);
     return switch (decision.group("rule")) {
       case "UNKNOWN_HISTORY", "DIVERGED", "AHEAD" ->
-          mayHaveDiverged(replica)
+          mayHaveDiverged(replica, since)
               || master.events.since(since, FULL_SYNC)
               // A replica at offset 0 may need a full sync too. Its replication ID has no writes,
               // and the master forgets such IDs.
@@ -167,8 +175,7 @@ final class ResyncRules {
     };
   }
 
-  private boolean mayHaveDiverged(Member replica) {
-    long since = caughtUpNanos.getOrDefault(replica, 0L);
+  private boolean mayHaveDiverged(Member replica, long since) {
     // LOCAL_WRITE means that a client wrote directly to a replica. If a promotion or restart makes
     // that replica the master, it discards its old replication IDs. The other servers then cannot
     // partially resync from it.
