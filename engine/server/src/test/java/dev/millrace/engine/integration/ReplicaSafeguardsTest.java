@@ -100,6 +100,22 @@ class ReplicaSafeguardsTest {
 
   @Test
   @Simulated
+  void aReplicaShouldWaitForAFailoverEachTimeItsMasterLosesItsData() {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = replicaOf(master);
+    replica.client().text("MILLRACE", "GUARD", 5_000);
+    for (int loss = 1; loss <= 2; loss++) {
+      master.client().text("MSET", "a", 1, "b", 2, "c", 3);
+      awaitSync(master, replica);
+      becomeUnrelated(master, 0);
+      sleepMillis(4_000);
+      assertThat(replica.client().text("EXISTS", "a")).as("loss %d", loss).isEqualTo("1");
+      awaitSync(master, replica);
+    }
+  }
+
+  @Test
+  @Simulated
   void aSavedDatasetGivesWayToTheAof() {
     SimulatedServer master = SimulatedServer.start();
     SimulatedServer replica = withSavedDatasets(master, "appendonly yes");

@@ -50,6 +50,12 @@ public final class LinkHistory {
     return state == State.LOST || state == State.UP_AGAIN;
   }
 
+  /** Whether the link's current outage began after this reading of the monotonic clock. */
+  public boolean wasLostAfter(long nanos) {
+    Period period = current;
+    return period.state == State.LOST && period.startNanos - nanos > 0;
+  }
+
   /** For how long the link has been down; 0 if it is up or never was. */
   public long outageMillis() {
     return outageMillisOf(current);

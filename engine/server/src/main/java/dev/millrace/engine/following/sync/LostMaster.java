@@ -86,7 +86,8 @@ public final class LostMaster {
       return false;
     }
     long now = clockNanos.getAsLong();
-    if (refused != from) {
+    // A link outlives its connections, and each outage gets its own wait.
+    if (refused != from || from.history().wasLostAfter(refusedSinceNanos)) {
       refused = from;
       refusedSinceNanos = now;
     }
