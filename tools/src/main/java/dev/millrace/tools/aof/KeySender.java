@@ -6,6 +6,7 @@ import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.SlotRange;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -43,13 +44,7 @@ final class KeySender implements AutoCloseable {
 
   /** Queues a key for sending. Its source dataset must stay loaded until {@link #flush}. */
   void send(PastKeys.PastKey key, byte[] name, long expireAtMillis) throws IOException {
-    if (key.database() != database) {
-      flush();
-      database = key.database();
-      for (RespConnection open : connections.values()) {
-        open.call("SELECT", Integer.toString(database));
-      }
-    }
+    select(key.database());
     batch.add(new Item(key, name, expireAtMillis));
     if (batch.size() == BATCH_KEYS) {
       flush();
@@ -65,6 +60,44 @@ final class KeySender implements AutoCloseable {
           "the restore is incomplete after " + restored + " keys: " + e.getMessage(), e);
     }
     batch.clear();
+  }
+
+  /** Fails if the server lacks this database. Call before the first key is sent. */
+  void requireDatabase(int number) throws IOException {
+    try {
+      select(number);
+    } catch (ErrorReply e) {
+      throw new IOException(
+          "nothing was restored: there are keys in database %d, which %s refuses (%s). Choose another with --db"
+              .formatted(number, first, e.text()), e);
+    }
+  }
+
+  private void select(int number) throws IOException {
+    if (number != database) {
+      flush();
+      database = number;
+      for (RespConnection open : connections.values()) {
+        open.call("SELECT", Integer.toString(database));
+      }
+    }
+  }
+
+  /** Loads function libraries on every master, replacing those of the same name. */
+  void loadLibraries(List<byte[]> sources) throws IOException {
+    List<SlotRange> ranges = SlotRange.allOf(connection(first), first);
+    for (Address master : ranges.stream().map(SlotRange::master).distinct().toList()) {
+      RespConnection server = connection(master);
+      for (byte[] source : sources) {
+        server.write(ascii("FUNCTION"), ascii("LOAD"), ascii("REPLACE"), source);
+        server.flush();
+        try {
+          server.reply();
+        } catch (ErrorReply e) {
+          throw new IOException(master + " refused a function library: " + e.text(), e);
+        }
+      }
+    }
   }
 
   private void deliver(Address address, List<Item> items, boolean asking, int redirections)

@@ -1,6 +1,5 @@
 package dev.millrace.tools.aof;
 
-import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
@@ -10,13 +9,11 @@ import java.nio.file.FileAlreadyExistsException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -36,7 +33,7 @@ import picocli.CommandLine.Spec;
 @Command(
     name = "restore",
     description =
-        "Point-in-time recovery: restore the dataset as of any moment since the oldest base, after verifying checksums. Restores everything into a new data directory, or selected keys into a running server, whose other keys are left unchanged.",
+        "Point-in-time recovery: restore the dataset as of any moment since the oldest base, after verifying checksums. Restores everything into a new data directory, or selected keys into a running server, whose other keys are left unchanged. Also imports an RDB file into a running server or cluster.",
     mixinStandardHelpOptions = true,
     sortOptions = false)
 public final class RestoreCommand implements Callable<Integer> {
@@ -50,7 +47,7 @@ public final class RestoreCommand implements Callable<Integer> {
       paramLabel = "DIR",
       description =
           "A backup, a server's data directory, or its AOF directory (appendonlydir)."
-              + LocationOptions.OR_BUCKET)
+              + LocationOptions.OR_BUCKET + " With --into, also an RDB file, plain or gzipped.")
   private String where = "";
 
   @Mixin private final LocationOptions locations = new LocationOptions();
@@ -123,6 +120,10 @@ public final class RestoreCommand implements Callable<Integer> {
     if (master != null && (made == null || time.isGiven() || keepExpired)) {
       throw new ParameterException(
           line, "--replica-of requires NEW, and excludes --to, --to-offset and --keep-expired");
+    }
+    if (Files.exists(Path.of(where)) && !Files.isDirectory(Path.of(where))) {
+      importFile(Path.of(where), line);
+      return CommandLine.ExitCode.OK;
     }
     if (made != null) {
       requireEmpty(made);
@@ -289,8 +290,7 @@ public final class RestoreCommand implements Callable<Integer> {
    */
   private void restoreKeys(List<RestorePoint> points) throws IOException {
     try (OwnedKeys keys = new OwnedKeys();
-        KeySender sender =
-            server == null || dryRun ? null : new KeySender(login, Address.parse(server))) {
+        KeySender sender = connect()) {
       KeyChoice.Matches matches = choice.new Matches();
       keys.load(points, choice.selection());
       for (int i = 0; i < points.size(); i++) {
@@ -311,12 +311,8 @@ public final class RestoreCommand implements Callable<Integer> {
       }
       matches.requireUnambiguous();
 
-      long restored = 0;
-      for (int i = 0; i < points.size(); i++) {
-        restored += send(points.get(i), keys, i, sender);
-      }
-      if (restored == 0) {
-        throw new IOException("every chosen key has expired since; add --keep-expired");
+      if (send(points, keys, sender) == 0) {
+        throw new IOException(RestoredKeys.ALL_EXPIRED);
       }
       if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
         throw new IOException(
@@ -325,57 +321,39 @@ public final class RestoreCommand implements Callable<Integer> {
     }
   }
 
-  private void noteLinks(PastKeys.PastKey key, byte[] targetName) {
-    boolean isRenamed = !Arrays.equals(key.name(), targetName);
-    for (byte[] linked : isRenamed ? key.linkedKeys() : key.unselectedLinkedKeys()) {
-      out.printf(
-          "note: a compaction rule linked '%s' with '%s'%s%n",
-          KeyText.of(key.name()),
-          KeyText.of(linked),
-          isRenamed
-              ? ". The copy '"
-                  + KeyText.of(targetName)
-                  + "' has no rule, but keeps any labels, so queries by labels also match it"
-              : ", which is not restored, so samples and aggregates may not match. Restore both keys together");
+  private long send(List<RestorePoint> points, OwnedKeys keys, @Nullable KeySender sender)
+      throws IOException {
+    List<RestoredKeys> shards =
+        points.stream().map(_ -> new RestoredKeys(out, choice, keepExpired, sender)).toList();
+    for (RestoredKeys.Turn turn : RestoredKeys.Turn.values()) {
+      for (int i = 0; i < points.size(); i++) {
+        RestorePoint point = points.get(i);
+        RestoredKeys shard = shards.get(i);
+        keys.forEach(i, key -> {
+          if (point.wasAlive(key)) {
+            shard.offer(key, turn);
+          }
+        });
+        shard.flush();
+      }
+    }
+    for (int i = 0; i < points.size(); i++) {
+      shards.get(i).printTotals("as of " + points.get(i).describe());
+    }
+    return shards.stream().mapToLong(RestoredKeys::count).sum();
+  }
+
+  private void importFile(Path file, CommandLine line) throws IOException {
+    if (made != null || time.isGiven()) {
+      throw new ParameterException(
+          line, file + " is not a directory. An RDB file requires --into, and excludes NEW, --to and --to-offset");
+    }
+    try (KeySender sender = connect()) {
+      new RdbImport(file, choice, this::report).run(new RestoredKeys(out, choice, keepExpired, sender), sender);
     }
   }
 
-  private long send(RestorePoint point, OwnedKeys keys, int index, @Nullable KeySender sender)
-      throws IOException {
-    AtomicLong sent = new AtomicLong();
-    AtomicLong expired = new AtomicLong();
-    keys.forEach(
-        index,
-        key -> {
-          if (!choice.includesDatabase(key.database()) || !point.wasAlive(key)) {
-            return;
-          }
-          boolean isExpired = key.isExpiredAt(System.currentTimeMillis());
-          if (isExpired && !keepExpired) {
-            expired.incrementAndGet();
-            return;
-          }
-          byte[] name = choice.targetName(key.name());
-          if (sender == null) {
-            out.println("db " + key.database() + "  " + KeyText.of(name));
-          } else {
-            sender.send(key, name, isExpired ? 0 : key.expireAtMillis());
-          }
-          noteLinks(key, name);
-          sent.incrementAndGet();
-        });
-    if (sender != null) {
-      sender.flush();
-    }
-    out.println(
-        (sender == null ? "keys that would be restored" : "keys restored")
-            + " as of "
-            + point.describe()
-            + ": "
-            + sent);
-    if (expired.get() > 0) {
-      out.println("keys left out because they have expired since (see --keep-expired): " + expired);
-    }
-    return sent.get();
+  private @Nullable KeySender connect() throws IOException {
+    return server == null || dryRun ? null : new KeySender(login, Address.parse(server));
   }
 }

@@ -81,6 +81,11 @@ public interface ModuleType extends StoredType {
     return List.of();
   }
 
+  /** Whether commands on an entry also write other keys, provided that those exist. */
+  default boolean writesOtherKeys(long entry) {
+    return false;
+  }
+
   /** Receives the links between keys. */
   @FunctionalInterface
   interface LinkListener {

@@ -6,6 +6,8 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.EvictionPolicy;
+import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
@@ -18,9 +20,11 @@ import dev.millrace.engine.value.ModuleTypes;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
 import java.util.stream.Stream;
@@ -32,12 +36,6 @@ import java.util.stream.Stream;
  * <p>Owned by: one thread.
  */
 public final class PastKeys implements AutoCloseable {
-  /**
-   * The number of databases to create. The number is high, because an AOF does not record its
-   * server's {@code databases} setting.
-   */
-  private static final String DATABASES = "1000";
-
   private static final int CHUNK_BYTES = 64 << 10;
 
   /** A key; valid until its {@link PastKeys} is closed. */
@@ -62,9 +60,18 @@ public final class PastKeys implements AutoCloseable {
 
     /** The keys that this key was linked to, as by a compaction rule. */
     public List<byte[]> linkedKeys() {
-      return Entry.isModuleValue(entry) && types.of(entry) instanceof ModuleType type
-          ? type.linkedKeys(past.dataset().keyspace.database(database), entry)
-          : List.of();
+      if (!Entry.isModuleValue(entry) || !(types.of(entry) instanceof ModuleType type)) {
+        return List.of();
+      }
+      Set<ByteBuffer> named = batchLinks.get(ByteBuffer.wrap(name()));
+      return named == null
+          ? type.linkedKeys(keyspace().database(database), entry)
+          : named.stream().map(ByteBuffer::array).toList();
+    }
+
+    /** Whether commands on this key also write others, as on the source of a compaction rule. */
+    public boolean writesOtherKeys() {
+      return Entry.isModuleValue(entry) && types.of(entry) instanceof ModuleType type && type.writesOtherKeys(entry);
     }
 
     /** Those of the {@link #linkedKeys} that the selection leaves out. */
@@ -144,16 +151,48 @@ public final class PastKeys implements AutoCloseable {
 
   private final Set<ByteBuffer> writers = new LinkedHashSet<>();
 
+  /** The links that the keys of a batch name, because their partners may be in another batch. */
+  private final Map<ByteBuffer, Set<ByteBuffer>> batchLinks = new HashMap<>();
+
   private boolean usedClock;
 
   private PastKeys(KeySelection selection) throws IOException {
     past =
         new PastDataset(
-            ToolConfig.with(List.of("--databases", DATABASES)),
+            ToolConfig.with(List.of("--databases", Integer.toString(RdbFile.DATABASES))),
             ServerParts.load(),
             EvictionPolicy.NOEVICTION);
     types = new StoredTypes(past.dataset().keyspace);
     selected = selection.new Filter();
+  }
+
+  /** Creates an empty dataset, which {@link KeyBatches} fills and clears. */
+  static PastKeys forBatches(KeySelection selection) throws IOException {
+    PastKeys keys = new PastKeys(selection);
+    keys.keyspace().expiryMode(ExpiryMode.IGNORE);
+    for (ModuleType type : keys.past.dataset().types.modules()) {
+      type.onLink((writer, written) -> {
+        keys.link(writer, written);
+        keys.link(written, writer);
+      });
+    }
+    return keys;
+  }
+
+  private void link(byte[] from, byte[] to) {
+    batchLinks.computeIfAbsent(ByteBuffer.wrap(from), _ -> new LinkedHashSet<>()).add(ByteBuffer.wrap(to));
+  }
+
+  Keyspace keyspace() {
+    return past.dataset().keyspace;
+  }
+
+  void clear() {
+    batchLinks.clear();
+    keyspace().flush(true);
+    while (!keyspace().lazyFree().isIdle()) {
+      keyspace().lazyFree().slice(Long.MAX_VALUE);
+    }
   }
 
   /** Rebuilds the selected keys, including those that have expired since. */

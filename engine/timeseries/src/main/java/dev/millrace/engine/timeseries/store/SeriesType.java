@@ -148,6 +148,11 @@ public final class SeriesType implements ModuleType {
   }
 
   @Override
+  public boolean writesOtherKeys(long entry) {
+    return Series.firstRule(Series.of(entry)) != 0;
+  }
+
+  @Override
   public long externalBytes(long entry) {
     long series = Series.of(entry);
     long bytes = Series.BYTES + chunks.bytes(series);
