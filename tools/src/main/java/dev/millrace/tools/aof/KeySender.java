@@ -69,7 +69,8 @@ final class KeySender implements AutoCloseable {
     } catch (ErrorReply e) {
       throw new IOException(
           "nothing was restored: there are keys in database %d, which %s refuses (%s). Choose another with --db"
-              .formatted(number, first, e.text()), e);
+              .formatted(number, first, e.text()),
+          e);
     }
   }
 

@@ -8,7 +8,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Formats and parses key names for {@code history} and {@code restore}. */
-final class KeyText {
+public final class KeyText {
   private static final Pattern HEX_ESCAPE = Pattern.compile("\\\\x(\\p{XDigit}{2})");
   private static final Pattern ESCAPE =
       Pattern.compile(HEX_ESCAPE.pattern() + "|\\\\([nrt\"\\\\])");
@@ -18,7 +18,7 @@ final class KeyText {
   /**
    * Formats a key name, writing unprintable bytes as {@code \xHH}. {@link #parse} is the inverse.
    */
-  static String of(byte[] name) {
+  public static String of(byte[] name) {
     String raw = new String(name, StandardCharsets.ISO_8859_1);
     boolean plain = raw.matches("[ -~]*") && !isEscaped(raw);
     StringBuilder text = new StringBuilder();

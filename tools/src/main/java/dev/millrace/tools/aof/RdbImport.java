@@ -42,7 +42,8 @@ final class RdbImport {
   /** Imports the file. The sender is null in a dry run. */
   void run(RestoredKeys restored, @Nullable KeySender sender) throws IOException {
     if (!Files.isRegularFile(path)) {
-      throw new IOException(path + " is a pipe or a device, and cannot be read twice: save it to a file");
+      throw new IOException(
+          path + " is a pipe or a device, and cannot be read twice: save it to a file");
     }
     try (RdbFile file = new RdbFile(path)) {
       List<byte[]> libraries = check(file).libraries();
@@ -50,11 +51,14 @@ final class RdbImport {
         sender.requireDatabase(highestDatabase);
       }
       for (RestoredKeys.Turn turn : turns) {
-        KeyBatches.read(file, choice.selection(), batch -> {
-          batch.forEach(key -> restored.offer(key, turn));
-          restored.flush();
-          progress.add(1, _ -> "restoring: " + restored.count() + " of " + chosen + " keys");
-        });
+        KeyBatches.read(
+            file,
+            choice.selection(),
+            batch -> {
+              batch.forEach(key -> restored.offer(key, turn));
+              restored.flush();
+              progress.add(1, _ -> "restoring: " + restored.count() + " of " + chosen + " keys");
+            });
       }
       restored.printTotals("from " + path);
       if (sender != null && !libraries.isEmpty() && !choice.wantsOnlyKeys()) {
@@ -69,19 +73,25 @@ final class RdbImport {
 
   private KeyBatches.Metadata check(RdbFile file) throws IOException {
     KeyBatches.Metadata metadata =
-        KeyBatches.read(file, choice.selection(), batch -> {
-          batch.forEach(this::count);
-          long percent = file.percentRead();
-          progress.add(1, _ -> "checking the file: " + percent + " %");
-        });
+        KeyBatches.read(
+            file,
+            choice.selection(),
+            batch -> {
+              batch.forEach(this::count);
+              long percent = file.percentRead();
+              progress.add(1, _ -> "checking the file: " + percent + " %");
+            });
     if (file.hasMoreData()) {
       throw new IOException(
-          path + " has more data after its RDB, so nothing was restored. If it is an AOF, start a server on it");
+          path
+              + " has more data after its RDB, so nothing was restored. If it is an AOF, start a server on it");
     }
     if (hasCopyMarks
-        || metadata.aux().keySet().stream().anyMatch(name -> name.startsWith(RdbReader.SLOT_IMPORT_FIELD))) {
+        || metadata.aux().keySet().stream()
+            .anyMatch(name -> name.startsWith(RdbReader.SLOT_IMPORT_FIELD))) {
       throw new IOException(
-          path + " was saved during a slot migration and has copies of another shard's keys, so nothing was restored. Export it again");
+          path
+              + " was saved during a slot migration and has copies of another shard's keys, so nothing was restored. Export it again");
     }
     if (chosen > 0) {
       matches.requireUnambiguous();

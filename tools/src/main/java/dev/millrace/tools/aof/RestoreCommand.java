@@ -47,7 +47,8 @@ public final class RestoreCommand implements Callable<Integer> {
       paramLabel = "DIR",
       description =
           "A backup, a server's data directory, or its AOF directory (appendonlydir)."
-              + LocationOptions.OR_BUCKET + " With --into, also an RDB file, plain or gzipped.")
+              + LocationOptions.OR_BUCKET
+              + " With --into, also an RDB file, plain or gzipped.")
   private String where = "";
 
   @Mixin private final LocationOptions locations = new LocationOptions();
@@ -329,11 +330,13 @@ public final class RestoreCommand implements Callable<Integer> {
       for (int i = 0; i < points.size(); i++) {
         RestorePoint point = points.get(i);
         RestoredKeys shard = shards.get(i);
-        keys.forEach(i, key -> {
-          if (point.wasAlive(key)) {
-            shard.offer(key, turn);
-          }
-        });
+        keys.forEach(
+            i,
+            key -> {
+              if (point.wasAlive(key)) {
+                shard.offer(key, turn);
+              }
+            });
         shard.flush();
       }
     }
@@ -346,10 +349,13 @@ public final class RestoreCommand implements Callable<Integer> {
   private void importFile(Path file, CommandLine line) throws IOException {
     if (made != null || time.isGiven()) {
       throw new ParameterException(
-          line, file + " is not a directory. An RDB file requires --into, and excludes NEW, --to and --to-offset");
+          line,
+          file
+              + " is not a directory. An RDB file requires --into, and excludes NEW, --to and --to-offset");
     }
     try (KeySender sender = connect()) {
-      new RdbImport(file, choice, this::report).run(new RestoredKeys(out, choice, keepExpired, sender), sender);
+      new RdbImport(file, choice, this::report)
+          .run(new RestoredKeys(out, choice, keepExpired, sender), sender);
     }
   }
 

@@ -88,7 +88,10 @@ final class RestoredKeys {
 
   void printTotals(String origin) {
     out.println(
-        (sender == null ? "keys that would be restored " : "keys restored ") + origin + ": " + sent);
+        (sender == null ? "keys that would be restored " : "keys restored ")
+            + origin
+            + ": "
+            + sent);
     if (expired > 0) {
       out.println("keys left out because they have expired since (see --keep-expired): " + expired);
     }

@@ -1,10 +1,15 @@
 package dev.millrace.tools.compare;
 
+import dev.millrace.engine.client.Reply;
+import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.SlotRange;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.net.SocketTimeoutException;
+import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
@@ -14,27 +19,33 @@ import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
 
 /**
- * {@code millrace compare}: checks that two servers with the same replication history hold the same
- * data. It picks an upcoming replication offset, and each server computes a digest when it reaches
- * that offset.
- *
- * <p>Exits with 0 if the digests are equal. Exits with 1 if they differ, after naming a key that
- * differs, or if the servers cannot be compared.
+ * {@code millrace compare}: checks that two servers hold the same data. For two Millrace servers
+ * with the same replication history, it picks an upcoming replication offset, and each computes a
+ * digest when it reaches that offset. Any others get a {@link KeyComparison}.
  */
 @Command(
     name = "compare",
-    description = {
-      "Check that a master and its replica hold the same data at one replication offset, or"
-          + " name a key that differs. Two Millrace servers keep serving meanwhile. A stock server"
-          + " is compared by DEBUG DIGEST, which requires that writes are paused."
+    description =
+        "Check that two servers or clusters hold the same data, and name keys that differ. Both keep serving meanwhile, and either may be Redis or Valkey.",
+    exitCodeListHeading = "%nExit codes:%n",
+    exitCodeList = {
+      "0:equal, apart from any documented differences",
+      "1:different, or the comparison failed",
+      "2:invalid arguments",
+      "3:no difference found, but some keys were not compared"
     },
     mixinStandardHelpOptions = true)
 public final class CompareCommand implements Callable<Integer> {
-  private static final int DIFFERENT = 1;
+  static final int DIFFERENT = 1;
+  static final int INCOMPLETE = 3;
+
   private static final int ATTEMPTS = 20;
   private static final long FIRST_LEAD_BYTES = 4096;
   private static final int LEAD_GROWTH = 4;
@@ -49,6 +60,19 @@ public final class CompareCommand implements Callable<Integer> {
   @Parameters(index = "1", paramLabel = "HOST:PORT", description = "The second server.")
   private String other = "";
 
+  @Option(
+      names = "--scan",
+      description =
+          "Compare by SCAN and reads, and name every key that differs. This is the default, except for two Millrace servers that replicate.")
+  private boolean byScan;
+
+  @Option(
+      names = "--digest",
+      description =
+          "Compare digests at one replication offset. A stock server must allow DEBUG DIGEST, which blocks it, and writes must be paused.")
+  private boolean byDigest;
+
+  @Spec private @Nullable CommandSpec spec;
   @Mixin private final Login login = new Login();
 
   @Option(
@@ -64,9 +88,18 @@ public final class CompareCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws IOException, InterruptedException {
+    if (byScan && byDigest) {
+      throw new ParameterException(
+          Objects.requireNonNull(spec).commandLine(), "specify either --scan or --digest");
+    }
     try (RespConnection first = login.connect(one, timeoutSeconds);
         RespConnection second = login.connect(other, timeoutSeconds)) {
-      if (StockComparison.isStock(first) || StockComparison.isStock(second)) {
+      boolean hasStock = StockComparison.isStock(first) || StockComparison.isStock(second);
+      boolean replicate = SharedStream.exists(first, second);
+      if (byScan || (!byDigest && (hasStock || !replicate) && mayScan(first) && mayScan(second))) {
+        return compareKeys(first, second, hasStock, replicate);
+      }
+      if (hasStock) {
         return compareWithStock(new StockComparison(first, second).compare());
       }
       Pair all = fetchDigests(first, second, "PARTS");
@@ -97,6 +130,44 @@ public final class CompareCommand implements Callable<Integer> {
     }
   }
 
+  /** A user that may only ask for digests still gets those compared. */
+  private static boolean mayScan(RespConnection server) throws IOException {
+    return !(server.request("SCAN", "0", "COUNT", "1") instanceof Reply.Failure error
+        && error.text().matches("(NOPERM|ERR unknown command).*"));
+  }
+
+  /** A node stands for its whole cluster, unless the two servers replicate. */
+  private int compareKeys(
+      RespConnection first, RespConnection second, boolean hasStock, boolean replicate)
+      throws IOException, InterruptedException {
+    List<SlotRange> some = slotsOf(first, Address.parse(one), replicate);
+    List<SlotRange> others = slotsOf(second, Address.parse(other), replicate);
+    if (!replicate && !Collections.disjoint(some, others)) {
+      throw new IOException(
+          "both servers belong to one cluster, but do not replicate the same shard");
+    }
+    try (Side left = new Side();
+        Side right = new Side()) {
+      left.connect(some, login, timeoutSeconds);
+      right.connect(others, login, timeoutSeconds);
+      // Use the connections that scan, because a server's `timeout` may close the idle ones.
+      KeyComparison.CatchUp catchUp =
+          replicate
+              ? new SharedStream(
+                      left.nodes().getFirst().connection,
+                      right.nodes().getFirst().connection,
+                      timeoutSeconds)
+                  ::catchUp
+              : () -> {};
+      return new KeyComparison(left, right, catchUp, hasStock, new KeyReport(out)).run();
+    }
+  }
+
+  private static List<SlotRange> slotsOf(RespConnection server, Address address, boolean alone)
+      throws IOException {
+    return alone ? List.of(SlotRange.whole(address)) : SlotRange.allOf(server, address);
+  }
+
   private int compareWithStock(StockComparison.Result found) {
     boolean equal = found.one().equals(found.other());
     if (equal) {
@@ -104,7 +175,7 @@ public final class CompareCommand implements Callable<Integer> {
     } else {
       out.printf(
           "different at offset %d: DEBUG DIGEST %s on the first server, %s on the second."
-              + " Finding the keys that differ requires two Millrace servers%n",
+              + " Finding the keys that differ requires --scan%n",
           found.offset(), found.one(), found.other());
     }
     return equal ? CommandLine.ExitCode.OK : DIFFERENT;

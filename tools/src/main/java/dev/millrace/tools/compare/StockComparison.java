@@ -76,7 +76,7 @@ final class StockComparison {
       server.value();
     } catch (IOException e) {
       throw new IOException(
-          "a server other than Millrace can be compared only by DEBUG DIGEST, and "
+          "a server other than Millrace can be compared only by DEBUG DIGEST or with --scan, and "
               + e.getMessage(),
           e);
     }

@@ -75,6 +75,11 @@ public final class RespConnection implements AutoCloseable {
   /** Sends one command and returns its reply as it came, also if that is an error. */
   public Reply request(String... arguments) throws IOException {
     send(arguments);
+    return next();
+  }
+
+  /** Reads the next reply as it came, also if that is an error. */
+  public Reply next() throws IOException {
     return client.replies().read();
   }
 

@@ -60,7 +60,7 @@ class CompareCommandTest {
   /** Disabling the MILLRACE command makes a server behave like a stock server. */
   @Test
   @Timeout(120)
-  void shouldFallBackToDebugDigestForAStockServer() throws Exception {
+  void shouldUseDebugDigestForAStockServerOnRequestOrIfScanIsRefused() throws Exception {
     String[] stock = {"--rename-command", "MILLRACE", "", "--enable-debug-command", "yes"};
     try (LiveServer ours = new LiveServer(Files.createDirectory(directory.resolve("ours")));
         LiveServer one = new LiveServer(Files.createDirectory(directory.resolve("one")), stock);
@@ -68,12 +68,15 @@ class CompareCommandTest {
             new LiveServer(Files.createDirectory(directory.resolve("other")), stock)) {
       one.client().set("key", "value");
       other.client().set("key", "value");
-      CommandLineRun equal = compare(one, other);
+      CommandLineRun equal =
+          CommandLineRun.of(
+              "compare", "--digest", "127.0.0.1:" + one.port(), "127.0.0.1:" + other.port());
       assertThat(equal.out()).startsWith("equal at offset ").contains("DEBUG DIGEST");
       assertThat(equal.status()).isZero();
 
       one.client().set("key", "value");
       other.client().set("key", "other");
+      one.client().aclSetUser("default", "-scan");
       CommandLineRun different = compare(one, other);
       assertThat(different.out()).startsWith("different at offset ");
       assertThat(different.status()).isEqualTo(1);

@@ -71,7 +71,9 @@ public final class PastKeys implements AutoCloseable {
 
     /** Whether commands on this key also write others, as on the source of a compaction rule. */
     public boolean writesOtherKeys() {
-      return Entry.isModuleValue(entry) && types.of(entry) instanceof ModuleType type && type.writesOtherKeys(entry);
+      return Entry.isModuleValue(entry)
+          && types.of(entry) instanceof ModuleType type
+          && type.writesOtherKeys(entry);
     }
 
     /** Those of the {@link #linkedKeys} that the selection leaves out. */
@@ -180,7 +182,9 @@ public final class PastKeys implements AutoCloseable {
   }
 
   private void link(byte[] from, byte[] to) {
-    batchLinks.computeIfAbsent(ByteBuffer.wrap(from), _ -> new LinkedHashSet<>()).add(ByteBuffer.wrap(to));
+    batchLinks
+        .computeIfAbsent(ByteBuffer.wrap(from), _ -> new LinkedHashSet<>())
+        .add(ByteBuffer.wrap(to));
   }
 
   Keyspace keyspace() {

@@ -1,0 +1,73 @@
+package dev.millrace.tools.compare;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import dev.millrace.tools.aof.KeyText;
+import dev.millrace.tools.bucket.Progress;
+import java.io.PrintWriter;
+import java.util.EnumMap;
+import java.util.Map;
+
+/**
+ * Prints and counts the results of a comparison by keys.
+ *
+ * <p>Owned by: one thread.
+ */
+final class KeyReport {
+  /** Every key that differs is named, and this many for each other verdict. */
+  private static final int NAMED_MAX = 100;
+
+  private final PrintWriter out;
+  private final Progress progress;
+  private final Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
+
+  KeyReport(PrintWriter out) {
+    this.out = out;
+    this.progress = new Progress(line -> out.printf("%s%n", line).flush());
+  }
+
+  void add(int database, String key, Differences.Finding found) {
+    Verdict verdict = found.verdict();
+    long count = counts.merge(verdict, 1L, Long::sum);
+    if (verdict == Verdict.DIFFERENT || (verdict != Verdict.EQUAL && count <= NAMED_MAX)) {
+      out.printf(
+          "%s: '%s' of database %d: %s%n",
+          verdict.label, printable(key), database, printable(found.reason()));
+    }
+  }
+
+  private static String printable(String bytes) {
+    return KeyText.of(bytes.getBytes(ISO_8859_1));
+  }
+
+  void showProgress() {
+    progress.add(1, _ -> "so far: " + totals());
+  }
+
+  /** Prints the totals, and returns the exit code. */
+  int finish() {
+    if (count(Verdict.DIFFERENT) > 0) {
+      out.println("different: " + totals());
+      return CompareCommand.DIFFERENT;
+    }
+    boolean isComplete = count(Verdict.NOT_COMPARED) == 0;
+    out.println((isComplete ? "equal: " : "incomplete: ") + totals());
+    return isComplete ? 0 : CompareCommand.INCOMPLETE;
+  }
+
+  private String totals() {
+    return count(Verdict.EQUAL)
+        + " keys match"
+        + ifAny(Verdict.DIFFERENT, "do not")
+        + ifAny(Verdict.DOCUMENTED, "with a documented difference")
+        + ifAny(Verdict.NOT_COMPARED, "not compared");
+  }
+
+  private String ifAny(Verdict verdict, String text) {
+    return count(verdict) == 0 ? "" : ", " + count(verdict) + " " + text;
+  }
+
+  private long count(Verdict verdict) {
+    return counts.getOrDefault(verdict, 0L);
+  }
+}

@@ -1,0 +1,174 @@
+package dev.millrace.tools.aof;
+
+import static dev.millrace.tools.EveryType.address;
+import static dev.millrace.tools.EveryType.compare;
+import static dev.millrace.tools.EveryType.repeat;
+import static dev.millrace.tools.EveryType.send;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.offline.KeyBatches;
+import dev.millrace.engine.offline.KeySelection;
+import dev.millrace.engine.offline.RdbFile;
+import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.Peer;
+import dev.millrace.engine.testing.RespClient;
+import dev.millrace.process.ServerProcess;
+import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.EveryType;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Tests {@code millrace restore FILE --into}. */
+@Tag("server")
+@Timeout(180)
+class RdbImportTest {
+  private static final String LIBRARY =
+      "#!lua name=lib\nredis.register_function('one', function() return 1 end)";
+
+  @TempDir Path directory;
+  private final InProcessServer source =
+      InProcessServer.start("--redis-version", "8.8", "--appendfsync", "always");
+  private final InProcessServer target =
+      InProcessServer.start("--redis-version", "8.8", "--databases", "4");
+
+  @AfterEach
+  void stop() {
+    source.close();
+    target.close();
+  }
+
+  private Path saved() {
+    send(source, "SAVE");
+    return source.directory().resolve("dump.rdb");
+  }
+
+  private Path gzipped(Path file) throws IOException {
+    Path packed = directory.resolve("export");
+    try (OutputStream out = new GZIPOutputStream(Files.newOutputStream(packed))) {
+      Files.copy(file, out);
+    }
+    return packed;
+  }
+
+  private static CommandLineRun restore(Path from, Peer into, String... options) {
+    return CommandLineRun.of(
+        Stream.concat(
+                Stream.of("restore", from.toString(), "--into", address(into)), Stream.of(options))
+            .toArray());
+  }
+
+  @Test
+  void aGzippedFileShouldArriveWithEveryTypeDatabaseAndLibrary() throws IOException {
+    EveryType.writeAll(source);
+    source.client().call("FUNCTION", "LOAD", LIBRARY);
+    send(source, "SELECT 3");
+    repeat(source, 9000, "SET key:# #");
+    CommandLineRun run = restore(gzipped(saved()), target);
+    assertThat(run.status()).as(run.err()).isZero();
+    assertThat(target.digest()).isEqualTo(source.digest());
+    assertThat(compare(source, target).out()).contains("equal: 9016 keys match\n");
+    send(target, "FCALL one 0");
+  }
+
+  @Test
+  void aClusterShouldGetEachKeyOnItsShardAndLibrariesOnAll() {
+    String bus = "" + ServerProcess.freePort();
+    try (InProcessServer one =
+            InProcessServer.start(
+                "--cluster-enabled", "yes", "--cluster-port", "" + ServerProcess.freePort());
+        InProcessServer other =
+            InProcessServer.start("--cluster-enabled", "yes", "--cluster-port", bus)) {
+      send(other, "CLUSTER ADDSLOTSRANGE 8001 16383");
+      send(one, "CLUSTER ADDSLOTSRANGE 0 8000; CLUSTER MEET 127.0.0.1 " + other.port() + " " + bus);
+      await()
+          .atMost(Duration.ofSeconds(60))
+          .until(() ->
+              Stream.of(one, other)
+                  .allMatch(node -> node.client().text("CLUSTER", "INFO").contains("state:ok")));
+      repeat(source, 500, "HSET key:# f #");
+      source.client().call("FUNCTION", "LOAD", LIBRARY);
+
+      assertThat(restore(saved(), one).err()).isEmpty();
+      send(other, "FCALL one 0");
+      assertThat(compare(other, source).out()).contains("equal: 500 keys match\n");
+      assertThat(compare(one, other).err()).contains("belong to one cluster");
+      send(source, "SELECT 1; SET key:1 1");
+      assertThat(compare(source, one).out())
+          .contains("database 1: string on the first server, missing");
+    }
+  }
+
+  @Test
+  void aFileThatCannotArriveWholeShouldChangeNothing() throws IOException {
+    repeat(source, 9000, "SET key:# value");
+    String rdb = Files.readString(saved(), ISO_8859_1);
+    String packed = Files.readString(gzipped(saved()), ISO_8859_1);
+    assertRefused(rdb.replace("key:8999", "kez:8999"), "CRC error");
+    assertRefused(packed.substring(0, packed.length() - 4), "truncated");
+    assertRefused(rdb + "*1\r\n$8\r\nFLUSHALL\r\n", "If it is an AOF");
+    assertRefused("PK\3\4" + rdb, "unpack it first");
+    send(source, "SELECT 4; SET beyond 1");
+    assertRefused(Files.readString(saved(), ISO_8859_1), "keys in database 4");
+  }
+
+  private void assertRefused(String content, String reason) throws IOException {
+    CommandLineRun run =
+        restore(Files.writeString(directory.resolve("bad"), content, ISO_8859_1), target);
+    assertThat(run.err()).contains(reason);
+    assertThat(run.status()).isEqualTo(1);
+    assertThat(target.info("keyspace")).isEmpty();
+  }
+
+  @Test
+  void theOptionsThatChooseKeysShouldApplyToAFile() {
+    assertThat(restore(saved(), target).status()).isZero();
+    EveryType.writeAll(source);
+    Path file = saved();
+    assertThat(restore(file, target, "--key=series", "--dry-run").out())
+        .contains("'series' with 'sums', which is not restored");
+    assertThat(restore(file, target, "--keys=nothing*").err()).contains("no key of");
+    assertThat(restore(file, target, "--to=now").status()).isEqualTo(2);
+    assertThat(restore(file, target, "--keys=l*", "--prefix=old:").status()).isZero();
+    assertThat(target.client().wire("KEYS", "*")).isEqualTo("*1\r\n$8\r\nold:list\r\n");
+  }
+
+  @Test
+  void l7_onlyAPartOfTheFileShouldBeInMemory() throws IOException {
+    repeat(source, 40, "SETRANGE key:# 1000000 x");
+    try (RdbFile file = new RdbFile(saved())) {
+      KeyBatches.read(
+          file, KeySelection.all(), batch -> assertThat(batch.usedBytes()).isLessThan(8 << 20));
+    }
+  }
+
+  /** Otherwise a client's write to the source would end the rule. */
+  @Test
+  void theDestinationOfARuleShouldArriveBeforeItsSource() {
+    repeat(
+        source,
+        20,
+        "TS.CREATE raw:#; TS.CREATE sum:#; TS.CREATERULE raw:# sum:# AGGREGATION sum 10");
+    send(target, "CONFIG SET notify-keyspace-events Eg");
+    RespClient events = target.connect();
+    events.call("SUBSCRIBE", "__keyevent@0__:restore");
+    for (Path from : List.of(source.directory(), saved())) {
+      assertThat(restore(from, target).err()).isEmpty();
+      for (int i = 0; i < 40; i++) {
+        assertThat(events.readWire()).contains(i < 20 ? "sum:" : "raw:");
+      }
+    }
+  }
+}

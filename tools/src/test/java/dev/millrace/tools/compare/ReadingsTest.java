@@ -1,0 +1,76 @@
+package dev.millrace.tools.compare;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests how readings are digested and judged. */
+class ReadingsTest {
+  private static final Differences DIFFERENCES = new Differences(true, false);
+
+  private static Reading json(String text) {
+    Reading reading = new Reading("key");
+    reading.type = "ReJSON-RL";
+    new JsonDigest("[" + text + "]", reading).elements(_ -> 0);
+    return reading;
+  }
+
+  private static Verdict settle(IntFunction<Reading> first, Reading second) {
+    Suspect suspect = new Suspect(first.apply(0), second);
+    Differences.Finding found = null;
+    for (int round = 1; found == null; round++) {
+      suspect.update(first.apply(round), second);
+      found = suspect.conclusion(DIFFERENCES, false);
+    }
+    return found.verdict();
+  }
+
+  @Test
+  void aKeyThatKeepsChangingShouldNotBeCompared() {
+    assertThat(settle(round -> json("" + round / 3), json("-1"))).isEqualTo(Verdict.NOT_COMPARED);
+  }
+
+  @Test
+  void aKeyThatStopsChangingShouldBeJudged() {
+    assertThat(settle(round -> json("" + Math.min(round, 3)), json("3"))).isEqualTo(Verdict.EQUAL);
+    assertThat(settle(round -> json("" + Math.min(round, 3)), json("4")))
+        .isEqualTo(Verdict.DIFFERENT);
+  }
+
+  @Test
+  void aChangingKeyThatOneSideNeverHasShouldDiffer() {
+    Reading missing = new Reading("key");
+    missing.type = Reading.MISSING;
+    assertThat(settle(round -> json("" + round), missing)).isEqualTo(Verdict.DIFFERENT);
+  }
+
+  @Test
+  void otherSamplesShouldBeUndecidedOnlyIfTimesWereEstimated() {
+    Reading other = json("1");
+    other.add(Aspect.SAMPLES, 1);
+    assertThat(DIFFERENCES.between(json("1"), other).verdict()).isEqualTo(Verdict.DIFFERENT);
+    assertThat(new Differences(true, true).between(json("1"), other).verdict())
+        .isEqualTo(Verdict.NOT_COMPARED);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          true  | {"a":1E2,"b":null}   | {"b":null,"a":100.0}
+          true  | ["\\u000A\\/"]       | ["\\n/"]
+          true  | 20000000000000000000 | 2e19
+          false | 3                    | 3.0
+          false | 9007199254740993     | 9007199254740992
+          false | [1,2]                | [2,1]
+          false | {"a":[]}             | {"a":{}}
+          false | [true]               | ["true"]
+          """)
+  void documentsShouldBeComparedByValue(boolean isEqual, String one, String other) {
+    assertThat(json(one).isSameAs(json(other))).isEqualTo(isEqual);
+  }
+}
