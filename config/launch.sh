@@ -40,7 +40,7 @@ launch() {
       ;;
     *)
       # These commands stream large buffers. Garbage would fill the default initial heap, which scales with the machine's memory.
-      case $command in backup | restore | history | aof) heap="-Xms32m -Xmn16m" ;; *) heap= ;; esac
+      case $command in backup | restore | history | aof | compare) heap="-Xms32m -Xmn16m" ;; *) heap= ;; esac
       # The S3 client is loaded only by a command that is given a bucket.
       # shellcheck disable=SC2086
       set -- $heap -Xmx512m "-Dmillrace.server.flags=$flags/server.flags" "-Dmillrace.server.cache=$cache" \
