@@ -133,7 +133,7 @@ final class Defaults {
 
   private static String validRate(String text) throws ConfigException {
     double rate =
-        text.matches("(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?") ? Double.parseDouble(text) : 0;
+        text.matches("\\+?(\\d+\\.?\\d*|\\.\\d+)([eE][-+]?\\d+)?") ? Double.parseDouble(text) : 0;
     if (rate <= 0 || rate >= 1) {
       throw new ConfigException(
           "Value for `bf-error-rate` must be in the range (0.000000, 1.000000)");

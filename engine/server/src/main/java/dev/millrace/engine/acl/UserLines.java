@@ -1,6 +1,7 @@
 package dev.millrace.engine.acl;
 
 import dev.millrace.engine.config.RedisVersion;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -30,21 +31,33 @@ final class UserLines {
    */
   Collection<AclUser> parseConfiguration(List<List<String>> lines) throws AclException {
     Map<String, AclUser> users = new LinkedHashMap<>();
+    List<String> errors = new ArrayList<>();
     for (List<String> tokens : lines) {
-      String name = tokens.get(1);
-      if (Rules.hasBlanks(name)) {
-        throw new AclException(
-            "Spaces not allowed in ACL usernames. Pass the name, here '"
-                + name.strip().split("\\s")[0]
-                + "', and each rule as separate arguments, not as one quoted string");
+      try {
+        declare(tokens, users);
+      } catch (AclException refused) {
+        errors.add(refused.text());
       }
-      if (users.containsKey(name)) {
-        throw declarationError(
-            name, "Duplicate user found. A user can only be defined once in config files");
-      }
-      users.put(name, parseUser(name, tokens.subList(2, tokens.size())));
+    }
+    if (!errors.isEmpty()) {
+      throw new AclException(String.join("; ", errors));
     }
     return users.values();
+  }
+
+  private void declare(List<String> tokens, Map<String, AclUser> users) throws AclException {
+    String name = tokens.get(1);
+    if (Rules.hasBlanks(name)) {
+      throw new AclException(
+          "Spaces not allowed in ACL usernames. Pass the name, here '"
+              + name.strip().split("\\s")[0]
+              + "', and each rule as separate arguments, not as one quoted string");
+    }
+    if (users.containsKey(name)) {
+      throw declarationError(
+          name, "Duplicate user found. A user can only be defined once in config files");
+    }
+    users.put(name, parseUser(name, tokens.subList(2, tokens.size())));
   }
 
   private AclUser parseUser(String name, List<String> tokens) throws AclException {

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Any single-node redis.conf is accepted. A directive that does not apply to Millrace (for
  * example {@code aof-use-rdb-preamble}, {@code repl-backlog-ttl}, {@code jemalloc-bg-thread}, the
  * CPU lists, {@code proc-title-template}) is validated, stored, shown by CONFIG GET and rewritten,
- * but has no effect. Modules are rejected. {@link OtherVersions} handles directives from other
- * versions. {@code user} and {@code rename-command} lines are stored for the server to apply.
+ * but has no effect. {@link StockModule} handles {@code loadmodule}. {@link OtherVersions} handles
+ * directives from other versions. {@code user} and {@code rename-command} lines are stored for the
+ * server to apply.
  *
  * <p>Strings are ISO-8859-1, one char per byte.
  *
@@ -56,6 +57,7 @@ public final class Config {
   private final List<List<String>> renameLines = new ArrayList<>();
   private final Set<String> ignoredDirectives = new LinkedHashSet<>();
   private final Set<String> notices = new LinkedHashSet<>();
+  private final Set<String> warnings = new LinkedHashSet<>();
   private @Nullable Path file;
 
   /** Creates the default configuration of a standalone server. */
@@ -202,6 +204,15 @@ public final class Config {
               + " --time TIME");
     }
     return all;
+  }
+
+  /** Server log warnings about modules and module arguments that Millrace lacks. */
+  public List<String> warnings() {
+    return List.copyOf(warnings);
+  }
+
+  void addWarning(String warning) {
+    warnings.add(warning);
   }
 
   void addIgnored(String name) {

@@ -1,6 +1,7 @@
 package dev.millrace.engine.config;
 
-import org.jspecify.annotations.Nullable;
+import java.util.List;
+import java.util.stream.Collectors;
 
 /**
  * The configuration cannot be loaded; the server must not start. Carries the whole text to print.
@@ -8,30 +9,52 @@ import org.jspecify.annotations.Nullable;
 public final class ConfigFileException extends Exception {
   private static final long serialVersionUID = 1L;
 
-  /** Creates the exception. The message is printed verbatim, and must include its line endings. */
-  public ConfigFileException(String message) {
-    super(message, null, false, false);
-  }
-
   /**
-   * Creates an exception whose message says where in the configuration the error is.
+   * One error of a configuration.
    *
-   * @param product name and version for the heading
    * @param included the name of the included file that has the error, with a leading space;
    *     otherwise empty
    * @param line the 1-based line number, or 0 if the error is not specific to a line. Command-line
    *     options count as extra lines at the end of the file
+   * @param content the line, which may contain a password
    */
-  static ConfigFileException at(
-      String product, String included, int line, @Nullable String content, String error) {
-    StringBuilder text = new StringBuilder();
-    text.append("\n*** FATAL CONFIG FILE ERROR (").append(product).append(") ***\n");
-    if (line > 0) {
-      text.append("Reading the configuration file").append(included);
-      text.append(", at line ").append(line).append('\n');
-      text.append(">>> '").append(content).append("'\n");
+  public record Problem(String included, int line, String content, String error) {
+    Problem(String error) {
+      this("", 0, "", error);
     }
-    return new ConfigFileException(text.append(error).append('\n').toString());
+
+    private String text() {
+      String place =
+          "Reading the configuration file%s, at line %s\n>>> '%s'\n"
+              .formatted(included, line, content);
+      return ((line > 0 ? place : "") + error + "\n").replaceAll("[\\p{Cntrl}&&[^\t\n]]", "?");
+    }
+  }
+
+  private final transient List<Problem> problems;
+
+  /** Creates the exception. The message is printed verbatim, and must include its line endings. */
+  public ConfigFileException(String message) {
+    super(message, null, false, false);
+    this.problems = List.of(new Problem(message.strip()));
+  }
+
+  /** Lists the problems under a heading with the product's name and version. */
+  ConfigFileException(String product, List<Problem> problems) {
+    super(
+        "\n*** FATAL CONFIG FILE ERROR ("
+            + product
+            + ") ***\n"
+            + problems.stream().map(Problem::text).collect(Collectors.joining("\n")),
+        null,
+        false,
+        false);
+    this.problems = List.copyOf(problems);
+  }
+
+  /** The errors, in the order in which they were found. */
+  public List<Problem> problems() {
+    return problems;
   }
 
   /** The text to print. */

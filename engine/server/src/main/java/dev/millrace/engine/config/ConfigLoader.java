@@ -1,26 +1,30 @@
 package dev.millrace.engine.config;
 
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.engine.config.ConfigFileException.Problem;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * Loads a configuration file into a {@link Config}, followed by the command-line options as extra
  * lines. The format is that of redis.conf: one directive per line, tokenized by {@link Words};
  * {@code #} starts a comment line; {@code include} inserts another file, or all files that match a
- * glob.
+ * glob. Loading continues after an invalid line, so that all errors are reported at once.
  *
  * <p>Owned by: the startup thread.
  */
 public final class ConfigLoader {
   private static final int INCLUDE_DEPTH_MAX = 16;
+  private static final int PROBLEMS_MAX = 100;
 
   /** U+00A0 as UTF-8 bytes. */
   private static final String NO_BREAK_SPACE = "\u00c2\u00a0";
@@ -29,6 +33,7 @@ public final class ConfigLoader {
   private record Location(String included, int number, String line) {}
 
   private final Map<LinesDirective, List<Location>> locations = new HashMap<>();
+  private final Set<Problem> problems = new LinkedHashSet<>();
   private final Config config;
   private final String product;
 
@@ -73,6 +78,7 @@ public final class ConfigLoader {
 
   /** Loads configuration text. */
   public void load(String content) throws ConfigFileException {
+    problems.clear();
     config.all().forEach(directive -> directive.loading(true));
     try {
       load(content, "", 0);
@@ -87,21 +93,28 @@ public final class ConfigLoader {
     config.disableDatasetSettings();
     String refusal = config.disableReplicaofIfManaged();
     if (refusal != null) {
-      throw ConfigFileException.at(product, "", 0, null, refusal);
+      problems.add(new Problem(refusal));
+    }
+    if (!problems.isEmpty()) {
+      throw failure();
     }
   }
 
-  private void end(LinesDirective lines) throws ConfigFileException {
+  private ConfigFileException failure() {
+    return new ConfigFileException(product, List.copyOf(problems));
+  }
+
+  private void end(LinesDirective lines) {
     try {
       lines.end(config.persistence.directory());
     } catch (LineRefusedException refused) {
       Location location = locations.getOrDefault(lines, List.of()).get(refused.line());
-      throw ConfigFileException.at(
-          product,
-          location.included,
-          location.number,
-          location.line,
-          String.valueOf(refused.getMessage()));
+      problems.add(
+          new Problem(
+              location.included,
+              location.number,
+              location.line,
+              String.valueOf(refused.getMessage())));
     }
   }
 
@@ -129,7 +142,11 @@ public final class ConfigLoader {
           }
         }
       } catch (ConfigException refused) {
-        throw ConfigFileException.at(product, included, i + 1, line, refused.text() + hint(line));
+        problems.add(new Problem(included, i + 1, line, refused.text() + hint(line)));
+        if (line.indexOf(0) >= 0 || depth == INCLUDE_DEPTH_MAX || problems.size() == PROBLEMS_MAX) {
+          problems.add(new Problem("The rest of the configuration was not read"));
+          throw failure();
+        }
       }
     }
   }
@@ -170,6 +187,9 @@ public final class ConfigLoader {
       }
       directive.set(arguments);
       directive.markExplicit();
+      if (depth > 0) {
+        directive.markInherited();
+      }
       return;
     }
     switch (name) {
@@ -179,7 +199,12 @@ public final class ConfigLoader {
         }
         include(arguments.get(0), depth);
       }
-      case "loadmodule" -> throw new ConfigException("Modules are not supported");
+      case "loadmodule" -> {
+        if (arguments.isEmpty()) {
+          throw badLine();
+        }
+        StockModule.load(config, arguments.getFirst(), arguments.subList(1, arguments.size()));
+      }
       case "sentinel" -> throw new ConfigException("sentinel directive while not in sentinel mode");
       case "user" -> {
         if (words.size() < 2) {
@@ -231,7 +256,13 @@ public final class ConfigLoader {
       throw new ConfigException("Can't list '" + pattern + "': " + FileErrors.of(unreadable));
     }
     for (Path file : files) {
-      load(read(file.toAbsolutePath(), file.toString()), " " + file, depth + 1);
+      String content;
+      try {
+        content = read(file.toAbsolutePath(), file.toString());
+      } catch (ConfigFileException unreadable) {
+        throw new ConfigException(unreadable.text().strip());
+      }
+      load(content, " " + file, depth + 1);
     }
   }
 

@@ -57,10 +57,7 @@ public final class ConfigRewriter {
         leftover.add(String.valueOf(directive.alias()));
         continue;
       }
-      List<Directive.FileLine> lines = directive.fileLines();
-      if (all) {
-        lines = lines.stream().map(line -> new Directive.FileLine(line.text(), true)).toList();
-      }
+      List<Directive.FileLine> lines = linesOf(directive, config.persistence, all);
       if (directive instanceof LinesDirective) {
         multiLineDirectives.add(directive.name());
       }
@@ -76,6 +73,22 @@ public final class ConfigRewriter {
       }
     }
     nameByAlias.putAll(OtherVersions.names());
+  }
+
+  private static List<Directive.FileLine> linesOf(
+      Directive directive, PersistenceSettings persistence, boolean all) {
+    boolean force;
+    if (all || directive.overridesInherited()) {
+      force = true;
+    } else if (directive.equals(persistence.save) || directive.equals(persistence.appendonly)) {
+      // Whether these two are set at all decides what a shutdown saves and what a start loads.
+      force = !directive.isInherited() && (directive.isExplicit() || !directive.isDefault());
+    } else {
+      return directive.fileLines();
+    }
+    return directive.fileLines().stream()
+        .map(line -> new Directive.FileLine(line.text(), force))
+        .toList();
   }
 
   /** Writes the captured values to the configuration file, using {@link RewrittenFile}. */

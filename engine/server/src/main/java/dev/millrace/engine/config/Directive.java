@@ -36,6 +36,7 @@ public abstract class Directive {
   private boolean manyArguments;
   private boolean explicit;
   private boolean inapplicable;
+  private @Nullable Object inherited;
   private @Nullable Applier applier;
 
   Directive(String name, @Nullable String alias) {
@@ -172,6 +173,21 @@ public abstract class Directive {
 
   final void markExplicit() {
     explicit = true;
+  }
+
+  /** Records that the value comes from an included file or a module's arguments. */
+  final void markInherited() {
+    inherited = snapshot();
+  }
+
+  /** Whether the value is what a line that CONFIG REWRITE does not edit has set. */
+  final boolean isInherited() {
+    return snapshot().equals(inherited);
+  }
+
+  /** Whether such a line sets another value, so that even the default has to be written. */
+  final boolean overridesInherited() {
+    return inherited != null && !isInherited();
   }
 
   /**

@@ -4,6 +4,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
 /**
@@ -16,17 +17,20 @@ import java.util.stream.Collectors;
  */
 final class OtherVersions {
   private static final Map<String, String> EQUIVALENT_NAMES =
-      Map.of(
-          "primaryauth", "masterauth",
-          "primaryuser", "masteruser",
-          "dual-channel-replication-enabled", "repl-rdb-channel",
-          "commandlog-execution-slower-than", "slowlog-log-slower-than",
-          "commandlog-slow-execution-max-len", "slowlog-max-len",
-          "lua-enable-insecure-api", "lua-enable-deprecated-api",
-          "server-cpulist", "server_cpulist",
-          "bio-cpulist", "bio_cpulist",
-          "aof-rewrite-cpulist", "aof_rewrite_cpulist",
-          "bgsave-cpulist", "bgsave_cpulist");
+      Map.ofEntries(
+          Map.entry("primaryauth", "masterauth"),
+          Map.entry("primaryuser", "masteruser"),
+          Map.entry("dual-channel-replication-enabled", "repl-rdb-channel"),
+          Map.entry("commandlog-execution-slower-than", "slowlog-log-slower-than"),
+          Map.entry("commandlog-slow-execution-max-len", "slowlog-max-len"),
+          Map.entry("lua-enable-insecure-api", "lua-enable-deprecated-api"),
+          Map.entry("server-cpulist", "server_cpulist"),
+          Map.entry("bio-cpulist", "bio_cpulist"),
+          Map.entry("aof-rewrite-cpulist", "aof_rewrite_cpulist"),
+          Map.entry("bgsave-cpulist", "bgsave_cpulist"),
+          Map.entry("bf.bloom-capacity", "bf-initial-size"),
+          Map.entry("bf.bloom-expansion", "bf-expansion-factor"),
+          Map.entry("bf.bloom-fp-rate", "bf-error-rate"));
 
   /** Maps "directive value" pairs that Millrace does not support to the closest supported value. */
   private static final Map<String, String> VALUES =
@@ -78,11 +82,15 @@ final class OtherVersions {
               min-string-size-avoid-copy-reply min-string-size-avoid-copy-reply-threaded mptcp
               prefetch-batch-max-size rdb-version-check rdma-bind rdma-completion-vector rdma-port
               rdma-rx-size repl-mptcp req-res-logfile slot-migration-max-failover-repl-bytes
-              vset-force-single-threaded-execution
+              ts-topology-events vset-force-single-threaded-execution
               """
                   .strip()
                   .split("\\s+"))
           .collect(Collectors.toUnmodifiableSet());
+
+  /** The directives of the {@link StockModule}s that have no equivalent. */
+  private static final Pattern OF_MODULES =
+      Pattern.compile("(search[-.]|json\\.|bf\\.|ldap\\.|graph\\.|redisgears_2\\.)[-\\w]+");
 
   private OtherVersions() {}
 
@@ -111,7 +119,7 @@ final class OtherVersions {
 
   /** Whether the name is a known directive of another version. */
   static boolean isKnown(String name) {
-    return REMOVED.contains(name) || IGNORED.contains(name) || ONLY_OFF.containsKey(name);
+    return REMOVED.contains(name) || isIgnored(name) || ONLY_OFF.containsKey(name);
   }
 
   /**
@@ -129,6 +137,10 @@ final class OtherVersions {
               + (off.isEmpty() ? "\"\"" : off)
               + ", or remove the line");
     }
-    return IGNORED.contains(name);
+    return isIgnored(name);
+  }
+
+  private static boolean isIgnored(String name) {
+    return IGNORED.contains(name) || OF_MODULES.matcher(name).matches();
   }
 }

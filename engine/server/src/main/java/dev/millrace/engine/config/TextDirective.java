@@ -65,7 +65,7 @@ public final class TextDirective extends Directive {
   @Override
   List<FileLine> fileLines() {
     // An unset value needs a line only to override a default.
-    return isSet() || !isDefault() ? super.fileLines() : List.of();
+    return isSet() || !isDefault() || overridesInherited() ? super.fileLines() : List.of();
   }
 
   @Override

@@ -49,6 +49,7 @@ public final class OwnProcess {
     ServerLogSettings.apply(config);
     Banner.log(config);
     config.notices().forEach(LOG::info);
+    config.warnings().forEach(LOG::warn);
     warnOfLimit(config);
     return new OwnProcess(
         config, Supervision.begin(config.server.supervised.value(), System.getenv()));

@@ -1,5 +1,6 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.acl.AccessControl;
 import dev.millrace.engine.acl.AclCommands;
 import dev.millrace.engine.admin.AclFileCommands;
@@ -34,6 +35,7 @@ import dev.millrace.engine.pubsub.PubSubCommands;
 import dev.millrace.engine.replication.Role;
 import dev.millrace.engine.tracking.TrackingCommands;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -81,9 +83,16 @@ final class CommandGroups {
             users(),
             server.plugins().commands(),
             new InfoCommand(statistics::sections));
-    RenamedCommands.rename(config, commands);
+    List<String> errors = new ArrayList<>(RenamedCommands.rename(config, commands));
     dataset.effects.renames(commands.typed().any());
-    Users.load(config, access);
+    try {
+      Users.load(config, access);
+    } catch (IOException e) {
+      errors.add(FileErrors.of(e));
+    }
+    if (!errors.isEmpty()) {
+      throw new IOException(String.join("; ", errors));
+    }
   }
 
   private CommandGroup connections() {

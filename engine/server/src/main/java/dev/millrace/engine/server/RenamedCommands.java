@@ -2,7 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
-import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /** Applies the {@code rename-command} directives. */
@@ -12,15 +12,17 @@ final class RenamedCommands {
   /**
    * Renames the commands as configured.
    *
-   * @throws IOException if a rename is invalid; the message gives the line and the reason
+   * @return the line and the reason of each invalid rename
    */
-  static void rename(Config config, CommandTable commands) throws IOException {
+  static List<String> rename(Config config, CommandTable commands) {
+    List<String> errors = new ArrayList<>();
     for (List<String> line : config.renameLines()) {
       try {
         commands.typed().rename(line.get(1), line.get(2));
       } catch (IllegalArgumentException e) {
-        throw new IOException(String.join(" ", line) + ": " + e.getMessage(), e);
+        errors.add(String.join(" ", line) + ": " + e.getMessage());
       }
     }
+    return errors;
   }
 }

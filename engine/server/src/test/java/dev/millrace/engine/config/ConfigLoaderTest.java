@@ -149,7 +149,8 @@ class ConfigLoaderTest {
             *** FATAL CONFIG FILE ERROR (Millrace 1.2.3) ***
             Reading the configuration file, at line 2
             >>> 'loadmodule /x.so'
-            Modules are not supported
+            Modules are not supported, except for the built-in JSON, Bloom and time series modules. \
+            Remove the line if you do not need this one
             """);
     assertThatThrownBy(() -> load("user\n", "-")).hasMessageContaining("Bad directive");
     assertThatThrownBy(() -> load("rename-command FLUSHALL\n", "-"))
@@ -202,5 +203,27 @@ class ConfigLoaderTest {
         ServerArguments.parse(List.of("x.conf", "--sentinel", "--port", "7"));
     assertThat(sentinel.mode()).isEqualTo(Mode.SENTINEL);
     assertThat(sentinel.options()).isEqualTo("port \"7\" ");
+  }
+
+  @Test
+  void shouldListAllErrorsAtOnce() {
+    String text =
+        "port x\nhz 5\ninclude /nonexistent\nfoo \033\ncluster-enabled yes\nreplicaof a 1";
+
+    assertThatThrownBy(() -> load(text, "-", "--timeout", "soon"))
+        .hasMessageContainingAll("'port x'", "can't open", "'foo ?'", "soon", "in cluster mode")
+        .isInstanceOfSatisfying(
+            ConfigFileException.class,
+            e ->
+                assertThat(e.problems())
+                    .map(ConfigFileException.Problem::line)
+                    .containsExactly(1, 3, 4, 7, 0));
+  }
+
+  @Test
+  void l7_shouldStopReadingAFileThatIsNotAConfiguration() {
+    assertThatThrownBy(() -> load("foo\n".repeat(1000), "-"))
+        .hasMessageContainingAll("line 100\n", "was not read")
+        .hasMessageNotContaining("line 101");
   }
 }

@@ -1,11 +1,15 @@
 package dev.millrace.engine.config;
 
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.assertj.core.api.SoftAssertions;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -84,5 +88,41 @@ class RoundTripTest {
   void aNameThatNoFileCanHaveShouldBeRefused(String name) {
     assertThatThrownBy(() -> new Config().set(List.of("dbfilename", name), true))
         .hasMessageContaining("not a valid file name");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {"", "appendonly yes", "save 3600 1 300 100 60 10000", "save 9 1", "save ''"})
+  void aRewriteShouldNotChangeWhichDirectivesAreSet(String line) {
+    Config config = new Config();
+    assertThat(loads(config, line)).isTrue();
+    // The line is in the file, or was an option.
+    for (String file : List.of(line, "")) {
+      assertThat(explicitOf(afterRewrite(config, file))).isEqualTo(explicitOf(config));
+    }
+  }
+
+  @Test
+  void anIncludedFileShouldNotChangeWhatWasRewritten(@TempDir Path directory) throws Exception {
+    String file =
+        "include " + Files.writeString(directory.resolve("a.conf"), "hz 5\nmasterauth a\nsave 9 1");
+    Config config = new Config();
+    assertThat(loads(config, file)).isTrue();
+    config.set(List.of("hz", "10", "masterauth", ""), false);
+
+    assertThat(explicitOf(afterRewrite(config, file))).isEqualTo(explicitOf(config));
+  }
+
+  private static Config afterRewrite(Config config, String file) {
+    Config read = new Config();
+    assertThat(loads(read, new ConfigRewriter(config, List.of(), false).rewritten(file))).isTrue();
+    return read;
+  }
+
+  private static List<String> explicitOf(Config config) {
+    return config.all().stream()
+        .filter(Directive::isExplicit)
+        .map(each -> each.name() + " " + each.text())
+        .toList();
   }
 }

@@ -151,4 +151,13 @@ class LoadingAtStartTest {
       }
     }
   }
+
+  @Test
+  void aStartShouldListEveryInvalidRenameAndUser() {
+    String options = "--rename-command nix a --rename-command nada b --user ann bad --user bob bad";
+
+    assertThatThrownBy(() -> InProcessServer.start(options.split(" ", -1)).close())
+        .rootCause()
+        .hasMessageContainingAll("nix", "nada", "'ann'", "'bob'");
+  }
 }

@@ -96,7 +96,7 @@ record Defaults(
   }
 
   private static double difference(String text) throws ConfigException {
-    if (!text.matches("(\\d+(\\.\\d*)?|\\.\\d+)([eE][-+]?\\d+)?")
+    if (!text.matches("\\+?(\\d+(\\.\\d*)?|\\.\\d+)([eE][-+]?\\d+)?")
         || Double.isInfinite(Double.parseDouble(text))) {
       throw new ConfigException("argument must be a non-negative number");
     }
@@ -123,7 +123,8 @@ record Defaults(
   }
 
   private static DefaultRule rule(String text) {
-    String[] parts = text.split(":", -1);
+    String[] parts =
+        Stream.of(text.split(":", -1)).filter(part -> !part.isEmpty()).toArray(String[]::new);
     if (parts.length < 3 || parts.length > 4 || millis(parts[1]) == 0) {
       throw new IllegalArgumentException(text);
     }
@@ -135,6 +136,9 @@ record Defaults(
   }
 
   private static long millis(String text) {
+    if (text.matches("0+")) {
+      return 0;
+    }
     Matcher duration = DURATION.matcher(text);
     if (!duration.matches()) {
       throw new IllegalArgumentException(text);

@@ -134,4 +134,14 @@ class SeriesKeysTest {
     series.play("DEL k");
     assertThat(series.runner.keyspace().lazyFree().pendingObjects()).isOne();
   }
+
+  @Test
+  void aCompactionPolicyShouldAcceptZeroWithoutAUnit() throws Exception {
+    series.configure(
+        "ts-compaction-policy",
+        "MAX:1s:0;min:1M:0:0;sum:1h:1d:;",
+        "ts-ignore-max-val-diff",
+        "+1.5");
+    series.play("TS.ADD k 1 1\nEXISTS k_MAX_1000 k_MIN_60000 k_SUM_3600000 -> :3");
+  }
 }
