@@ -292,7 +292,8 @@ public final class Backlog implements AutoCloseable {
 
   /** Replication offset up to which readers may read. */
   public long publishedOffset() {
-    return (long) PUBLISHED.getAcquire(this);
+    // Volatile, so that the read cannot precede a sender's request to be notified of new data.
+    return (long) PUBLISHED.getVolatile(this);
   }
 
   /** The offset range in which a reader can be opened. */

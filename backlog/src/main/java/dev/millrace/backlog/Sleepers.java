@@ -10,8 +10,8 @@ import java.util.concurrent.locks.LockSupport;
  *
  * <p>A waiter registers, checks once more for an event, and parks. A publisher stores its event,
  * and then reads the number of waiters. Both threads have a memory fence between their write and
- * their read; the waiter gets its fence from the atomic writes in {@link #enter}. So either the
- * waiter sees the event or the publisher sees the waiter, and no wake-up is lost.
+ * their read. So either the waiter sees the event or the publisher sees the waiter, and no wake-up
+ * is lost.
  *
  * <p>The publisher deregisters each thread that it wakes, so a parked thread is unparked only once.
  * Thread-safe.
@@ -31,6 +31,8 @@ final class Sleepers {
     count.getAndIncrement();
     for (int slot = 0; slot < SLOTS; slot++) {
       if (slots.get(slot) == null && slots.compareAndSet(slot, null, self)) {
+        // An atomic write is ordered only before volatile reads, and a ring's reads are weaker.
+        VarHandle.fullFence();
         return slot;
       }
     }

@@ -98,7 +98,7 @@ public final class CoreAffinity {
    * registered until it calls {@link #leave}.
    */
   public synchronized void join() {
-    if (Kernel.IS_LINUX) {
+    if (Kernel.IS_KNOWN) {
       follower = currentThread();
       CURRENT.set(this);
     }

@@ -51,7 +51,7 @@ public final class Doorbell {
   public Doorbell(Environment environment) {
     this(
         environment,
-        Kernel.IS_LINUX && environment.hasKernelThreads() ? Mechanism.FUTEX : Mechanism.PARK);
+        Kernel.IS_KNOWN && environment.hasKernelThreads() ? Mechanism.FUTEX : Mechanism.PARK);
   }
 
   Doorbell(Environment environment, Mechanism mechanism) {
@@ -71,9 +71,10 @@ public final class Doorbell {
       if (nanos <= 0) {
         return;
       }
-      // This store is a full fence, so no wake-up is lost: either the check below sees the work, or
-      // the producer sees ASLEEP.
       STATE.setVolatile(state, 0L, ASLEEP);
+      // Pairs with the fence in ring(): either the check below sees the work, or the producer sees
+      // ASLEEP. The volatile store is not enough, because the check may use weaker reads.
+      VarHandle.fullFence();
       if (!ready.getAsBoolean()) {
         sleep(nanos);
       }

@@ -2,17 +2,13 @@ package dev.millrace.engine.handoff;
 
 import dev.millrace.backlog.SystemCall;
 
-/** The Linux system calls of this package. Use only if {@link #IS_LINUX} is true. */
+/** The Linux system calls of this package. Use only if {@link #IS_KNOWN} is true. */
 final class Kernel {
   private static final String ARCHITECTURE = System.getProperty("os.arch");
   private static final boolean IS_X86 = ARCHITECTURE.equals("amd64");
 
-  /**
-   * Whether this is Linux on x86-64 or AArch64, the platforms whose system call numbers are listed
-   * below.
-   */
-  static final boolean IS_LINUX =
-      System.getProperty("os.name").equals("Linux") && (IS_X86 || ARCHITECTURE.equals("aarch64"));
+  /** Whether the system call numbers below are those of this processor. */
+  static final boolean IS_KNOWN = IS_X86 || ARCHITECTURE.equals("aarch64");
 
   // Raw system call numbers: libc has no wrapper for futex, and older versions have none for
   // gettid.

@@ -5,6 +5,7 @@ import dev.millrace.engine.net.transport.Driver.Wait;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RecentCommands;
 import dev.millrace.engine.protocol.ReplyBuffer;
+import java.lang.invoke.VarHandle;
 import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -73,6 +74,8 @@ final class LoopMailbox {
 
   /** Wakes the loop unless it is already awake. Any thread. */
   void wake() {
+    // Pairs with the fence in take(). The queue promises only release and acquire ordering.
+    VarHandle.fullFence();
     if (!queue.isEmpty() && !awake.get() && awake.compareAndSet(false, true) && !driver.wake()) {
       drainAfterStop();
     }
@@ -112,6 +115,7 @@ final class LoopMailbox {
     // Clear the flag first, and then check the queue once more. A thread that adds a message after
     // this check sees the cleared flag and wakes the loop.
     awake.set(false);
+    VarHandle.fullFence();
     if (!queue.isEmpty()) {
       return Wait.NEVER;
     }

@@ -10,6 +10,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.handoff.CoreAffinity;
 import dev.millrace.engine.handoff.Doorbell;
 import dev.millrace.engine.net.RequestBatch;
+import java.lang.invoke.VarHandle;
 import java.util.function.BooleanSupplier;
 import org.jctools.queues.varhandle.MpscUnboundedVarHandleArrayQueue;
 import org.jspecify.annotations.Nullable;
@@ -155,7 +156,8 @@ public final class RequestRing {
    */
   public void submitConnection(Runnable task) {
     connectionTasks.offer(task);
-    // The offer is a full fence: either the executor sees the task, or this thread sees false.
+    // Pairs with Doorbell.await: either the executor sees the task, or this thread sees false.
+    VarHandle.fullFence();
     if (!pollsConnections) {
       doorbell.ring();
     }
