@@ -53,14 +53,15 @@ ask_to_follow() {
 # make_cache LINES JAVA FLAGS LIB CACHE: runs a server once under load, so that the JVM writes the classes it
 # has loaded and linked to the AOT cache. Later starts take a third of the time, and the first snapshot, the
 # first replica and the first resync from disk find their classes ready. The cache is optional. Method profiles
-# are left out, because they would keep the JIT compiler busy during startup.
+# are left out, because they would keep the JIT compiler busy during startup. So is machine code, which
+# would crash on a processor that has fewer instructions than this one.
 make_cache() {
   local scratch port server tries=0
   scratch=$(mktemp -d)
   port=$((20000 + RANDOM % 20000))
   rm -f "$5"
   "$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags" -XX:AOTCacheOutput="$5" \
-    -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining -cp "$4/*" \
+    -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining -XX:-AOTAdapterCaching -XX:-AOTStubCaching -cp "$4/*" \
     dev.millrace.engine.server.MillraceServer --port "$port" --bind 127.0.0.1 --dir "$scratch" \
     --repl-backlog-size 16kb >"$scratch/log" 2>&1 9>&- &
   server=$!

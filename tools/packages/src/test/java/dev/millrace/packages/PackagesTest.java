@@ -128,6 +128,12 @@ class PackagesTest {
             "dev.millrace.engine.server.MillraceServer",
             "--version"));
     assertThat(run(aotCommand.toArray(String[]::new))).startsWith("Millrace ");
+
+    // Machine code in the cache would crash on a processor that lacks the build machine's AVX.
+    if (System.getProperty("os.arch").equals("amd64")) {
+      aotCommand.addAll(0, List.of("qemu-x86_64", "-cpu", "Westmere"));
+      assertThat(run(aotCommand.toArray(String[]::new))).contains("Millrace ");
+    }
   }
 
   /**

@@ -169,9 +169,9 @@ final class ServerAotCache {
       Path fresh = file(".new");
       List<String> command = new ArrayList<>(program);
       command.add("-XX:AOTCacheOutput=" + fresh);
-      // Leave method profiles out of the cache, because they would keep the JIT compiler busy at
-      // startup. The ./millrace launcher does the same.
+      // Leave method profiles and machine code out of the cache, as config/rehearse.sh does.
       command.addAll(List.of("-XX:+UnlockDiagnosticVMOptions", "-XX:-AOTRecordTraining"));
+      command.addAll(List.of("-XX:-AOTAdapterCaching", "-XX:-AOTStubCaching"));
       command.addAll(List.of("-cp", String.join(File.pathSeparator, jars), main));
       command.addAll(List.of("--port", Integer.toString(port), "--dir", directory.toString()));
       try (ServerProcess server =
