@@ -34,7 +34,7 @@ tls:
 nodes:
   # The default is 1 in mode single, and 3 in mode voters.
   replicas: null
-  # Further lines of redis.conf. The chart sets maxmemory to 60 % of the memory limit, or less below 480Mi.
+  # Further lines of redis.conf. The chart sets maxmemory to 2/3 × (memory limit − 192Mi).
   config: ""
   storage:
     # At least four times the size of the dataset as an RDB file.

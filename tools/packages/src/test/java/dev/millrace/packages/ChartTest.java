@@ -222,7 +222,7 @@ class ChartTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"192Mi, 5", "256Mi, 25", "0.25Gi, 25", "400M, 49", "512Mi, 60", "1Ti, 60"})
+  @CsvSource({"192Mi, 5", "256Mi, 16", "0.25Gi, 16", "400M, 33", "512Mi, 41", "2Gi, 60", "1Ti, 66"})
   void maxmemoryShouldLeaveRoomForTheJvm(String limit, int percent) throws Exception {
     assertThat(render("nodes.resources.limits.memory=" + limit))
         .contains("maxmemory " + percent + "%");

@@ -3,10 +3,12 @@ package dev.millrace.engine.config;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
 
 /**
- * The memory available to this process: the machine's memory, or the cgroup limit of its container
- * or service if that is lower.
+ * The memory available to this process: the machine's memory, or the lowest limit of its cgroup and
+ * that cgroup's ancestors.
  *
  * <p>Reads procfs and cgroupfs. Thread-safe.
  */
@@ -30,34 +32,16 @@ public final class SystemMemory {
 
   /** Memory that can still be allocated; {@link Long#MAX_VALUE} if unknown. */
   public long availableBytes() {
-    long used = readCgroup("memory.current", "memory.usage_in_bytes");
-    long limit = cgroupLimitBytes();
-    return Math.min(
-        readMeminfo("MemAvailable:"),
-        used == UNKNOWN || limit == UNKNOWN ? UNKNOWN : limit - used + cacheBytes());
-  }
-
-  /**
-   * Size of the cgroup's page cache. AOF writes can grow the cache up to the cgroup's memory limit,
-   * but the kernel can reclaim it.
-   */
-  private long cacheBytes() {
-    try {
-      return Files.readAllLines(cgroupFile("memory.stat", "memory.stat")).stream()
-          .filter(line -> line.matches("(in)?active_file \\d{1,18}"))
-          .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
-          .sum();
-    } catch (IOException e) {
-      return 0;
-    }
+    return limitedCgroups()
+        .mapToLong(Cgroup::availableBytes)
+        .reduce(readMeminfo("MemAvailable:"), Math::min);
   }
 
   /**
    * The cgroup memory limit if it is below the machine's memory; otherwise {@link Long#MAX_VALUE}.
    */
   public long cgroupLimitBytes() {
-    long limit = readCgroup("memory.max", "memory.limit_in_bytes");
-    return limit < readMeminfo("MemTotal:") ? limit : UNKNOWN;
+    return limitedCgroups().mapToLong(Cgroup::limitBytes).min().orElse(UNKNOWN);
   }
 
   private long readMeminfo(String field) {
@@ -74,35 +58,79 @@ public final class SystemMemory {
     return UNKNOWN;
   }
 
-  private long readCgroup(String file, String v1File) {
-    return number(cgroupFile(file, v1File));
-  }
-
   /**
-   * Locates a cgroup file of this process. In a container, the file is directly in {@code
-   * /sys/fs/cgroup}. For a system service, it is in a subdirectory.
+   * This process's cgroup and its ancestors, if they have a limit. In a container the cgroup may be
+   * mounted as the root, and the directories of its path are then missing.
    */
-  private Path cgroupFile(String file, String v1File) {
-    Path groups = root.resolve("sys/fs/cgroup");
-    Path own = groups.resolve(ownCgroup()).resolve(file);
-    if (Files.exists(own)) {
-      return own;
-    }
-    Path top = groups.resolve(file);
-    return Files.exists(top) ? top : groups.resolve("memory").resolve(v1File);
+  private Stream<Cgroup> limitedCgroups() {
+    long machineBytes = readMeminfo("MemTotal:");
+    return Stream.of(Version.values())
+        .flatMap(version -> {
+          Path top = root.resolve(version.mount);
+          return Stream.iterate(
+                  top.resolve(ownCgroup(version)), path -> path.startsWith(top), Path::getParent)
+              .map(path -> new Cgroup(path, version));
+        })
+        .filter(cgroup -> cgroup.limitBytes() < machineBytes);
   }
 
-  private String ownCgroup() {
+  private String ownCgroup(Version version) {
     try {
       for (String line : Files.readAllLines(root.resolve("proc/self/cgroup"))) {
-        if (line.startsWith("0::/")) {
-          return line.substring("0::/".length());
+        String[] fields = line.split(":", 3);
+        if (fields.length == 3 && List.of(fields[1].split(",")).contains(version.controller)) {
+          return fields[2].substring(1);
         }
       }
     } catch (IOException e) {
       // Fall back to the root cgroup.
     }
     return "";
+  }
+
+  private enum Version {
+    V1("memory", "memory.limit_in_bytes", "memory.usage_in_bytes", "total_"),
+    V2("", "memory.max", "memory.current", "");
+
+    final String controller;
+    final String mount;
+    final String limitFile;
+    final String usageFile;
+
+    /** The prefix of the statistics that include descendants. */
+    final String totalPrefix;
+
+    Version(String controller, String limitFile, String usageFile, String totalPrefix) {
+      this.controller = controller;
+      this.mount = "sys/fs/cgroup/" + controller;
+      this.limitFile = limitFile;
+      this.usageFile = usageFile;
+      this.totalPrefix = totalPrefix;
+    }
+  }
+
+  private record Cgroup(Path directory, Version version) {
+    long limitBytes() {
+      return number(directory.resolve(version.limitFile));
+    }
+
+    long availableBytes() {
+      long limit = limitBytes();
+      long used = number(directory.resolve(version.usageFile));
+      return limit == UNKNOWN || used == UNKNOWN ? UNKNOWN : limit - used + cacheBytes();
+    }
+
+    /** AOF writes can grow the page cache up to the limit, but the kernel can reclaim it. */
+    private long cacheBytes() {
+      try {
+        return Files.readAllLines(directory.resolve("memory.stat")).stream()
+            .filter(line -> line.matches(version.totalPrefix + "(in)?active_file \\d{1,18}"))
+            .mapToLong(line -> Long.parseLong(line.substring(line.indexOf(' ') + 1)))
+            .sum();
+      } catch (IOException e) {
+        return 0;
+      }
+    }
   }
 
   private static long number(Path file) {

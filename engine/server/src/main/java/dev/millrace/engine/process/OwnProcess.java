@@ -1,6 +1,7 @@
 package dev.millrace.engine.process;
 
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.config.SystemMemory;
 import java.io.IOException;
 import java.util.function.BooleanSupplier;
@@ -55,19 +56,11 @@ public final class OwnProcess {
         config, Supervision.begin(config.server.supervised.value(), System.getenv()));
   }
 
-  /**
-   * Warns if there is a cgroup memory limit but no maxmemory, because an OOM kill leaves nothing in
-   * the server log.
-   */
+  /** Warns in advance, because an OOM kill leaves nothing in the server log. */
   private static void warnOfLimit(Config config) {
     long limit = SystemMemory.CURRENT.cgroupLimitBytes();
-    if (limit != Long.MAX_VALUE
-        && config.mode().hasDataset()
-        && config.memory.maxmemory.value() == 0) {
-      LOG.warn(
-          "maxmemory is not set, and this container or service will be OOM-killed at"
-              + " {} MB: set maxmemory, for example to 60%",
-          limit >> 20);
+    if (limit != Long.MAX_VALUE && config.mode().hasDataset()) {
+      MemoryAdvice.warning(config.memory.maxmemory.value(), limit).ifPresent(LOG::warn);
     }
   }
 

@@ -59,6 +59,30 @@ class SystemMemoryTest {
   }
 
   @Test
+  void theLimitAndUsageOfAParentCgroupShouldCount() throws IOException {
+    file("proc/self/cgroup", "0::/db.slice/millrace.service\n");
+    file("sys/fs/cgroup/db.slice/millrace.service/memory.max", "max\n");
+    file("sys/fs/cgroup/db.slice/millrace.service/memory.current", "100\n");
+    file("sys/fs/cgroup/db.slice/memory.max", "1000\n");
+    file("sys/fs/cgroup/db.slice/memory.current", "900\n");
+    assertThat(memory.bytes()).isEqualTo(1000);
+
+    file("sys/fs/cgroup/db.slice/millrace.service/memory.max", "500\n");
+    assertThat(memory.bytes()).isEqualTo(500);
+    assertThat(memory.availableBytes()).isEqualTo(100);
+  }
+
+  @Test
+  void theLimitOfAParentShouldCountInCgroupV1() throws IOException {
+    file("proc/self/cgroup", "5:cpu,cpuacct:/\n4:memory:/db.slice/millrace.service\n0::/\n");
+    file("sys/fs/cgroup/memory/db.slice/memory.limit_in_bytes", "1000\n");
+    file("sys/fs/cgroup/memory/db.slice/memory.usage_in_bytes", "900\n");
+    file("sys/fs/cgroup/memory/db.slice/memory.stat", "active_file 1\ntotal_active_file 50\n");
+    assertThat(memory.bytes()).isEqualTo(1000);
+    assertThat(memory.availableBytes()).isEqualTo(150);
+  }
+
+  @Test
   void shouldReadCgroupV1Limits() throws IOException {
     file("sys/fs/cgroup/memory/memory.limit_in_bytes", "268435456\n");
     assertThat(memory.bytes()).isEqualTo(256L << 20);
