@@ -3,6 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
+import dev.millrace.tools.store.DirectoryOwner;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.FileAlreadyExistsException;
@@ -128,6 +129,9 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     if (made != null) {
       requireEmpty(made);
+      if (!dryRun) {
+        DirectoryOwner.become(made, name -> name.startsWith(DirectoryLocation.UNFINISHED));
+      }
     }
     Downloads downloads =
         made == null || dryRun

@@ -4,11 +4,14 @@ import dev.millrace.aof.files.DirectoryLock;
 import dev.millrace.aof.repair.LogTruncation;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.recovery.UnitScanner;
+import dev.millrace.tools.store.DirectoryOwner;
 import java.io.IOException;
 import java.io.PrintWriter;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
+import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
@@ -81,6 +84,7 @@ final class TruncateCommand implements Callable<Integer> {
       throw new IOException(
           "process " + user.getAsLong() + " has " + log.path() + " open: stop the server first");
     }
+    becomeOwner(log.path());
     // Take the directory lock too. The check above uses /proc, so it misses the processes of other
     // users and other containers.
     String owner = "process " + ProcessHandle.current().pid() + " (millrace aof truncate)";
@@ -99,6 +103,18 @@ final class TruncateCommand implements Callable<Integer> {
           "--time must be a time such as \"2026-01-31 18:30:00\" or Unix time in seconds,"
               + " not "
               + text);
+    }
+  }
+
+  /** The lock file is beside the AOF, and root may have restored the AOF for the service. */
+  private static void becomeOwner(Path aof) throws IOException {
+    Path data = Objects.requireNonNullElse(aof.getParent(), aof);
+    String name = String.valueOf(aof.getFileName());
+    Object user = Files.getAttribute(aof, "unix:uid");
+    if (user.equals(0) || user.equals(Files.getAttribute(data, "unix:uid"))) {
+      DirectoryOwner.become(data, List.of(name, name + ".lock")::contains);
+    } else {
+      DirectoryOwner.become(aof, _ -> true);
     }
   }
 

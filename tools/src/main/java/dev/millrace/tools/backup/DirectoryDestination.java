@@ -7,6 +7,7 @@ import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.store.DirectoryOwner;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,6 +17,16 @@ import org.jspecify.annotations.Nullable;
 
 /** A backup's directory. */
 final class DirectoryDestination implements Destination {
+  /** How the names of a backup's entries begin. */
+  private static final List<String> ENTRIES =
+      List.of(
+          Branch.DIRECTORY,
+          DirectoryLocation.UNFINISHED,
+          BackupOwner.FILE,
+          ShardList.FILE,
+          ShardList.REPLACED,
+          "shard-");
+
   private final Path path;
   private @Nullable DirectoryLock lock;
 
@@ -29,6 +40,7 @@ final class DirectoryDestination implements Destination {
           path
               + " holds the files of an AOF or a backup. To continue a backup, name the directory above it");
     }
+    DirectoryOwner.become(path, name -> ENTRIES.stream().anyMatch(name::startsWith));
     return new DirectoryDestination(path);
   }
 
