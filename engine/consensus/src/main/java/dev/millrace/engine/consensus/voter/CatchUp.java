@@ -24,7 +24,7 @@ final class CatchUp {
   CatchUp(Path directory) throws IOException {
     marker = directory.resolve("votes.catching-up");
     mayVote = !Files.exists(marker);
-    Path state = RaftSettings.storageIn(directory).resolve(RaftPeers.GROUP.getUuid().toString());
+    Path state = RaftSettings.stateIn(directory);
     if (!Files.exists(state.resolve("current"))) {
       begin();
     }

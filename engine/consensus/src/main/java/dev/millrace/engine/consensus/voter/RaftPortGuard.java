@@ -34,7 +34,7 @@ final class RaftPortGuard implements ServerInterceptor, ClientInterceptor {
       Metadata.Key.of("millrace-password-bin", Metadata.BINARY_BYTE_MARSHALLER);
   private static final Metadata.Key<String> SENDER =
       Metadata.Key.of("millrace-voter", Metadata.ASCII_STRING_MARSHALLER);
-  private static final String REQUEST_VOTE = "requestVote";
+  static final String REQUEST_VOTE = "requestVote";
   private static final Status WRONG_PASSWORD =
       Status.UNAUTHENTICATED.withDescription(
           "wrong or missing password: give all voters the same requirepass and masterauth");

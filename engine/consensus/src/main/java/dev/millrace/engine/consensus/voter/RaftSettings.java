@@ -60,6 +60,7 @@ final class RaftSettings {
     Path directory = config.persistence.directory();
     setTimeouts();
     setStorage(storageIn(directory));
+    VoteSync votes = new VoteSync(stateIn(directory).resolve("current"));
     GrpcConfigKeys.Server.setHost(properties, addresses.getFirst().getHostAddress());
     GrpcConfigKeys.Server.setPort(properties, port);
     GrpcConfigKeys.Server.setServicesCustomizer(
@@ -69,9 +70,9 @@ final class RaftSettings {
             grpc.addListenAddress(new InetSocketAddress(further, port));
           }
           // The interceptor added last runs first.
-          return grpc.intercept(deployment).intercept(guard);
+          return grpc.intercept(votes).intercept(deployment).intercept(guard);
         });
-    interceptOutgoingCalls(List.of(deployment, guard));
+    interceptOutgoingCalls(List.of(votes, deployment, guard));
     if (config.tls.replication.value()) {
       GrpcConfigKeys.TLS.setConf(parameters, tlsOf(server.tls().get()));
     }
@@ -96,7 +97,11 @@ final class RaftSettings {
   }
 
   /** Where Ratis keeps its state in a voter's directory. */
-  static Path storageIn(Path directory) {
+  static Path stateIn(Path directory) {
+    return storageIn(directory).resolve(RaftPeers.GROUP.getUuid().toString());
+  }
+
+  private static Path storageIn(Path directory) {
     return directory.resolve("votes");
   }
 
