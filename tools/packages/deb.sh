@@ -9,7 +9,8 @@ service_configuration() {
 # The service listens on loopback only.
 bind 127.0.0.1 -::1
 
-# For another directory, also run `systemctl edit millrace` and add ReadWritePaths=DIRECTORY to [Service].
+# For another directory, also run `systemctl edit millrace` and add ReadWritePaths=DIRECTORY to [Service]
+# and RequiresMountsFor=DIRECTORY to [Unit].
 dir /var/lib/millrace
 
 TEXT
