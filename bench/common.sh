@@ -1,20 +1,15 @@
 # Sourced by the scripts in this directory: finds a JDK 25 as ./millrace does, and builds the benchmarks.
 
 home=$(cd "$(dirname "$(readlink -f "${BASH_SOURCE[0]}")")/.." && pwd)
-# Shares the launcher's build directory: both builds skip the static checks and need the same classes.
+# Shares the launcher's build directory: both builds need the same classes.
 build_directory=target/launcher
 output=$home/bench/$build_directory
 lib=$output/lib
 built=$output/.built
 
-say() { printf '%s\n' "$*" >&2; }
-
 # shellcheck source=config/jdk.sh
 . "$home/config/jdk.sh"
-if ! find_jdk; then
-  say "bench: no JDK 25 in JAVA_HOME, on the PATH or in the usual directories; see the README."
-  exit 1
-fi
+require_jdk
 
 build_when_needed() {
   local log
@@ -24,7 +19,7 @@ build_when_needed() {
   fi
   say "bench: building …"
   log=$(mktemp)
-  if ! (cd "$home" && JAVA_HOME=$jdk mvn -B -ntp -pl bench -am -Dmaven.test.skip=true -Dunchecked \
+  if ! (cd "$home" && JAVA_HOME=$jdk mvn -B -ntp -pl bench -am -Dmaven.test.skip=true \
     "-Dmillrace.build.directory=$build_directory" package) >"$log" 2>&1 </dev/null; then
     say "bench: the build failed (the full output is in $log):"
     grep -E 'ERROR' "$log" | head -n 20 >&2

@@ -7,7 +7,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
@@ -19,13 +21,23 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Tests the launcher script in an unbuilt checkout. */
 class LauncherTest {
   private static final Path SCRIPT = Path.of("..", "millrace").toAbsolutePath().normalize();
+  private static final String JDK = System.getProperty("java.home");
 
   @TempDir private Path directory;
+  private final Map<String, String> environment = new HashMap<>();
   private Path checkout;
 
   @BeforeEach
   void makeCheckout() throws IOException {
     checkout = Files.createDirectory(directory.resolve("checkout"));
+    Files.copy(SCRIPT, checkout.resolve("millrace"));
+    environment.put("HOME", directory.toString());
+    environment.put("TMPDIR", directory.toString());
+    environment.put("PATH", Files.createDirectory(directory.resolve("bin")).toString());
+    for (String name :
+        "cat cut dirname grep head id ln mkdir mktemp readlink rm sleep tail uname".split(" ")) {
+      program(name, "PATH=/usr/bin:/bin exec " + name + " \"$@\"");
+    }
   }
 
   @ParameterizedTest
@@ -37,22 +49,92 @@ class LauncherTest {
 
   @Test
   void shouldReportThatMavenIsMissing() throws Exception {
-    Files.createDirectories(checkout.resolve("tools"));
-    Files.copy(
-        SCRIPT.resolveSibling("config/jdk.sh"),
-        Files.createDirectory(checkout.resolve("config")).resolve("jdk.sh"));
+    copyScripts();
+    environment.put("JAVA_HOME", JDK);
+    environment.remove("HOME");
+
     assertThat(run("server")).contains("is not built yet, and building needs Maven 3.8 or later");
   }
 
-  /** Runs the script without a home directory or Maven, and returns its output. */
-  private String run(String arguments) throws IOException, InterruptedException {
-    Path script = Files.copy(SCRIPT, checkout.resolve("millrace"));
-    Path tools = Files.createDirectories(directory.resolve("bin"));
-    for (String tool : List.of("bash", "cat", "id", "mkdir", "rm", "dirname", "readlink")) {
-      Path found = tools.resolve(tool);
-      Files.writeString(found, "#!/bin/sh\nexec /usr/bin/" + tool + " \"$@\"\n");
-      Files.setPosixFilePermissions(found, PosixFilePermissions.fromString("rwx------"));
+  @Test
+  void shouldSayThatItNeedsLinux() throws Exception {
+    copyScripts();
+    environment.put("OSTYPE", "darwin24");
+
+    assertThat(run("server")).contains("needs Linux", "container").doesNotContain("JDK");
+  }
+
+  @Test
+  void shouldInstallAMissingJdkOnceAndBuildWithIt() throws Exception {
+    copyScripts();
+    program(
+        "micromamba",
+        "while [ $1 != -p ]; do shift; done; mkdir -p $2/lib; ln -s " + JDK + " $2/lib/jvm");
+    program("mvn", "echo ERROR on $JAVA_HOME; exit 1");
+    String used = "ERROR on " + directory.resolve(".cache/millrace/jdk-25/lib/jvm");
+
+    assertThat(run("server")).contains("installing openjdk=25 from conda-forge", used);
+    assertThat(run("server")).contains(used).doesNotContain("installing");
+  }
+
+  @Test
+  void shouldOnlyPrintTheStepsIfInstallingIsTurnedOff() throws Exception {
+    copyScripts();
+    program("micromamba", "exit 0");
+    environment.put("MILLRACE_INSTALL", "no");
+
+    assertThat(run("server"))
+        .contains("micromamba create", "needs Maven")
+        .doesNotContain("installing");
+  }
+
+  @Test
+  void shouldRemoveTheRestOfAFailedInstallation() throws Exception {
+    copyScripts();
+    program("micromamba", "while [ $1 != -p ]; do shift; done; mkdir $2; echo disk full; exit 1");
+
+    assertThat(run("server")).contains("disk full", "no JDK 25");
+    assertThat(directory.resolve(".cache/millrace")).isEmptyDirectory();
+  }
+
+  @Test
+  void shouldKeepTheDefaultJavaWhenAptInstallsTheJdk() throws Exception {
+    copyScripts();
+    Files.writeString(directory.resolve("selections"), "java auto /17/java\n");
+    program("id", "echo 0");
+    program("apt-cache", "echo Candidate: 25");
+    program("apt-get", "[ $1 = update ] || echo java auto /25/java >~/selections");
+    program("update-alternatives", "[ $1 = --get-selections ] && cat ~/selections || echo $*");
+
+    assertThat(run("server")).contains("openjdk-25-jdk-headless with apt", "--set java /17/java");
+  }
+
+  @Test
+  void shouldNotNameAPackageThatTheDistributionLacks() throws Exception {
+    copyScripts();
+    program("apt-get", "exit 0");
+    program("apt-cache", "exit 0");
+
+    assertThat(run("server")).contains("tar -xz -C ~/.jdks").doesNotContain("openjdk-25");
+  }
+
+  /** Copies the launcher's scripts, in which this machine's JDKs are hidden. */
+  private void copyScripts() throws IOException {
+    Files.createDirectory(checkout.resolve("config"));
+    for (String name : List.of("config/jdk.sh", "config/build-tools.sh")) {
+      String text = Files.readString(SCRIPT.resolveSibling(name));
+      Files.writeString(checkout.resolve(name), text.replaceAll(" /(usr|opt)/", " /hidden/"));
     }
+  }
+
+  private void program(String name, String script) throws IOException {
+    Path file = Files.writeString(directory.resolve("bin/" + name), "#!/bin/sh\n" + script + "\n");
+    Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rwx------"));
+  }
+
+  /** Runs the script with a few basic programs on its PATH, and returns its output. */
+  private String run(String arguments) throws IOException, InterruptedException {
+    Path script = checkout.resolve("millrace");
     ProcessBuilder builder =
         new ProcessBuilder(
             Stream.concat(
@@ -60,8 +142,7 @@ class LauncherTest {
                     Stream.of(arguments.split(" ")).filter(word -> !word.isEmpty()))
                 .toList());
     builder.environment().clear();
-    builder.environment().put("PATH", tools.toString());
-    builder.environment().put("JAVA_HOME", System.getProperty("java.home"));
+    builder.environment().putAll(environment);
     Process process = builder.redirectErrorStream(true).start();
     String output = new String(process.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     assertThat(process.waitFor(1, TimeUnit.MINUTES)).isTrue();

@@ -103,11 +103,19 @@ public final class Millrace implements AutoCloseable {
     /**
      * Starts the server, and returns when it has loaded its data.
      *
-     * @throws IllegalStateException when this JVM lacks flags; the message lists them
+     * @throws IllegalStateException when this is not Linux, or this JVM lacks flags; the message
+     *     lists them
      * @throws IllegalArgumentException when a directive or its value is invalid
      * @throws UncheckedIOException when the server cannot listen or cannot use its files
      */
     public Millrace start() {
+      String system = System.getProperty("os.name");
+      if (!"Linux".equals(system)) {
+        throw new IllegalStateException(
+            "Millrace needs Linux, and this is "
+                + system
+                + ". Run this program in a Linux container or virtual machine, or in WSL 2 on Windows.");
+      }
       RequiredFlags.check();
       try {
         return new Millrace(this);

@@ -57,6 +57,17 @@ class MillraceTest {
   }
 
   @Test
+  void shouldSayThatItNeedsLinux() {
+    String system = System.setProperty("os.name", "Mac OS X");
+    try {
+      assertThatThrownBy(() -> Millrace.with("appendonly", "no").start().close())
+          .hasMessageContainingAll("needs Linux", "Mac OS X", "container");
+    } finally {
+      System.setProperty("os.name", system);
+    }
+  }
+
+  @Test
   void shouldServeJedisAndLettuce(Millrace server) {
     try (Jedis jedis = connect(server);
         RedisClient lettuce = RedisClient.create(server.uri().toString())) {

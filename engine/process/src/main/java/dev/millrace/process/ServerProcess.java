@@ -37,8 +37,8 @@ public class ServerProcess implements AutoCloseable {
   private static final int LOG_LINES_SHOWN = 30;
 
   /**
-   * The start of the port range. The range is below the ephemeral ports of Linux, macOS and
-   * Windows, as are the bus and Raft ports at {@code port + 10000}.
+   * The start of the port range. The range is below the ephemeral ports of Linux, as are the bus
+   * and Raft ports at {@code port + 10000}.
    */
   private static final int FIRST_PORT = 10_000;
 

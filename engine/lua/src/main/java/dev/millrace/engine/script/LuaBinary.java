@@ -10,7 +10,6 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Locale;
 
 /**
  * Loads the native PUC Lua 5.1 library from the class path ({@code lua51-platform} has one per
@@ -23,8 +22,9 @@ import java.util.Locale;
  * <p>Any thread.
  */
 final class LuaBinary {
-  private static final boolean LINUX = system().contains("linux");
   private static final long CLOSE_ON_EXEC = 1;
+  private static final SystemCall MEMFD_CREATE = SystemCall.returningInt("memfd_create");
+  private static final SystemCall CLOSE = SystemCall.returningInt("close");
 
   private LuaBinary() {}
 
@@ -37,24 +37,17 @@ final class LuaBinary {
   static SymbolLookup load(List<Path> directories) throws IOException {
     byte[] library = read();
     List<String> failures = new ArrayList<>();
-    if (LINUX) {
-      try {
-        return loadFromMemory(library);
-      } catch (IOException e) {
-        failures.add("from memory: " + e.getMessage());
-      }
+    try {
+      return loadFromMemory(library);
+    } catch (IOException e) {
+      failures.add("from memory: " + e.getMessage());
     }
     return loadFromDirectory(library, directories, failures);
   }
 
-  private static String system() {
-    return System.getProperty("os.name", "").toLowerCase(Locale.ROOT);
-  }
-
   private static String resource() {
     boolean arm = System.getProperty("os.arch", "").equals("aarch64");
-    String extension = LINUX ? ".so" : ".dylib";
-    return (arm ? "liblua51arm64" : "liblua5164") + extension;
+    return arm ? "liblua51arm64.so" : "liblua5164.so";
   }
 
   static byte[] read() throws IOException {
@@ -71,7 +64,7 @@ final class LuaBinary {
     long descriptor;
     try (Arena arena = Arena.ofConfined()) {
       long name = Native.cString(arena, "lua");
-      descriptor = Calls.MEMFD_CREATE.call(name, CLOSE_ON_EXEC);
+      descriptor = MEMFD_CREATE.call(name, CLOSE_ON_EXEC);
     }
     if (descriptor < 0) {
       throw new IOException(SystemCall.describe(descriptor));
@@ -81,14 +74,8 @@ final class LuaBinary {
       Files.write(Path.of(file), library);
       return open(file);
     } finally {
-      Calls.CLOSE.call(descriptor);
+      CLOSE.call(descriptor);
     }
-  }
-
-  /** Holds system calls that are bound lazily, because not every OS has them. */
-  private static final class Calls {
-    static final SystemCall MEMFD_CREATE = SystemCall.returningInt("memfd_create");
-    static final SystemCall CLOSE = SystemCall.returningInt("close");
   }
 
   /**

@@ -27,12 +27,11 @@ final class Linux {
   private Linux() {}
 
   /**
-   * Whether this is Linux on x86-64 or arm64, the platforms whose struct layouts and constants this
-   * package uses.
+   * Whether this is x86-64 or arm64, the platforms whose struct layouts and constants this package
+   * uses.
    */
   static boolean isSupported() {
-    return System.getProperty("os.name").equals("Linux")
-        && Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"));
+    return Set.of("amd64", "aarch64").contains(System.getProperty("os.arch"));
   }
 
   /** Returns a system call's result, or throws if it is an error. */
