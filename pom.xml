@@ -36,11 +36,15 @@
     <project.build.outputTimestamp>2026-11-23T00:00:00Z</project.build.outputTimestamp>
     <maven.compiler.release>25</maven.compiler.release>
     <skipTests>false</skipTests>
-    <!-- Each module's build directory. Only checked builds write to target itself: see the profile "unchecked". -->
+    <!-- Each module's build directory. The launcher and the profile "checked" have their own. -->
     <millrace.build.directory>target</millrace.build.directory>
-    <!-- The JUnit tags that run after packaging: in the default tier, the tests that start servers. -->
-    <millrace.integration.tags>server &amp; !long</millrace.integration.tags>
-    <millrace.tier>default</millrace.tier>
+    <!-- The tier of tests and its JUnit tags. The profiles "slow" and "long" run exactly the other tests. -->
+    <millrace.tier>quick</millrace.tier>
+    <millrace.quick.tags>!long &amp; (quick | !(server | slow))</millrace.quick.tags>
+    <millrace.tags>${millrace.quick.tags}</millrace.tags>
+    <!-- A link to the JDK 25, made by config/link-jdk. -->
+    <millrace.jdk>${maven.multiModuleProjectDirectory}/target/jdk</millrace.jdk>
+    <millrace.compiler.fork>true</millrace.compiler.fork>
     <!-- Per module; Maven builds three modules at once (.mvn/maven.config). -->
     <millrace.test.forks>2</millrace.test.forks>
     <!-- The module that this one waits for in the long tier: see the profile "long". -->
@@ -66,6 +70,7 @@
     <jspecify.version>1.0.0</jspecify.version>
 
     <junit.version>5.14.4</junit.version>
+    <junit-platform.version>1.14.4</junit-platform.version>
     <assertj.version>3.27.7</assertj.version>
     <awaitility.version>4.3.0</awaitility.version>
     <archunit.version>1.5.0</archunit.version>
@@ -393,20 +398,25 @@
         </executions>
       </plugin>
       <plugin>
-        <groupId>org.apache.maven.plugins</groupId>
-        <artifactId>maven-toolchains-plugin</artifactId>
-        <executions>
-          <execution>
-            <goals>
-              <goal>select-jdk-toolchain</goal>
-            </goals>
-          </execution>
-        </executions>
-      </plugin>
-      <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
         <executions>
+          <execution>
+            <id>jdk</id>
+            <inherited>false</inherited>
+            <phase>validate</phase>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <configuration>
+              <executable>bash</executable>
+              <arguments>
+                <argument>config/link-jdk</argument>
+                <argument>${millrace.jdk}</argument>
+                <argument>${java.home}</argument>
+              </arguments>
+            </configuration>
+          </execution>
           <execution>
             <!-- Installs the programs that tests compare with: once, before any other module is built, and only if those tests will run. -->
             <id>test-programs</id>
@@ -436,14 +446,6 @@
         </plugin>
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-toolchains-plugin</artifactId>
-          <version>3.3.0</version>
-          <configuration>
-            <version>[25,26)</version>
-          </configuration>
-        </plugin>
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
           <artifactId>maven-clean-plugin</artifactId>
           <version>3.5.0</version>
         </plugin>
@@ -457,6 +459,7 @@
           <artifactId>maven-javadoc-plugin</artifactId>
           <version>3.12.0</version>
           <configuration>
+            <javadocExecutable>${millrace.jdk}/bin/javadoc</javadocExecutable>
             <doclint>none</doclint>
             <quiet>true</quiet>
           </configuration>
@@ -503,10 +506,22 @@
           <artifactId>maven-compiler-plugin</artifactId>
           <version>3.16.0</version>
           <configuration>
-            <!-- If Maven runs on JDK 25, javac runs in-process and is warm after the first module (.mvn/jvm.config); otherwise each module starts a javac process. -->
-            <fork>false</fork>
+            <fork>${millrace.compiler.fork}</fork>
+            <executable>${millrace.jdk}/bin/javac</executable>
             <parameters>true</parameters>
             <showWarnings>true</showWarnings>
+            <compilerArgs>
+              <!-- For a javac process that compiles one module, the optimising JIT compiler costs more time than it saves. -->
+              <arg>-J-XX:TieredStopAtLevel=1</arg>
+              <arg>-J-XX:+UseSerialGC</arg>
+              <!-- As in .mvn/jvm.config: fewer page faults, and no full collections while classes load. -->
+              <arg>-J-XX:+UseTransparentHugePages</arg>
+              <arg>-J-Xlog:pagesize=off</arg>
+              <arg>-J-Xms600m</arg>
+              <arg>-J-Xmn300m</arg>
+              <arg>-J-XX:MetaspaceSize=300m</arg>
+              <arg>-J-XX:ReservedCodeCacheSize=200m</arg>
+            </compilerArgs>
           </configuration>
         </plugin>
         <plugin>
@@ -514,6 +529,7 @@
           <artifactId>maven-surefire-plugin</artifactId>
           <version>3.6.1</version>
           <configuration>
+            <jvm>${millrace.jdk}/bin/java</jvm>
             <argLine>${millrace.test.jvm}</argLine>
             <systemPropertyVariables>
               <millrace.build.directory>${millrace.build.directory}</millrace.build.directory>
@@ -526,9 +542,10 @@
           </configuration>
           <executions>
             <execution>
-              <!-- mvn test: the tests of the default tier that start no server. -->
+              <!-- mvn test: the tier's tests that start no server. -->
               <id>default-test</id>
               <configuration>
+                <groups>${millrace.tags}</groups>
                 <excludedGroups>server | long</excludedGroups>
               </configuration>
             </execution>
@@ -540,7 +557,7 @@
                 <goal>test</goal>
               </goals>
               <configuration>
-                <groups>${millrace.integration.tags}</groups>
+                <groups>(server | long) &amp; (${millrace.tags})</groups>
                 <forkCount>${millrace.test.forks}</forkCount>
               </configuration>
             </execution>
@@ -608,7 +625,7 @@
       </build>
     </profile>
     <profile>
-      <!-- A class named by -Dtest runs with its tests of both tiers, unless -Plong narrows that. -->
+      <!-- A class named by -Dtest runs with its tests of all tiers, unless -Pslow or -Plong narrows that. -->
       <id>named-tests</id>
       <activation>
         <property>
@@ -616,14 +633,22 @@
         </property>
       </activation>
       <properties>
-        <millrace.integration.tags>server | long</millrace.integration.tags>
+        <millrace.tags>any() | none()</millrace.tags>
+      </properties>
+    </profile>
+    <profile>
+      <!-- The slow tier: every test that is in neither of the other tiers. -->
+      <id>slow</id>
+      <properties>
+        <millrace.tags>!long &amp; !(${millrace.quick.tags})</millrace.tags>
+        <millrace.tier>slow</millrace.tier>
       </properties>
     </profile>
     <profile>
       <!-- The long tier: the tests tagged "long" and no others, one at a time, because some assert on timing. -->
       <id>long</id>
       <properties>
-        <millrace.integration.tags>long</millrace.integration.tags>
+        <millrace.tags>long</millrace.tags>
         <millrace.tier>long</millrace.tier>
       </properties>
       <build>
@@ -664,26 +689,25 @@
       </build>
     </profile>
     <profile>
-      <!-- Error Prone and NullAway see only what is compiled, so a checked build must never reuse classes from an unchecked build. -->
-      <id>unchecked</id>
+      <!-- If Maven runs on JDK 25, javac runs in-process and is warm after the first module (.mvn/jvm.config). -->
+      <id>maven-on-25</id>
       <activation>
-        <property>
-          <name>unchecked</name>
-        </property>
+        <jdk>25</jdk>
+        <file>
+          <exists>${java.home}/bin/javac</exists>
+        </file>
       </activation>
       <properties>
-        <!-- ArchUnit recognises test classes by the path target/test-classes. -->
-        <millrace.build.directory>target/unchecked/target</millrace.build.directory>
+        <millrace.compiler.fork>false</millrace.compiler.fork>
       </properties>
     </profile>
     <profile>
-      <!-- Checkstyle, the format check, Error Prone and NullAway. A user's build needs none of them: the launcher passes -Dunchecked. -->
+      <!-- Checkstyle, the format check, Error Prone and NullAway. -->
       <id>checked</id>
-      <activation>
-        <property>
-          <name>!unchecked</name>
-        </property>
-      </activation>
+      <properties>
+        <!-- Error Prone sees only what is compiled, so other builds' classes must not be reused. ArchUnit recognises test classes by the path target/test-classes. -->
+        <millrace.build.directory>target/checked/target</millrace.build.directory>
+      </properties>
       <modules>
         <module>tools/lint</module>
       </modules>
@@ -694,7 +718,7 @@
               <groupId>org.apache.maven.plugins</groupId>
               <artifactId>maven-compiler-plugin</artifactId>
               <configuration>
-                <compilerArgs>
+                <compilerArgs combine.children="append">
                   <arg>-Xlint:all,-processing,-serial,-restricted,-path,-exports,-requires-automatic,-classfile</arg>
                   <arg>-Werror</arg>
                   <arg>-XDcompilePolicy=simple</arg>
@@ -712,16 +736,6 @@
                   <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
                   <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
                   <arg>-J--sun-misc-unsafe-memory-access=allow</arg>
-                  <!-- For a javac process that compiles one module, the optimising JIT compiler costs more time than it saves. -->
-                  <arg>-J-XX:TieredStopAtLevel=1</arg>
-                  <arg>-J-XX:+UseSerialGC</arg>
-                  <!-- As in .mvn/jvm.config: fewer page faults, and no full collections while classes load. -->
-                  <arg>-J-XX:+UseTransparentHugePages</arg>
-                  <arg>-J-Xlog:pagesize=off</arg>
-                  <arg>-J-Xms600m</arg>
-                  <arg>-J-Xmn300m</arg>
-                  <arg>-J-XX:MetaspaceSize=300m</arg>
-                  <arg>-J-XX:ReservedCodeCacheSize=200m</arg>
                 </compilerArgs>
                 <annotationProcessorPaths>
                   <path>

@@ -20,7 +20,7 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Debian requires an email address; one under .invalid cannot be real. A distributor sets its own with -D. -->
     <millrace.maintainer>Unspecified maintainer &lt;unspecified@maintainer.invalid&gt;</millrace.maintainer>
-    <!-- The default tier does not test the packages, so it does not build them; the profiles below do. -->
+    <!-- Only the long tier tests the packages, so only the profiles below build them. -->
     <millrace.packages.phase>none</millrace.packages.phase>
     <fabric8.version>7.4.0</fabric8.version>
   </properties>

@@ -11,12 +11,14 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Dependency rules for this module. Think hard before relaxing one: a class that needs an exception
  * is usually in the wrong module.
  */
+@Tag("slow")
 class ArchitectureTest {
   private static final JavaClasses MODULE =
       new ClassFileImporter()

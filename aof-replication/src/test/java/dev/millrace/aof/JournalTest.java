@@ -32,9 +32,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests the journal on its own thread, with a real ring and backlog and an in-memory disk. */
+@Tag("slow")
 class JournalTest {
   private final MemoryStore store = new MemoryStore();
   private final MemoryLedger ledger = new MemoryLedger(List.of());

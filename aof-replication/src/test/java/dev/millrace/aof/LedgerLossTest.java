@@ -22,6 +22,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -30,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /** If the ledger's files are lost at runtime, the AOF keeps working and the ledger is rebuilt. */
 @Timeout(60)
+@Tag("slow")
 class LedgerLossTest {
   @TempDir private Path parent = Path.of("");
   private final TestStream stream = new TestStream(12);

@@ -18,9 +18,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests AOF recovery after clean and unclean shutdowns, and after corruption. */
+@Tag("slow")
 class LogRecoveryTest {
   static final String MANIFEST = Manifest.fileName(LogFixture.OPTIONS.name());
 

@@ -36,6 +36,7 @@ class PowerCutTest {
 
   @ParameterizedTest
   @ValueSource(longs = 0)
+  @Tag("slow")
   void shouldRecoverAllDurableDataAfterAnyPowerFailure(long seed) throws IOException {
     cutPowerEverywhere(seed);
   }

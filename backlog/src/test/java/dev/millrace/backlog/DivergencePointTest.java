@@ -125,6 +125,7 @@ class DivergencePointTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {60, 600})
+  @Tag("slow")
   void l5_shouldFindTheDivergencePointOfRandomHistories(int steps) {
     simulate(steps, 0, STEPS / steps / 4);
   }

@@ -9,6 +9,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 import java.util.regex.Pattern;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -29,6 +30,7 @@ class DocumentedTestsTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"CONTRIBUTING.md", "TESTING.md"})
+  @Tag("slow")
   void shouldFindEveryTestMentionedInTheDocs(String page) throws Exception {
     String text = Files.readString(ROOT.resolve(page));
     List<String> named = TEST_CLASS.matcher(text).results().map(m -> m.group()).distinct().toList();

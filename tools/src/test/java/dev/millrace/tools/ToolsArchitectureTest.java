@@ -5,6 +5,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 
@@ -12,6 +13,7 @@ import com.tngtech.archunit.lang.ArchRule;
  * The dependency rules of this module. Before you allow another package, check that the new
  * dependency fits the layering of the modules.
  */
+@ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.tools",
     importOptions = ImportOption.DoNotIncludeTests.class)

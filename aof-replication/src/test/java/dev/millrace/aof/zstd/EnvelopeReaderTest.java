@@ -16,6 +16,7 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -68,6 +69,7 @@ class EnvelopeReaderTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"-1", "-3", "--no-check", "--no-content-size", "--zstd=wlog=23"})
+  @Tag("slow")
   void weDecodeTheFramesOfTheZstdProgram(String option, @TempDir Path directory) throws Exception {
     byte[] plain = join(text(FrameDecoder.HELD_BYTES + 300_000), new byte[400_000]);
     byte[] frame = zstd(directory, plain, option);
@@ -79,6 +81,7 @@ class EnvelopeReaderTest {
   }
 
   @Test
+  @Tag("slow")
   void noByteOfACorruptOrTruncatedFrameIsReturned() throws IOException {
     List<Integer> boundaries = new ArrayList<>(List.of(0));
     byte[] plain = {};

@@ -16,6 +16,7 @@ import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.domain.JavaModifier;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import java.io.File;
@@ -27,6 +28,7 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /** Enforces the dependency rules in ARCHITECTURE.md. Think hard before changing one. */
+@ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
     importOptions = ImportOption.DoNotIncludeTests.class)

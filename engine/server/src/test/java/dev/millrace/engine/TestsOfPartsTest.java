@@ -7,6 +7,7 @@ import com.tngtech.archunit.core.domain.JavaClass;
 import com.tngtech.archunit.core.domain.JavaClasses;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
@@ -23,6 +24,7 @@ import org.junit.jupiter.api.Tag;
  * Checks that every test that starts a server is tagged "server". {@code mvn test} skips tests with
  * that tag.
  */
+@ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.engine",
     importOptions = ImportOption.OnlyIncludeTests.class)

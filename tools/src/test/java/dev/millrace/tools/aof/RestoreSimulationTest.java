@@ -21,6 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Restores from the directories of simulated servers, and compares the result with the model. */
+@Tag("slow")
 class RestoreSimulationTest {
   private static final int DEFAULT_SEEDS = 10;
 

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests restoring from backup files without a server. The files are intact, corrupt, or copied
  * while being written.
  */
+@Tag("slow")
 class BackupFilesTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
   private static final long START = 1_700_000_000L;

@@ -27,6 +27,7 @@ import org.junit.jupiter.params.provider.MethodSource;
  * backup status} lists must then be restorable, and a new process must be able to resume the
  * backup.
  */
+@Tag("slow")
 class BucketFaultsTest {
   private static final int SECONDS = 45;
 

@@ -24,6 +24,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -31,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Tests restoring from a bucket, including missing or corrupt objects, and copying a backup into a
  * bucket.
  */
+@Tag("slow")
 class BucketRestoreTest {
   private static final String BUCKET = "s3://backups";
 

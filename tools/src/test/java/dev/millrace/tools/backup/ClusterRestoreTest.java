@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import redis.clients.jedis.util.JedisClusterCRC16;
@@ -35,6 +36,7 @@ import redis.clients.jedis.util.JedisClusterCRC16;
  * <p>The current server adds markers to its replication stream that distinguish slot migration from
  * client writes. Most tests omit these markers, to imitate a backup from an earlier release.
  */
+@Tag("slow")
 class ClusterRestoreTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
   private static final long START = 1_700_000_000L;

@@ -31,12 +31,14 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.json.JSONArray;
 import org.json.JSONObject;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code aof top} on backups that the test writes directly, without a server. */
+@Tag("slow")
 class TopCommandTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));
   private static final long START = 1_700_000_000L;

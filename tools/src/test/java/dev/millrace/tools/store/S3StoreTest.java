@@ -16,12 +16,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the S3 client's requests and its handling of each kind of reply. */
+@Tag("slow")
 class S3StoreTest extends ObjectStoreSpec {
   private final MemoryStore memory = new MemoryStore();
   private final FakeS3 s3;

@@ -6,11 +6,13 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Compares the estimates of top-k lists and t-digests with exact answers. */
+@Tag("slow")
 class AccuracyTest {
   private final SplittableRandom random = new SplittableRandom(3);
   private final Store store = new Store();

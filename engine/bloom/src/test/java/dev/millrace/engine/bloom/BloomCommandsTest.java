@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Tests Bloom filter replies, false-positive rates and serialization. */
@@ -24,6 +25,7 @@ class BloomCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void shouldHaveNoFalseNegativesAndMeetTheFalsePositiveRate() {
     assertThat(runner.wire("BF.RESERVE", "f", "0.01", "500")).isEqualTo("+OK\r\n");
     for (int i = 0; i < 20_000; i++) {
@@ -120,6 +122,7 @@ class BloomCommandsTest {
   }
 
   @Test
+  @Tag("slow")
   void loadchunkShouldRejectInvalidChunks() {
     fill("f", 300);
     String header = runner.wire("BF.SCANDUMP", "f", "0");

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the deterministic server simulation with all five types. */
+@Tag("slow")
 class SketchSimulationTest {
   private static final int DEFAULT_SEEDS = 3;
   private static final PluginWorkload SKETCHES =

@@ -10,6 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the Cluster plugin and real servers through failovers in virtual time. */
+@Tag("slow")
 public final class ClusterSimulationTest extends FailoverSimulation {
   @Override
   protected FailoverMechanism newMechanism(World world, Draw draw) {

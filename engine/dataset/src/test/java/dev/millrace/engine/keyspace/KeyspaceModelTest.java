@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -20,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Compares the keyspace with plain maps under random operations, snapshots and clock advances. */
 @ParameterizedClass
 @EnumSource(Form.class)
+@Tag("slow")
 class KeyspaceModelTest {
   private static final int DATABASES = 4;
 

@@ -13,11 +13,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the per-slot keyspace operations of a cluster node. */
+@Tag("slow")
 class SlotsTest {
   private final KeyspaceFixture fixture = new KeyspaceFixture(2, 17, Form.BY_SLOTS);
   private final Slots slots = fixture.keyspace.slots();

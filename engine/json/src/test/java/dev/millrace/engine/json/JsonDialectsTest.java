@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.json.path.JsonDialect;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -12,6 +13,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Tests commands that behave differently in RedisJSON and valkey-json. The expected valkey-json
  * results come from the real module.
  */
+@Tag("slow")
 class JsonDialectsTest {
 
   private static JsonRunner holding(String document) {

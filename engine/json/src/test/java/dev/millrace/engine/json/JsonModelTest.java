@@ -17,6 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Runs random commands on small and large documents, and compares the results with {@link
  * ModelJson}.
  */
+@Tag("slow")
 class JsonModelTest {
   private static final int COMMANDS = 400;
 

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the deterministic server simulation with a workload of small and large JSON documents. */
+@Tag("slow")
 class JsonSimulationTest {
   private static final int DEFAULT_SEEDS = 5;
   private static final PluginWorkload DOCUMENTS =

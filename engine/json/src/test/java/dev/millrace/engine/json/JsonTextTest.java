@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -115,6 +116,7 @@ class JsonTextTest {
   }
 
   @Test
+  @Tag("slow")
   void shouldSurviveFuzzedDocumentsPathsAndCbor() {
     SplittableRandom random = new SplittableRandom(2);
     String document =

@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  *
  * <p>Also tests that replication traffic is proportional to the size of the change.
  */
+@Tag("slow")
 class LargeDocumentsTest {
 
   private final JsonRunner json = new JsonRunner();

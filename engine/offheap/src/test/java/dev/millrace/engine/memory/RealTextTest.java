@@ -8,9 +8,11 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Checks formatting and parsing of doubles against BigDecimal and the JDK's parser. */
+@Tag("slow")
 class RealTextTest {
   private static final int ROUNDS = 200_000;
   private static final MathContext SEVENTEEN = new MathContext(17, RoundingMode.HALF_EVEN);

@@ -10,6 +10,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -18,6 +19,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * flushes and lazy frees run in between. A snapshot must return what the dict held when the
  * snapshot began. A scan must return every key that existed during the whole scan.
  */
+@Tag("slow")
 class DictModelTest {
   private static final int STEPS = 20_000;
 

@@ -12,11 +12,13 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests each dict guarantee in isolation; {@link DictModelTest} tests them in combination. */
+@Tag("slow")
 class DictTest {
   private final DictFixture fixture = new DictFixture();
   private final Dict dict = fixture.dict;

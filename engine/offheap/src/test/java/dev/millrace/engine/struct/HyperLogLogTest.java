@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -24,6 +25,7 @@ class HyperLogLogTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1_000, 10_000, 50_000})
+  @Tag("slow")
   void shouldStayWithinTheDocumentedStandardError(int cardinality) {
     SplittableRandom random = new SplittableRandom(42);
     int[] histogram = new int[64];
@@ -53,6 +55,7 @@ class HyperLogLogTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3})
+  @Tag("slow")
   void sparseAndDenseEncodingsShouldHoldTheSameRegisters(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     try (Region region = new Region(3 * HyperLogLog.DENSE_BYTES + 64)) {

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class IntsetTest {
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("slow")
   void shouldAgreeWithASortedSetUnderRandomChanges(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     TreeSet<Long> model = new TreeSet<>();

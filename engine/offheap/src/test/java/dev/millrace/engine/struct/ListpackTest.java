@@ -100,6 +100,7 @@ class ListpackTest {
 
   @ParameterizedTest
   @ValueSource(longs = 1)
+  @Tag("slow")
   void shouldAgreeWithAListUnderRandomChanges(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     List<String> model = new ArrayList<>();

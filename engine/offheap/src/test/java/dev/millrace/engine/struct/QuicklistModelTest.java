@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -70,6 +71,7 @@ class QuicklistModelTest {
 
   @ParameterizedTest
   @CsvSource({"-1, 1", "-2, 2", "-5, 3", "4, 4", "1, 5", "0, 6", "32, 7", "1000, 8", "-1, 9"})
+  @Tag("slow")
   void shouldMatchTheModelUnderRandomOperations(int limit, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     list.limits(limit);

@@ -28,6 +28,7 @@ class TreeModelTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
+  @Tag("slow")
   void shouldAgreeWithATreeSetUnderRandomChanges(long seed) {
     try (TreeFixture fixture = new TreeFixture()) {
       new Run(seed, fixture).run();

@@ -14,6 +14,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the Sentinel plugin and real servers through failovers in virtual time. */
+@Tag("slow")
 public final class SentinelSimulationTest extends FailoverSimulation {
   /** {@code return following.age() != Age.STALE;} */
   private static final Consumer<CodeBuilder> IS_NOT_STALE =

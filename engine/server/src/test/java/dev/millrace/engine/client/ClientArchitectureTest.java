@@ -7,6 +7,7 @@ import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.junit.AnalyzeClasses;
+import com.tngtech.archunit.junit.ArchTag;
 import com.tngtech.archunit.junit.ArchTest;
 import com.tngtech.archunit.lang.ArchRule;
 import dev.millrace.backlog.Environment;
@@ -19,6 +20,7 @@ import io.netty.util.NetUtil;
 /**
  * The benchmarks use this client for every server, so it must not depend on Millrace's server code.
  */
+@ArchTag("slow")
 @AnalyzeClasses(
     packages = "dev.millrace.engine.client",
     importOptions = ImportOption.DoNotIncludeTests.class)

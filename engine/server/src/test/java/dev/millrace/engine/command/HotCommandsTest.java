@@ -9,12 +9,14 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Checks that hot commands do not allocate on the Java heap (law L6). The measurement runs in a
  * separate JVM without the tests' memory checks, because those checks allocate stack traces.
  */
+@Tag("slow")
 class HotCommandsTest {
   private static final int WARM_UP = 20_000;
   private static final int MEASURED = 5_000;

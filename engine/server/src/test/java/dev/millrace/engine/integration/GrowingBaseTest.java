@@ -17,12 +17,14 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a full sync between Millrace servers whose base is sent while it is being written. */
+@Tag("slow")
 class GrowingBaseTest {
   private static final int VALUE_BYTES = 16 << 10;
   private static final int BASE_BYTES = 6 << 20;

@@ -37,6 +37,7 @@ class LogResyncTest {
   };
 
   @Test
+  @Tag("quick")
   void shouldResyncFromTheAofUnderWriteLoad() {
     try (InProcessServer master = InProcessServer.start(SMALL);
         RealRedis replica = Followers.stock(master.port())) {

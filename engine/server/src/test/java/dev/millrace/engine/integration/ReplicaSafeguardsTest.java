@@ -8,11 +8,13 @@ import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import java.time.Duration;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks that a replica's safeguards hold, and cause no outage of their own. */
+@Tag("slow")
 class ReplicaSafeguardsTest {
   private static final int MB = 1 << 20;
 

@@ -43,6 +43,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * <p>The checks enabled by {@link Memory#CHECKED} detect stale addresses and leaks. With an odd
  * seed, keys are stored by hash slot, as on a cluster node.
  */
+@Tag("slow")
 class CompactionModelTest {
   private static final int SNAPSHOTS = 3;
   private static final int COMMANDS_PER_SNAPSHOT = 800;

@@ -10,6 +10,7 @@ import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.memory.SlotHashing;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -62,6 +63,7 @@ class MemoryFollowsDataTest {
 
   @ParameterizedTest
   @EnumSource
+  @Tag("slow")
   void shouldReleaseSlabsAfterNinetyPercentOfTheDataIsDeleted(Kind kind) throws ConfigException {
     KeyHashing hashing = kind == Kind.KEYS_BY_SLOT ? SlotHashing.KEYS : KeyHashing.PLAIN;
     try (CommandRunner runner = new CommandRunner(hashing, 1)) {

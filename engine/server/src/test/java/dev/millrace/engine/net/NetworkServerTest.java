@@ -30,6 +30,7 @@ import java.util.random.RandomGeneratorFactory;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -41,6 +42,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * when it closes its {@link FakeExecutor}.
  */
 @Timeout(60)
+@Tag("slow")
 class NetworkServerTest {
   private static final String PING = "*1\r\n$4\r\nPING\r\n";
 

@@ -13,6 +13,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.Parameter;
@@ -25,6 +26,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(60)
 @ParameterizedClass
 @EnumSource(names = {"IO_URING", "EPOLL", "NIO"})
+@Tag("slow")
 class WaitingRequestsTest {
   private static final int MORE_THAN_SOCKETS_HOLD = 12 << 20;
   private static final int LIMIT_BYTES = 1 << 20;

@@ -12,6 +12,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.stream.Collectors;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -29,6 +30,7 @@ import org.slf4j.spi.SLF4JServiceProvider;
 
 /** Checks that an embedded server uses the host application's logging configuration unchanged. */
 @Timeout(120)
+@Tag("slow")
 class ApplicationLogTest {
   @TempDir Path directory;
 

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -19,6 +20,7 @@ import org.junit.jupiter.api.Timeout;
  * <p>Use {@code -Dmillrace.fuzz=10000000} for a long run and {@code -Dmillrace.fuzz.seed=N} for
  * other mutations.
  */
+@Tag("slow")
 class MalformedRequestsTest {
   private static final long CYCLES = Long.getLong("millrace.fuzz", 30_000);
   private static final long SEED = Long.getLong("millrace.fuzz.seed", 1818);

@@ -21,6 +21,7 @@ import org.junit.jupiter.params.provider.ValueSource;
  * Checks that the decoded commands do not depend on how the input is split into reads. Covers fixed
  * examples and randomly corrupted input.
  */
+@Tag("slow")
 class RequestDecoderTest {
   private static final KnownCommand KEYED = () -> 1;
   private static final KnownCommand KEYLESS = () -> 0;

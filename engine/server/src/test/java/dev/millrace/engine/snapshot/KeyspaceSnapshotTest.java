@@ -23,6 +23,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -85,6 +86,7 @@ class KeyspaceSnapshotTest {
   }
 
   @Test
+  @Tag("slow")
   void shouldRoundTripCollectionsOfAnySize() throws Exception {
     source.register(SampleType.TYPE, new SampleType());
     target.register(SampleType.TYPE, new SampleType());

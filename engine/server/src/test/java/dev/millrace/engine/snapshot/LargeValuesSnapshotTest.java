@@ -31,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
  * it was when the snapshot started, regardless of later writes.
  */
 @Timeout(120)
+@Tag("slow")
 class LargeValuesSnapshotTest {
   private static final int ELEMENTS = 12_000;
   private static final int BATCH = 400;

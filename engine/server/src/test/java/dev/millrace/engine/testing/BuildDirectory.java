@@ -4,7 +4,7 @@ import java.nio.file.Path;
 
 /**
  * The Maven build directory of the module under test. It is normally {@code target}, but a build
- * with {@code -Dunchecked} uses a separate directory.
+ * with {@code -Pchecked} uses a separate directory.
  */
 public final class BuildDirectory {
   /** The build directory, relative to the module's root. */

@@ -14,12 +14,14 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Function;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Checks random writes against a sorted map, a replica, and a twin without snapshots. */
+@Tag("slow")
 class SeriesModelTest {
   @ParameterizedTest
   @ValueSource(strings = {"COMPRESSED", "UNCOMPRESSED"})

@@ -7,6 +7,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Runs the deterministic server simulation with rules, retention and late samples. */
+@Tag("slow")
 class SeriesSimulationTest {
   private static final int DEFAULT_SEEDS = 2;
   private static final PluginWorkload SERIES =

@@ -5,8 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.memory.SlotHashing;
 import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
+@Tag("slow")
 class CopiesTest {
   @Test
   void eachMigrationMarkerKeyShouldHashToTheSlotThatItMarks() {

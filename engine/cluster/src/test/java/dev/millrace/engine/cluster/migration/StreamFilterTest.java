@@ -49,6 +49,7 @@ class StreamFilterTest {
 
   @ParameterizedTest
   @ValueSource(longs = 11)
+  @Tag("slow")
   void shouldApplyEachCommandExactlyOnceAcrossReconnects(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {

@@ -13,6 +13,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * clock drift, lost, restored and cloned volumes, and exact sequences of faults. Disabling any one
  * of the {@link Rules} must cause a violation.
  */
+@Tag("slow")
 class MemberSimulationTest {
   /**
    * The total number of simulation runs. The fast test does the first quarter, and the long test

@@ -18,6 +18,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Runs real servers with the consensus plugin in virtual time. */
+@Tag("slow")
 class ConsensusSimulationTest {
   private static final int DEFAULT_SEEDS = 30;
   private static final Layout ONE_SITE =

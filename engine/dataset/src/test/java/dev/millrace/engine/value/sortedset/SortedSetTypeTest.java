@@ -36,6 +36,7 @@ class SortedSetTypeTest {
 
   @ParameterizedTest
   @ValueSource(longs = {1, 2})
+  @Tag("slow")
   void shouldAgreeWithAMapUnderRandomChanges(long seed) throws IOException {
     try (Run run = new Run(seed)) {
       run.run();

@@ -10,12 +10,14 @@ import dev.millrace.engine.memory.Region;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests that editing a large document rewrites only the affected {@link Pieces}, the memory blocks
  * that store it.
  */
+@Tag("slow")
 class PiecesTest {
   @Test
   void anEditShouldReplaceOnlyTheAffectedBlocks() {

@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.Parameter;
@@ -33,6 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /** Contract tests for all transports. The test thread acts as both event loop and client. */
 @ParameterizedClass
 @EnumSource(LinkTest.Kind.class)
+@Tag("slow")
 class LinkTest {
   private static final int MORE_THAN_A_SOCKET_HOLDS = 12 << 20;
 

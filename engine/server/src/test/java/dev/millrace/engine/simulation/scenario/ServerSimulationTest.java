@@ -28,6 +28,7 @@ class ServerSimulationTest {
   }
 
   @Test
+  @Tag("slow")
   void invariantsShouldHoldUnderRandomFaults() {
     Tally tally = new Tally();
     // Do not require coverage of defragmentation, because few runs allocate enough memory to

@@ -11,6 +11,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Simulates IP address reuse, volume loss, volume restores and node removal. Takes the same system
  * properties as {@link SimulationTest}.
  */
+@Tag("slow")
 class ReplacementSimulationTest {
   private static final long SEEDS = Long.getLong("cluster.seeds", 12);
 

@@ -15,6 +15,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
  * config/run-test SimulationTest -Dcluster.seeds=10000
  * </pre>
  */
+@Tag("slow")
 class SimulationTest {
   private static final long SEEDS = Long.getLong("cluster.seeds", 60);
 

@@ -14,6 +14,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * Simulates concurrent slot imports under crashes, failovers, partitions, stalls and slow disks, in
  * virtual time.
  */
+@Tag("slow")
 class SlotMoveSimulationTest {
   private static final int FAST_SEEDS = 4;
   private static final long SEEDS = Long.getLong("cluster.seeds", 60);

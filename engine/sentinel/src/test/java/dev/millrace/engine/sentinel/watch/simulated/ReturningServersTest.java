@@ -4,12 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * Tests what Sentinel does when a server returns with stale data, or an unrelated server appears at
  * a known address.
  */
+@Tag("slow")
 class ReturningServersTest {
   private static final int SEEDS = 8;
 

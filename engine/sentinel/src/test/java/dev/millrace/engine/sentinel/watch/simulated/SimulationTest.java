@@ -16,6 +16,7 @@ import org.junit.jupiter.api.condition.DisabledIfSystemProperty;
  * config/run-test SimulationTest -Dsentinel.seeds=10000
  * </pre>
  */
+@Tag("slow")
 class SimulationTest {
   private static final long SEEDS = Long.getLong("sentinel.seeds", 100);
 
