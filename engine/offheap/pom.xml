@@ -29,6 +29,12 @@
       <groupId>dev.millrace</groupId>
       <artifactId>millrace-backlog</artifactId>
     </dependency>
+    <dependency>
+      <groupId>org.junit.platform</groupId>
+      <artifactId>junit-platform-launcher</artifactId>
+      <version>${junit-platform.version}</version>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>

@@ -46,6 +46,8 @@ public final class Memory {
   private static final long HASH_C = 0xa0761d6478bd642fL;
 
   private static final long LINE_BYTES = 64;
+
+  /** For the smallest page size, whose boundaries include those of larger pages. */
   private static final int PAGE_MASK = 4095;
 
   private Memory() {}

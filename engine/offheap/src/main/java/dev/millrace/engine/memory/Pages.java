@@ -11,10 +11,13 @@ import java.util.concurrent.atomic.LongAdder;
  * <p>Threads: any.
  */
 public final class Pages {
-  /** The page size of Linux on x86-64 and, by default, on aarch64. Lengths are rounded to it. */
-  public static final long PAGE_BYTES = 4096;
+  /** The kernel's page size: 4 KiB on x86-64; 4, 16 or 64 KiB on aarch64. */
+  public static final long PAGE_BYTES = SystemCall.returningInt("getpagesize").call(0);
 
-  /** Size and alignment of a transparent huge page on x86-64, and on aarch64 with 4 KiB pages. */
+  /**
+   * Size and alignment of a transparent huge page with 4 KiB pages. With larger pages it is merely
+   * a multiple of the page size.
+   */
   public static final long HUGE_PAGE_BYTES = 2L << 20;
 
   private static final int PROT_READ_WRITE = 1 | 2;
@@ -166,9 +169,13 @@ public final class Pages {
     advise(address, bytes, MADV_NOHUGEPAGE);
   }
 
-  /** Returns the pages' physical memory to the OS; they stay mapped and read as zeros. */
+  /** Returns whole pages' physical memory to the OS; they stay mapped and read as zeros. */
   public static void discard(long address, long bytes) {
-    advise(address, roundUp(bytes), MADV_DONTNEED);
+    if (bytes != roundUp(bytes)) {
+      // The kernel would round the length up, and zero the data behind it.
+      throw new IllegalArgumentException(bytes + " bytes are not whole pages");
+    }
+    advise(address, bytes, MADV_DONTNEED);
   }
 
   private static void advise(long address, long bytes, int advice) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -105,6 +106,7 @@ class LargeBlocksTest {
   }
 
   @Test
+  @Tag("slow")
   void manyBlocksShouldShareFewMappings() throws IOException {
     SharedRegions regions = new SharedRegions();
     SplittableRandom random = new SplittableRandom(4);
@@ -120,7 +122,7 @@ class LargeBlocksTest {
     for (int i = 0; i < addresses.length; i++) {
       if (random.nextInt(10) > 0) {
         regions.free(addresses[i], Pages.PAGE_BYTES);
-        addresses[i] = regions.take(33 * KIB, BlockUse.ZEROS);
+        addresses[i] = regions.take(Pages.roundUp(33 * KIB), BlockUse.ZEROS);
       }
     }
     assertThat(mappings() - before).isLessThan(1200);

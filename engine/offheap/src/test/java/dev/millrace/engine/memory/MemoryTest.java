@@ -1,6 +1,7 @@
 package dev.millrace.engine.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
 import java.nio.charset.StandardCharsets;
@@ -134,9 +135,14 @@ class MemoryTest {
     assertThat(address & ((1 << 20) - 1)).isZero();
     assertThat(Pages.mappedBytes() - before).isEqualTo(Pages.roundUp(300_000));
     Memory.adopt(address, 300_000);
-    Memory.putLong(address + 8192, 5);
-    Pages.discard(address + 8192, 4096);
-    assertThat(Memory.getLong(address + 8192)).isZero();
+    long page = address + 2 * Pages.PAGE_BYTES;
+    Memory.putLong(page, 5);
+    Memory.putLong(page + Pages.PAGE_BYTES, 6);
+    assertThatThrownBy(() -> Pages.discard(page, Pages.PAGE_BYTES + 1))
+        .hasMessageContaining("not whole pages");
+    Pages.discard(page, Pages.PAGE_BYTES);
+    assertThat(Memory.getLong(page)).isZero();
+    assertThat(Memory.getLong(page + Pages.PAGE_BYTES)).isEqualTo(6);
     Memory.disown(address);
     Pages.unmap(address, 300_000);
     assertThat(Pages.mappedBytes()).isEqualTo(before);
