@@ -338,7 +338,10 @@ public final class SegmentedLog implements AutoCloseable {
   /** Records a change of replication ID at {@code offset}. Journal thread. */
   void changeHistory(long offset, ReplicationHistory newHistory, JournalHealth health)
       throws IOException {
-    ledger.append(new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory));
+    LedgerRecord change = new LedgerRecord.HistoryChanged(offset, nowMillis(), newHistory);
+    // Twice, because a corrupt last record cannot be told from one that a crash has torn.
+    ledger.append(change);
+    ledger.append(change);
     // Fsync the new replication ID before the next write. Otherwise, after a crash, that write
     // could appear to belong to the old ID. This is unsafe, because a server started from a copy of
     // this AOF may have written different data under the old ID (law L5).

@@ -205,6 +205,12 @@ public final class ChronicleLedger implements Ledger {
       for (Path generation : generations) {
         LedgerGeneration.read(generation, digest::add);
       }
+    } catch (CorruptLedgerException e) {
+      // Not a read failure, after which recovery would discard the intact write times too.
+      LOG.error(
+          "The ledger is corrupt and is discarded: {}. No data is lost, but the replication IDs are, so this server's next resync with its master or replicas is a full sync",
+          e.getMessage());
+      digest = new LedgerDigest();
     } catch (IOException | RuntimeException | Error e) {
       failure = e instanceof IOException io ? io : new IOException(e);
       // Do not use a partly read ledger. One of the unreadable records may have invalidated the

@@ -137,6 +137,7 @@ final class ChronicleRecords implements RecordQueue {
     if (isBlank(directory, METADATA) || isBlank(directory, RECORDS)) {
       return;
     }
+    RecordScan.requireNoGap(directory.resolve(RECORDS));
     try (ChronicleQueue queue = builder(directory).readOnly(true).build();
         ExcerptTailer tailer = queue.createTailer().toStart()) {
       byte[] bytes = new byte[LedgerCodec.RECORD_BYTES_MAX];

@@ -13,9 +13,9 @@ import java.util.List;
  */
 public interface Ledger extends Closeable {
   /**
-   * Returns the records that were on disk when this ledger was opened, oldest first. Corrupt and
-   * obsolete records are omitted, and consecutive checkpoints may have been merged. Waits until the
-   * ledger is open.
+   * Returns the records that were on disk when this ledger was opened, oldest first. There are none
+   * if the ledger is corrupt. Torn and obsolete records are omitted, and consecutive checkpoints
+   * may have been merged. Waits until the ledger is open.
    *
    * @throws IOException if the ledger cannot be read at all
    */

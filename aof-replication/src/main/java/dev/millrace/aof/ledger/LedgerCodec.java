@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  *  CRC32C over everything after it; text is a 2-byte length and UTF-8.
  * </pre>
  *
- * <p>Records are not fsynced individually, so a power cut may leave garbage; a record with a bad
- * checksum is ignored. Kind codes are never reused.
+ * <p>Records are not fsynced individually, so a power cut may leave invalid ones; {@link
+ * RecordScan} tells that from corruption. Kind codes are never reused.
  */
 public final class LedgerCodec {
   /** Maximum size of an encoded record. */
@@ -103,9 +103,13 @@ public final class LedgerCodec {
     return bytes;
   }
 
+  static boolean hasValidChecksum(ByteBuffer record) {
+    return record.remaining() >= 5 && record.getInt(record.position()) == checksum(record);
+  }
+
   /** Decodes a record; returns null if the bytes are invalid. */
   public static @Nullable LedgerRecord decode(ByteBuffer from) {
-    if (from.remaining() < 5 || from.getInt(from.position()) != checksum(from)) {
+    if (!hasValidChecksum(from)) {
       return null;
     }
     try {

@@ -29,7 +29,11 @@ public interface RecordQueue extends AutoCloseable {
     /** Creates a queue in an empty directory. */
     RecordQueue createQueue(Path directory) throws IOException;
 
-    /** Passes every record that can be read to {@code into}, in order. */
+    /**
+     * Passes every record that can be read to {@code into}, in order.
+     *
+     * @throws CorruptLedgerException if those records must not be used
+     */
     void readQueue(Path directory, Consumer<ByteBuffer> into) throws IOException;
   }
 }

@@ -4,6 +4,7 @@ import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.ledger.CorruptLedgerException;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.engine.recovery.UnitScanner;
@@ -29,6 +30,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
   private static final String MANIFEST_SUFFIX = ".manifest";
   private static final String TEMPORARY_PREFIX = "temp";
   private static final String NO_LEDGER = "the ledger is missing";
+  private static final String CORRUPT_LEDGER = "the ledger is corrupt";
   private static final Pattern REDIS_FILE = Pattern.compile(".+\\.\\d+\\.(base|incr)\\.(rdb|aof)");
 
   /**
@@ -140,6 +142,8 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
       List<LedgerRecord> records = LogInspector.ledgerOf(store);
       String error = records.isEmpty() ? NO_LEDGER : "";
       return new LedgerContents(records, error);
+    } catch (CorruptLedgerException e) {
+      return new LedgerContents(List.of(), CORRUPT_LEDGER + " (" + e.getMessage() + ")");
     } catch (IOException | RuntimeException e) {
       // Return the problem instead of throwing, so that the user can still inspect the segments.
       return new LedgerContents(List.of(), "the ledger cannot be read (" + e.getMessage() + ")");
@@ -168,6 +172,10 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
    * @param error why no records could be read; empty on success
    */
   record LedgerContents(List<LedgerRecord> records, String error) {
+    boolean isCorrupt() {
+      return error.startsWith(CORRUPT_LEDGER);
+    }
+
     /** A missing ledger is normal, as in a restored directory. */
     boolean isUnreadable() {
       return !error.isEmpty() && !error.equals(NO_LEDGER);

@@ -126,7 +126,9 @@ final class VerifyCommand implements Callable<Integer> {
     out.println("AOF  " + log.path());
     if (!ledger.error().isEmpty()) {
       out.println(
-          "     " + ledger.error() + ": checking only that commands are complete, not checksums");
+          (ledger.isCorrupt() ? "CORRUPT  " : "     ")
+              + ledger.error()
+              + ": checking only that commands are complete, not checksums");
     }
     List<Finding> findings = new ArrayList<>(LiveFiles.retrying(inspector::verify));
     for (SegmentReport report : segments) {
@@ -151,6 +153,11 @@ final class VerifyCommand implements Callable<Integer> {
     List<Finding> corruption = findings.stream().filter(f -> !f.torn()).toList();
     if (!corruption.isEmpty()) {
       printWhatToDo(log, segments, bases, corruption);
+      return EXIT_CORRUPT;
+    }
+    if (ledger.isCorrupt()) {
+      out.println(
+          "The next start keeps all data and rebuilds the ledger with a new replication ID, which causes a full sync.");
       return EXIT_CORRUPT;
     }
     if (ledger.isUnreadable()) {

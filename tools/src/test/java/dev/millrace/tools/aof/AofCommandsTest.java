@@ -442,4 +442,24 @@ class AofCommandsTest {
     assertThat(usage.status()).isEqualTo(2);
     assertThat(CommandLineRun.of("aof").status()).isEqualTo(2);
   }
+
+  @Test
+  void l5_aCorruptLedgerRecordShouldFailVerifyAndCostOnlyTheReplicationIds() throws Exception {
+    String id =
+        CommandLineRun.of("aof", "inspect", data).out().replaceAll("(?s).*History +(\\w+).*", "$1");
+    String file = "ledger/g-0000000001/19700101F.cq4";
+    flip(file, Files.readString(log.resolve(file), StandardCharsets.ISO_8859_1).indexOf(id));
+    byte[] times = Files.readAllBytes(log.resolve("ledger/times"));
+
+    CommandLineRun run = CommandLineRun.of("aof", "verify", data);
+    assertThat(run.status()).isEqualTo(1);
+    assertThat(run.out()).contains("CORRUPT  the ledger is corrupt", file).doesNotContain("Intact");
+
+    try (LiveServer server = new LiveServer(data)) {
+      assertThat(server.client().dbSize()).isEqualTo(KEYS + 1);
+      assertThat(server.client().info("replication")).doesNotContain(id);
+    }
+    assertThat(Files.readAllBytes(log.resolve("ledger/times"))).startsWith(times);
+    assertThat(CommandLineRun.of("aof", "verify", data).status()).isZero();
+  }
 }

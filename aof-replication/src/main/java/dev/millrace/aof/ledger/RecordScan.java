@@ -1,0 +1,74 @@
+package dev.millrace.aof.ledger;
+
+import dev.millrace.aof.integrity.Proof;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the valid records in a Chronicle Queue's file by their checksums, and checks that each
+ * follows the one before. Chronicle's own headers have no checksum, so one flipped bit there would
+ * make it skip records in silence, or read beyond the file.
+ *
+ * <pre>
+ *   header (4, aligned, little endian): incomplete (1 bit), metadata (1), length (30) | record
+ * </pre>
+ */
+final class RecordScan {
+  private static final int HEADER_BYTES = 4;
+  private static final int METADATA = 1 << 30;
+
+  private RecordScan() {}
+
+  /** Throws if a record before a valid one is unreadable, unless a power failure explains that. */
+  static void requireNoGap(Path file) throws IOException {
+    byte[] content = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+    ByteBuffer headers = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
+    int intactEnd = 0;
+    int at = 0;
+    while (at + HEADER_BYTES < content.length) {
+      int header = headers.getInt(at);
+      int length = header & (METADATA - 1);
+      int end = at + HEADER_BYTES + ((length + HEADER_BYTES - 1) & -HEADER_BYTES);
+      ByteBuffer record = length == 0 ? null : validRecord(content, at + HEADER_BYTES, length);
+      if (at == intactEnd && header == (record == null ? METADATA | length : length)) {
+        intactEnd = end;
+      } else if (record != null
+          && (isCleanStop(record) || !hasLostSector(content, intactEnd, at))) {
+        throw new CorruptLedgerException(file, Math.min(intactEnd, at));
+      }
+      at = record == null ? at + HEADER_BYTES : end;
+    }
+  }
+
+  private static @Nullable ByteBuffer validRecord(byte[] content, int from, int length) {
+    if (length > Math.min(LedgerCodec.RECORD_BYTES_MAX, content.length - from)) {
+      return null;
+    }
+    ByteBuffer record = ByteBuffer.wrap(content, from, length);
+    return LedgerCodec.hasValidChecksum(record) ? record : null;
+  }
+
+  /** A clean stop fsyncs all records, so no power failure has torn one before it. */
+  private static boolean isCleanStop(ByteBuffer record) {
+    return LedgerCodec.decode(record) instanceof LedgerRecord.StoppedCleanly;
+  }
+
+  /** A sector whose last write was lost has zeros from its former last record to its end. */
+  private static boolean hasLostSector(byte[] content, int from, int to) {
+    boolean isZero = true;
+    for (int at = from; at < to; at++) {
+      isZero &= content[at] == 0;
+      if ((at + 1) % Proof.SECTOR_BYTES == 0) {
+        if (isZero) {
+          return true;
+        }
+        isZero = true;
+      }
+    }
+    return false;
+  }
+}
