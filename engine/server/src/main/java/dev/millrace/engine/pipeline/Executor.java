@@ -50,9 +50,6 @@ public final class Executor implements Runnable {
    */
   private static final int COMMANDS_PER_ROUND = 256;
 
-  /** The pause between steps of background work on an idle server. It lets other threads run. */
-  private static final long SLICE_PAUSE_NANOS = TimeUnit.MICROSECONDS.toNanos(100);
-
   private static final long FINE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Environment environment;
@@ -77,6 +74,9 @@ public final class Executor implements Runnable {
   /** Nanoseconds to pause before the next step of background work; -1 if there is no such work. */
   private long slicePauseNanos = -1;
 
+  /** The time that clients' commands have taken in this round. */
+  private long clientNanos;
+
   private int takenCount;
   private int takenNext;
   private @Nullable String busyError;
@@ -84,7 +84,7 @@ public final class Executor implements Runnable {
   private boolean moreWork;
 
   private Ticks ticks = new Ticks(List.of(), () -> false);
-  private List<Slice> slices = List.of();
+  private Slices slices = new Slices(List.of());
   private Runnable roundEnd = () -> {};
   private volatile boolean stopped;
 
@@ -125,7 +125,7 @@ public final class Executor implements Runnable {
   public void setJobs(Ticks periodic, List<Slice> everyRound, Runnable roundEnd) {
     this.roundEnd = roundEnd;
     this.ticks = periodic;
-    this.slices = List.copyOf(everyRound);
+    this.slices = new Slices(everyRound);
   }
 
   /** Stops the executor loop after the current iteration. Any thread. */
@@ -165,7 +165,9 @@ public final class Executor implements Runnable {
     gate.release();
     if (room) {
       applyBackPressure(now);
-      takeBatches(now);
+      if (!slices.isOwedTime()) {
+        takeBatches(now);
+      }
     }
     clients.expireBlocked(clock.getAsLong());
     resumeClients();
@@ -173,7 +175,7 @@ public final class Executor implements Runnable {
       // Send the replies now, so that background work does not delay them.
       endRound();
     }
-    runSlices();
+    slicePauseNanos = slices.run(clock);
     if (dispatcher.hasReady()) {
       // Expiry or a task from another thread may have made a blocked client's key ready.
       serveReady();
@@ -187,7 +189,10 @@ public final class Executor implements Runnable {
     }
     endRound();
     long ended = environment.nanoTime();
+    rounds.ranCommands(clientNanos);
     rounds.ended(ended - now);
+    slices.roundEnded(ended - now, clientNanos);
+    clientNanos = 0;
     return ended;
   }
 
@@ -244,7 +249,7 @@ public final class Executor implements Runnable {
       ticks.active(startNanos);
     }
     lookAhead(takenCount);
-    rounds.ranCommands(runTaken(startNanos) - startNanos);
+    clientNanos += runTaken(startNanos) - startNanos;
     ring.release();
   }
 
@@ -372,7 +377,7 @@ public final class Executor implements Runnable {
   private void resume(Client client) {
     if (client.batch() != null && !client.isBlocked() && !client.isSuspended()) {
       long start = environment.nanoTime();
-      rounds.ranCommands(runBatch(client, start) - start);
+      clientNanos += runBatch(client, start) - start;
     }
   }
 
@@ -523,17 +528,6 @@ public final class Executor implements Runnable {
     clients.suspend(client, Hold.PREPARATION);
     needed.whenDone(() -> ring.submit(() -> clients.resume(client)));
     return true;
-  }
-
-  private void runSlices() {
-    long pauseNanos = -1;
-    for (int i = 0; i < slices.size(); i++) {
-      Slice slice = slices.get(i);
-      if (slice.run(clock.getAsLong())) {
-        pauseNanos = pauseNanos == 0 || !slice.mayPause() ? 0 : SLICE_PAUSE_NANOS;
-      }
-    }
-    slicePauseNanos = pauseNanos;
   }
 
   private void endRound() {

@@ -21,4 +21,9 @@ public interface Slice {
   default boolean mayPause() {
     return true;
   }
+
+  /** Whether clients wait, while this has work ready, for as long as their last commands took. */
+  default boolean sharesEqually() {
+    return false;
+  }
 }

@@ -7,12 +7,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.RespClient;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests a replica that returns and applies many commands at once. */
 @Tag("server")
@@ -60,5 +63,33 @@ class CatchUpTest {
       }
       assertThat(Long.parseLong(replica.client().text("SLOWLOG", "LEN"))).isGreaterThan(15_000);
     }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 1})
+  @Simulated
+  void slowReadsAndTheMastersStreamShouldBothMakeProgress(int delaySeconds) {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = SimulatedServer.start("repl-apply-delay " + delaySeconds);
+    replica.follow(master);
+    replica.client().text("CLIENT", "PAUSE", 3_600_000, "WRITE");
+    for (int i = 0; i < 100; i++) {
+      master.client().text("SET", "key" + i, "v".repeat(60_000));
+    }
+    // Two readers take turns, so that a request waits at the end of every round.
+    List<RespClient> readers = List.of(replica.connect(), replica.connect());
+    byte[] slowRead = "DEBUG SLEEP 0.2\r\nDBSIZE\r\n".getBytes(StandardCharsets.US_ASCII);
+    readers
+        .getFirst()
+        .sendRaw("CLIENT REPLY SKIP\r\nCLIENT UNPAUSE\r\n".getBytes(StandardCharsets.US_ASCII));
+    readers.getFirst().sendRaw(slowRead);
+    Object keys = 0L;
+    for (int i = 0; i < 30; i++) {
+      sleepMillis(50);
+      readers.get((i + 1) % 2).sendRaw(slowRead);
+      readers.get(i % 2).read();
+      keys = readers.get(i % 2).read();
+    }
+    assertThat(keys).isEqualTo(100L);
   }
 }

@@ -128,6 +128,12 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     return false;
   }
 
+  /** One short step per round would let slow reads hold the replica back without limit. */
+  @Override
+  public boolean sharesEqually() {
+    return true;
+  }
+
   private void applyIfPossible(long nowMillis) {
     if (canContinue() && !clients.pauses().isPaused(nowMillis)) {
       applyNext();
