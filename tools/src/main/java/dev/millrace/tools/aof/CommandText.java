@@ -1,5 +1,7 @@
 package dev.millrace.tools.aof;
 
+import java.io.PrintWriter;
+
 /**
  * Formats a command as one readable line that redis-cli accepts. Arguments with special characters
  * are quoted, with {@code \xHH} for unprintable bytes.
@@ -11,6 +13,8 @@ final class CommandText {
   private static final int SHOWN_BYTES = 40;
   private static final String HEX = "0123456789abcdef";
 
+  private static final int BUFFERED_CHARS_MAX = 8192;
+
   private final boolean full;
 
   /** Creates a formatter. If {@code full} is true, long arguments are not truncated. */
@@ -18,18 +22,19 @@ final class CommandText {
     this.full = full;
   }
 
-  String of(StreamCursor command) {
+  /** Prints in pieces, because a command may be larger than the Java heap. */
+  void print(StreamCursor command, PrintWriter out) {
     StringBuilder text = new StringBuilder();
     for (int i = 0; i < command.count(); i++) {
       if (i > 0) {
         text.append(' ');
       }
-      append(text, command, i);
+      append(text, command, i, out);
     }
-    return text.toString();
+    out.append(text);
   }
 
-  private void append(StringBuilder text, StreamCursor command, int argument) {
+  private void append(StringBuilder text, StreamCursor command, int argument, PrintWriter out) {
     int length = command.length(argument);
     int shown = full || length <= UNTRUNCATED_BYTES_MAX ? length : SHOWN_BYTES;
     boolean plain = shown > 0;
@@ -41,6 +46,10 @@ final class CommandText {
     }
     for (int i = 0; i < shown; i++) {
       appendByte(text, command.at(argument, i));
+      if (text.length() >= BUFFERED_CHARS_MAX) {
+        out.append(text);
+        text.setLength(0);
+      }
     }
     if (!plain) {
       text.append('"');

@@ -145,7 +145,9 @@ final class DumpCommand implements Callable<Integer> {
         return;
       }
       if (offset >= from) {
-        out.println(offset + " " + text.of(command));
+        out.print(offset + " ");
+        text.print(command, out);
+        out.println();
         // Stop if the reader has closed the pipe, as with `| head`.
         if (++printed % OUTPUT_CHECK_INTERVAL == 0 && out.checkError()) {
           to = offset;

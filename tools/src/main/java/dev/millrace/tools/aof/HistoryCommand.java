@@ -11,7 +11,6 @@ import dev.millrace.engine.offline.StreamWrites;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.util.HexFormat;
 import java.util.Iterator;
 import java.util.LinkedHashSet;
@@ -204,10 +203,8 @@ public final class HistoryCommand implements Callable<Integer> {
     return text.toString();
   }
 
-  private static byte[] bytesOf(StreamCursor command, MemorySegment bytes) {
-    return bytes
-        .asSlice(command.start(), command.end() - command.start())
-        .toArray(ValueLayout.JAVA_BYTE);
+  private static MemorySegment bytesOf(StreamCursor command, MemorySegment bytes) {
+    return bytes.asSlice(command.start(), command.end() - command.start());
   }
 
   private void list(StreamRange range, StreamKeys keys) throws IOException {
@@ -260,13 +257,15 @@ public final class HistoryCommand implements Callable<Integer> {
           int found = part.databaseAtStart(keys.commands(), _ -> {});
           database = found == StreamWrites.UNKNOWN_DATABASE ? "?" : Integer.toString(found);
         }
-        out.printf(
-            Locale.ROOT,
-            "%14d  %-19s  db %s  %s%n",
-            start + command.start(),
-            writtenAt(times, start + command.end()),
-            database,
-            text.of(command) + migration);
+        out.print(
+            String.format(
+                Locale.ROOT,
+                "%14d  %-19s  db %s  ",
+                start + command.start(),
+                writtenAt(times, start + command.end()),
+                database));
+        text.print(command, out);
+        out.println(migration);
         commands++;
       }
     }

@@ -2,6 +2,8 @@ package dev.millrace.tools.aof;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.lang.foreign.MemorySegment;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -26,7 +28,19 @@ class CommandTextTest {
   private static String text(boolean full, String... words) {
     StreamCursor cursor = over(command(words));
     assertThat(cursor.next()).isTrue();
-    return new CommandText(full).of(cursor);
+    return printed(cursor, full);
+  }
+
+  static String printed(StreamCursor command, boolean full) {
+    StringWriter text = new StringWriter();
+    new CommandText(full).print(command, new PrintWriter(text));
+    return text.toString();
+  }
+
+  @Test
+  void aValueThatIsPrintedInPiecesShouldStayWhole() {
+    assertThat(text(true, "SET", "k", "a\n".repeat(10_000)))
+        .isEqualTo("SET k \"" + "a\\n".repeat(10_000) + '"');
   }
 
   @Test

@@ -29,7 +29,7 @@ class KeyTextTest {
               MemorySegment.ofArray(
                   RequestWriter.encode(StandardCharsets.ISO_8859_1, List.of(text.toString()))));
       assertThat(command.next()).isTrue();
-      String printed = new CommandText(true).of(command);
+      String printed = CommandTextTest.printed(command, true);
       // Strip the quotes, as a shell would.
       String unquoted =
           printed.startsWith("\"") ? printed.substring(1, printed.length() - 1) : printed;

@@ -169,4 +169,18 @@ class PastTest {
     assertThat(run.status()).isNotZero();
     assertThat(run.err()).contains(wanted);
   }
+
+  @Test
+  void shouldFollowAKeyThroughTheRenamesOfALongTransaction() {
+    client.set("k0", "travelled");
+    client.eval(
+        "for i = 1, 10 do redis.call('SET', 'filler', string.rep('v', 1e6))"
+            + " redis.call('RENAME', 'k' .. i - 1, 'k' .. i) end");
+    client.del("k10");
+    long deletion = offset(history("k10").getLast());
+
+    run("restore", data, "--to", deletion, "--keys", "k10", "--into", "127.0.0.1:" + server.port());
+
+    assertThat(client.get("k10")).isEqualTo("travelled");
+  }
 }

@@ -2,6 +2,7 @@ package dev.millrace.engine.command;
 
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.protocol.RequestSpool;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -15,11 +16,15 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Transaction {
+  /** The queue indexes its commands on the Java heap, so any further ones go to the overflow. */
+  private static final int INDEXED_COMMANDS_MAX = 1 << 14;
+
   private boolean open;
   private boolean aborted;
   private boolean queuesWrite;
   private final List<Command> kinds = new ArrayList<>();
   private @Nullable RequestBuffer queue;
+  private @Nullable RequestSpool overflow;
   private @Nullable TransactionQueues pool;
 
   // The commands that were queued without a copy.
@@ -48,9 +53,14 @@ public final class Transaction {
     return aborted;
   }
 
-  /** Whether the command fits in the queue, whose capacity is between 1 and 2 GB. */
+  /** Whether a client may queue the command. Its limit is between 1 and 2 GB; a master has none. */
   public boolean hasRoomFor(Request request) {
-    return queue == null || queue.hasRoomFor(request);
+    if (queue == null) {
+      return true;
+    }
+    return overflow == null
+        ? queue.hasRoomFor(request)
+        : queue.filled() + overflow.commandBytes() + request.storedBytes() <= Integer.MAX_VALUE;
   }
 
   /** Copies a command to the end of the queue. */
@@ -63,7 +73,12 @@ public final class Transaction {
     }
     queuesWrite |= command.isWrite() || command.has(CommandFlag.MAY_REPLICATE);
     noteKind(command);
-    target.add(request);
+    if (overflow == null && target.count() < INDEXED_COMMANDS_MAX && target.hasRoomFor(request)) {
+      target.add(request);
+    } else {
+      overflow = Objects.requireNonNullElseGet(overflow, RequestSpool::new);
+      overflow.add(request);
+    }
   }
 
   /**
@@ -98,12 +113,16 @@ public final class Transaction {
 
   /** Number of commands queued. */
   public int size() {
-    return queue == null ? borrowedCount : queue.count();
+    return queue == null
+        ? borrowedCount
+        : queue.count() + (overflow == null ? 0 : overflow.count());
   }
 
   /** Bytes held by the queue. */
   public long memoryBytes() {
-    return queue == null ? 0 : TransactionQueues.chargeFor(queue);
+    return queue == null
+        ? 0
+        : TransactionQueues.chargeFor(queue) + (overflow == null ? 0 : overflow.memoryBytes());
   }
 
   /** Whether any queued command may append to the replication stream. */
@@ -111,11 +130,17 @@ public final class Transaction {
     return queuesWrite;
   }
 
-  /** Points {@code into} at the queued command {@code index}. */
+  /**
+   * Points {@code into} at the queued command {@code index}. Read them in order, from the first.
+   */
   public void select(int index, Request into) {
     RequestBuffer source = queue == null ? borrowed : queue;
     assert source != null;
-    source.select(borrowedFrom + index, into);
+    if (overflow != null && index >= source.count()) {
+      overflow.select(index - source.count(), into);
+    } else {
+      source.select(borrowedFrom + index, into);
+    }
   }
 
   /** Ends the transaction and returns its queue buffer to the pool. */
@@ -127,6 +152,10 @@ public final class Transaction {
     borrowed = null;
     borrowedFrom = 0;
     borrowedCount = 0;
+    if (overflow != null) {
+      overflow.close();
+      overflow = null;
+    }
     if (queue != null) {
       Objects.requireNonNull(pool).recycle(queue);
       queue = null;

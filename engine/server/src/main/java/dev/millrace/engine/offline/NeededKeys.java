@@ -8,6 +8,7 @@ import dev.millrace.engine.command.LaterTypeGuard;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.Request;
+import dev.millrace.engine.recovery.CommandScanner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -34,6 +35,9 @@ import java.util.TreeSet;
  */
 final class NeededKeys {
   private static final int CHUNK_BYTES = 64 << 10;
+
+  /** The dependencies in this much of the stream are on the Java heap together. */
+  private static final int PIECE_BYTES = 4 << 20;
 
   /** Multi-key commands whose effect on one key does not depend on the other keys. */
   private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
@@ -63,7 +67,22 @@ final class NeededKeys {
     this.commands = commands;
     this.selected = selected;
     for (int part = stream.parts() - 1; part >= 0; part--) {
-      stream.read(part, this::collect);
+      stream.read(part, this::collectInPieces);
+    }
+  }
+
+  private void collectInPieces(long start, MemorySegment bytes) throws IOException {
+    List<Long> cuts = new ArrayList<>(List.of(0L));
+    CommandScanner scanner = new CommandScanner();
+    while (scanner.scan(bytes, scanner.position()) == CommandScanner.Found.COMMAND) {
+      if (scanner.position() - cuts.getLast() >= PIECE_BYTES) {
+        cuts.add(scanner.position());
+      }
+    }
+    long end = bytes.byteSize();
+    for (long cut : cuts.reversed()) {
+      collect(start + cut, bytes.asSlice(cut, end - cut));
+      end = cut;
     }
   }
 

@@ -27,6 +27,7 @@ public final class StreamKeys implements AutoCloseable {
   private final PastDataset commands =
       new PastDataset(new Config(), ServerParts.load(), EvictionPolicy.NOEVICTION);
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
+  private final byte[] chunk = new byte[CHUNK_BYTES];
   private boolean found;
 
   /** Receives the commands of a stream. */
@@ -40,7 +41,6 @@ public final class StreamKeys implements AutoCloseable {
    * Visits each complete command in {@code bytes}. Offset {@code start} must be a command boundary.
    */
   public void decode(long start, MemorySegment bytes, Visitor visitor) throws IOException {
-    byte[] chunk = new byte[CHUNK_BYTES];
     long[] end = {start};
     decoder.restart();
     for (long at = 0; at < bytes.byteSize(); at += CHUNK_BYTES) {
@@ -75,13 +75,12 @@ public final class StreamKeys implements AutoCloseable {
   }
 
   /** Whether {@code key} is among the keys of a RESP-encoded command from the AOF. */
-  public boolean hasKey(byte[] command, byte[] key) throws IOException {
+  public boolean hasKey(MemorySegment command, byte[] key) throws IOException {
     found = false;
-    decoder.decode(
-        command,
+    decode(
         0,
-        command.length,
-        request -> forEachKey(request, each -> found |= isKey(request, each, key)));
+        command,
+        (_, request) -> forEachKey(request, each -> found |= isKey(request, each, key)));
     return found;
   }
 

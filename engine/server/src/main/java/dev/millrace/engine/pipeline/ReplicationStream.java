@@ -111,7 +111,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   }
 
   /**
-   * Appends the master's bytes verbatim (L1): whole commands, never part of a MULTI/EXEC.
+   * Appends the master's bytes verbatim (L1): whole commands. A transaction must be complete before
+   * any other method is called.
    *
    * @param database the database selected after these bytes
    */

@@ -21,6 +21,9 @@ import java.util.Objects;
  */
 final class TransactionDispatch implements TransactionRunner {
 
+  /** Replies to a master are never read, and can be far larger than its transaction. */
+  private static final int UNREAD_REPLY_BYTES_MAX = 64 << 10;
+
   private final Dispatcher dispatcher;
   private final Effects effects;
   private final Effects.Sink sink;
@@ -60,6 +63,9 @@ final class TransactionDispatch implements TransactionRunner {
     for (int i = 0; i < transaction.size(); i++) {
       transaction.select(i, queued);
       at = runQueued(client, nowMillis, at);
+      if (client.isMasterOrInternal() && client.reply().bytesPending() > UNREAD_REPLY_BYTES_MAX) {
+        client.reply().truncate(replyStart);
+      }
     }
     // Propagate the writes before freeing the transaction queue, because they point into its
     // memory.

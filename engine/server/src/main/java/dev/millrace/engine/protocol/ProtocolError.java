@@ -19,7 +19,7 @@ public final class ProtocolError {
   static final ProtocolError UNAUTHENTICATED_LENGTH = withReply("unauthenticated bulk length");
 
   /** The query buffer limit was exceeded. As in Redis, the connection closes without a reply. */
-  static final ProtocolError BUFFER_LIMIT =
+  public static final ProtocolError BUFFER_LIMIT =
       new ProtocolError("query buffer limit reached", new byte[0]);
 
   private final String reason;

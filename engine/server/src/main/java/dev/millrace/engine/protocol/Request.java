@@ -86,6 +86,11 @@ public final class Request {
     return bytes;
   }
 
+  /** The size of a copy: that of the raw command, or else of the arguments alone. */
+  public long storedBytes() {
+    return wireLength != 0 ? wireLength : sentBytes() - (argc + 1L);
+  }
+
   /** The resolved command; null if unknown. */
   public @Nullable KnownCommand command() {
     return command;

@@ -269,10 +269,7 @@ public class RequestBuffer implements AutoCloseable {
    * positions.
    */
   public final boolean hasRoomFor(Request request) {
-    long needed = (long) filled + request.wireLength();
-    for (int i = 0; request.wireLength() == 0 && i < request.argc(); i++) {
-      needed += request.length(i);
-    }
+    long needed = filled + request.storedBytes();
     // Growing doubles the capacity. The doubled capacity fits in an int as long as no more than
     // DOUBLING_BYTES_MAX bytes are needed.
     return needed <= capacity || needed <= DOUBLING_BYTES_MAX || fitsByOneStep(request, needed);

@@ -37,9 +37,6 @@ public final class RequestDecoder {
   /** Set while the client must authenticate before anything else. */
   private boolean restricted;
 
-  /** Whether the limit on argument length is off. A master may send arguments of any length. */
-  private boolean unlimitedBulk;
-
   /**
    * Set when decoding the AOF, which is read-only. Inline commands are then rejected, because
    * unquoting them modifies the input.
@@ -66,11 +63,6 @@ public final class RequestDecoder {
   /** Sets whether the lower limits for unauthenticated clients apply, from the next byte on. */
   public void restricted(boolean restricted) {
     this.restricted = restricted;
-  }
-
-  /** Disables {@code proto-max-bulk-len}, for a master's stream or the AOF. */
-  public void unlimitedBulk(boolean unlimited) {
-    this.unlimitedBulk = unlimited;
   }
 
   /**
@@ -257,7 +249,7 @@ public final class RequestDecoder {
       }
       n = number(in.base() + position + 1, in.base() + cr);
     }
-    if (n < 0 || n == NOT_A_NUMBER || (!unlimitedBulk && n > limits.maxBulkBytes())) {
+    if (n < 0 || n == NOT_A_NUMBER || n > limits.maxBulkBytes()) {
       in.error(ProtocolError.INVALID_LENGTH);
       return false;
     }

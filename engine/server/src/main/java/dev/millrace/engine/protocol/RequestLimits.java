@@ -24,6 +24,14 @@ public final class RequestLimits {
   private volatile long maxBulkBytes = 512L << 20;
   private volatile long queryBufferBytes = 1L << 30;
 
+  /** The limits for a replication stream: the highest that its master can have had. */
+  public static RequestLimits ofStream() {
+    RequestLimits limits = new RequestLimits();
+    limits.maxBulkBytes(Long.MAX_VALUE);
+    limits.queryBufferBytes(Long.MAX_VALUE);
+    return limits;
+  }
+
   /** Longest argument ({@code proto-max-bulk-len}). */
   public long maxBulkBytes() {
     return maxBulkBytes;

@@ -42,11 +42,12 @@ public final class StreamApplier {
     }
 
     /**
-     * Reports that whole commands and transactions have been applied.
+     * Reports that whole commands and transactions have been applied. A long transaction takes
+     * several calls.
      *
      * @param address their first byte
      */
-    default void applied(long address, int bytes) {}
+    default void applied(long address, long bytes) {}
 
     /**
      * Reports a command that this server cannot execute. If this returns, the command is skipped.
@@ -70,6 +71,7 @@ public final class StreamApplier {
   private final Keyspace keyspace;
   private final LongSupplier clockMillis;
   private final Source source;
+  private final StreamBatch.ByteSink applied;
   private final StreamLookAhead lookAhead;
   private final Request request = new Request();
 
@@ -91,6 +93,7 @@ public final class StreamApplier {
     this.keyspace = keyspace;
     this.clockMillis = clockMillis;
     this.source = source;
+    this.applied = source::applied;
     this.lookAhead = new StreamLookAhead(keyspace);
   }
 
@@ -101,6 +104,11 @@ public final class StreamApplier {
    * @param nanosMax after this time, stops at the end of the current command or transaction
    */
   public void apply(StreamBatch batch, int end, long nanosMax) throws IOException {
+    TransactionHead head = batch.head();
+    if (head != null && end > 0) {
+      // This only queues the commands.
+      head.decode(commands -> apply(commands, commands.end(), UNLIMITED));
+    }
     ExpiryMode before = keyspace.expiryMode();
     // No key expires by the clock, because the stream contains a DEL for each one that did.
     keyspace.expiryMode(ExpiryMode.IGNORE);
@@ -209,8 +217,7 @@ public final class StreamApplier {
   /** Reports the commands before {@code index} as applied, unless that is within a transaction. */
   private void reportUpTo(StreamBatch batch, int index) {
     if (index > batch.next() && !client.transaction().isOpen()) {
-      source.applied(batch.nextAddress(), batch.bytesUpTo(index));
-      batch.advanceTo(index);
+      batch.advanceTo(index, applied);
     }
   }
 }

@@ -2,13 +2,15 @@ package dev.millrace.engine.recovery;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.RequestBuffer;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Consecutive commands of a replication stream, decoded by one thread for a {@link StreamApplier}
- * on another. A <em>unit</em> is a single command or a whole transaction.
+ * on another. A <em>unit</em> is a single command or a whole transaction. The first unit may begin
+ * in a {@link TransactionHead}.
  *
  * <p>Owned by: one thread at a time; the hand-over provides safe publication.
  */
@@ -16,9 +18,16 @@ public final class StreamBatch extends RequestBuffer {
   private static final int BYTES = 256 << 10;
   private static final int ARGUMENTS = 16 << 10;
 
+  /** Receives consecutive bytes of the stream, which end with a whole command. */
+  @FunctionalInterface
+  public interface ByteSink {
+    void take(long address, long bytes);
+  }
+
+  private @Nullable TransactionHead head;
   private int next;
   private int end;
-  private int bytes;
+  private long bytes;
   private @Nullable IOException failure;
 
   public StreamBatch() {
@@ -31,7 +40,7 @@ public final class StreamBatch extends RequestBuffer {
    * @param streamBytes how much of the stream the batch covers
    * @param cause why the stream cannot continue after this batch, or null
    */
-  public void seal(int commands, int streamBytes, @Nullable IOException cause) {
+  public void seal(int commands, long streamBytes, @Nullable IOException cause) {
     end = commands;
     bytes = streamBytes;
     failure = cause;
@@ -42,13 +51,25 @@ public final class StreamBatch extends RequestBuffer {
     return next;
   }
 
-  /** The first byte of the {@link #next} command. */
-  public long nextAddress() {
-    return base() + positionAfter(next);
+  /** Takes ownership of the commands that precede this batch's first. */
+  public void continues(TransactionHead beginning) {
+    head = beginning;
   }
 
-  /** Marks the commands before {@code index} as applied. */
-  public void advanceTo(int index) {
+  /** The unapplied commands before index 0, or null. */
+  public @Nullable TransactionHead head() {
+    return head;
+  }
+
+  /** Marks the units before {@code index} as applied, and passes their bytes to {@code sink}. */
+  public void advanceTo(int index, ByteSink sink) {
+    if (head != null) {
+      for (Region piece : head.pieces()) {
+        sink.take(piece.address(), piece.bytes());
+      }
+      closeHead();
+    }
+    sink.take(base() + positionAfter(next), positionAfter(index) - positionAfter(next));
     next = index;
   }
 
@@ -58,13 +79,15 @@ public final class StreamBatch extends RequestBuffer {
   }
 
   /** How much of the stream the batch covers. */
-  public int bytes() {
+  public long bytes() {
     return bytes;
   }
 
   /** The length of the commands from {@link #next} up to {@code index}. */
-  public int bytesUpTo(int index) {
-    return positionAfter(index) - positionAfter(next);
+  public long bytesUpTo(int index) {
+    return (head == null || index == 0 ? 0 : head.bytes())
+        + positionAfter(index)
+        - positionAfter(next);
   }
 
   /** Whether every command has been applied. */
@@ -87,7 +110,7 @@ public final class StreamBatch extends RequestBuffer {
   /** The index after the unit that begins at {@code first}. The batch must hold that whole unit. */
   public int endOfUnit(int first) {
     int last = first;
-    if (has(first, Trait.BEGINS_TRANSACTION)) {
+    if (has(first, Trait.BEGINS_TRANSACTION) || (first == 0 && head != null)) {
       while (!has(last, Trait.ENDS_TRANSACTION)) {
         last++;
       }
@@ -111,6 +134,20 @@ public final class StreamBatch extends RequestBuffer {
   public void clear() {
     super.clear();
     next = 0;
+    closeHead();
     seal(0, 0, null);
+  }
+
+  @Override
+  public void close() {
+    super.close();
+    closeHead();
+  }
+
+  private void closeHead() {
+    if (head != null) {
+      head.close();
+      head = null;
+    }
   }
 }

@@ -31,8 +31,7 @@ final class StreamDecoding implements WorkAhead.Producer<StreamBatch> {
    * @param start address of the first command; the memory must stay valid until decoding ends
    */
   StreamDecoding(CommandLookup commands, long offset, long start, long bytes) {
-    this.decoder = new RequestDecoder(new RecentCommands(commands), new RequestLimits());
-    decoder.unlimitedBulk(true);
+    this.decoder = new RequestDecoder(new RecentCommands(commands), RequestLimits.ofStream());
     decoder.readsLog(true);
     this.offset = offset;
     this.start = start;
@@ -53,12 +52,13 @@ final class StreamDecoding implements WorkAhead.Producer<StreamBatch> {
         throw new NoCommandException(offset + at, "the data ends in the middle of a command");
       }
       ProtocolError error = into.error();
-      if (error != null) {
+      // A command that does not fit behind the others begins the next batch.
+      if (error != null && (decoded == 0 || !error.equals(ProtocolError.BUFFER_LIMIT))) {
         throw new NoCommandException(offset + at, error.reason());
       }
       at += decoded;
       if (into.count() > 0) {
-        into.seal(into.count(), Math.toIntExact(at - from), null);
+        into.seal(into.count(), at - from, null);
         return true;
       }
       // No command was decoded. If the next command is longer than this chunk, retry with twice the

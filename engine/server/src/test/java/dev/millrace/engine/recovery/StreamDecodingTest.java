@@ -103,4 +103,26 @@ class StreamDecodingTest {
       assertThatThrownBy(() -> ahead.take(() -> {})).isSameAs(broken);
     }
   }
+
+  @Test
+  void shouldDecodeCommandsBeyondTheDefaultLimitOfAClient() throws NoCommandException {
+    int valueBytes = 1_500_000_000;
+    byte[] header =
+        ("*2\r\n$1\r\nC\r\n$" + valueBytes + "\r\n").getBytes(StandardCharsets.US_ASCII);
+    long commandBytes = header.length + valueBytes + 2L;
+    // The values' pages are never touched.
+    try (Region stream = new Region(2 * commandBytes);
+        StreamBatch batch = new StreamBatch()) {
+      for (long at = stream.address(); at < stream.address() + stream.bytes(); at += commandBytes) {
+        Memory.put(at, header, 0, header.length);
+        Memory.put(at + commandBytes - 2, header, header.length - 2, 2);
+      }
+      StreamDecoding decoding =
+          new StreamDecoding((_, _) -> null, 0, stream.address(), stream.bytes());
+      for (int i = 0; i < 2; i++) {
+        assertThat(decoding.fill(batch)).isTrue();
+        assertThat(batch.bytes()).isEqualTo(commandBytes);
+      }
+    }
+  }
 }

@@ -8,20 +8,24 @@ import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.Request;
-import dev.millrace.engine.protocol.RequestBuffer;
+import dev.millrace.engine.protocol.RequestSpool;
 import dev.millrace.engine.rewrite.CommandWriter;
 import java.io.IOException;
 import java.util.BitSet;
 
 /**
  * Filters a master's replication stream down to the commands on selected slots. A transaction is
- * forwarded atomically once it is complete, so a broken stream can resume from {@link #offset}
- * without applying anything twice.
+ * forwarded only once it is complete, so a broken stream can resume from {@link #offset} without
+ * applying anything twice.
  *
  * <p>Owned by: the thread that reads from the migration source.
  */
 final class StreamFilter implements AutoCloseable {
-  private static final int UNIT_BYTES = 4096;
+  /**
+   * A longer transaction is forwarded as several, because each must fit in one batch. No client can
+   * read the slots here before the import ends.
+   */
+  private static final int TRANSACTION_BYTES_MAX = 1 << 20;
 
   private static final byte[] MULTI = ascii("multi");
   private static final byte[] EXEC = ascii("exec");
@@ -41,7 +45,7 @@ final class StreamFilter implements AutoCloseable {
   private final Runnable onFlush;
   private final StreamDecoder decoder;
   private final StreamDecoder.Target take = this::take;
-  private final RequestBuffer unit = new RequestBuffer(UNIT_BYTES);
+  private final RequestSpool unit = new RequestSpool();
   private final Request queued = new Request();
   private boolean inTransaction;
   private long unitBytes;
@@ -165,14 +169,18 @@ final class StreamFilter implements AutoCloseable {
     if (unit.count() == 0) {
       return;
     }
-    out.beginTransaction();
-    out.word(MULTI).end();
-    for (int i = 0; i < unit.count(); i++) {
-      unit.select(i, queued);
-      out.copy(queued);
+    int next = 0;
+    while (next < unit.count()) {
+      out.beginTransaction();
+      out.word(MULTI).end();
+      for (long bytes = 0; next < unit.count() && bytes < TRANSACTION_BYTES_MAX; next++) {
+        unit.select(next, queued);
+        out.copy(queued);
+        bytes += queued.wireLength();
+      }
+      out.endTransaction();
+      out.word(EXEC).end();
     }
-    out.endTransaction();
-    out.word(EXEC).end();
     unit.clear();
   }
 

@@ -145,4 +145,21 @@ class StreamFilterTest {
     byte[] bytes = CommandRunner.encode(command);
     filter.take(bytes, bytes.length);
   }
+
+  @Test
+  void l7_aLongTransactionShouldArriveInBoundedBatches() throws IOException {
+    wanted.set(0, SlotHashing.SLOTS);
+    source.runOk("MULTI");
+    for (int i = 0; i < 400; i++) {
+      source.runOk("SET", "{k}" + i, "v".repeat(10_000));
+    }
+    source.runOk("EXEC");
+    byte[] stream = source.stream();
+    filter.begin(0);
+    filter.take(stream, stream.length);
+    out.flush();
+
+    assertThat(target.content(wanted)).hasSize(400).isEqualTo(source.content(wanted));
+    assertThat(target.maxBatchBytes).isLessThan(stream.length / 3);
+  }
 }

@@ -3,6 +3,7 @@ package dev.millrace.engine.following.delay;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.StreamBatch;
+import dev.millrace.engine.recovery.TransactionHead;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 
@@ -18,12 +19,15 @@ public final class StreamIntake {
   private static final byte[] REPLCONF = "replconf".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] GETACK = "getack".getBytes(StandardCharsets.US_ASCII);
 
-  private final ReplicationStream stream;
   private final Runnable acknowledge;
+  private final StreamBatch.ByteSink append;
   private final Request request = new Request();
 
   // The database selected at the end of our replication stream, or -1 if unknown.
   private int database = -1;
+
+  // The same at the end of the unit that is being read, which may yet turn out to be invalid.
+  private int selectedInUnit;
 
   /**
    * Creates the intake.
@@ -31,8 +35,8 @@ public final class StreamIntake {
    * @param acknowledge run when the master sends REPLCONF GETACK
    */
   public StreamIntake(ReplicationStream stream, Runnable acknowledge) {
-    this.stream = stream;
     this.acknowledge = acknowledge;
+    this.append = (address, bytes) -> stream.appendFromMaster(address, bytes, database);
   }
 
   /**
@@ -48,18 +52,25 @@ public final class StreamIntake {
   void take(StreamBatch batch) throws IOException {
     while (!batch.isApplied()) {
       int end = batch.endOfUnit(batch.next());
-      int selected = database;
-      for (int i = batch.next(); i < end; i++) {
-        batch.select(i, request);
-        if (request.is(0, SELECT) && request.argc() == 2) {
-          selected = databaseOf(request);
-        } else if (request.is(0, REPLCONF) && request.argc() > 1 && request.is(1, GETACK)) {
-          acknowledge.run();
-        }
+      selectedInUnit = database;
+      TransactionHead head = batch.head();
+      if (head != null) {
+        head.decode(commands -> read(commands, commands.end()));
       }
-      database = selected;
-      stream.appendFromMaster(batch.nextAddress(), batch.bytesUpTo(end), database);
-      batch.advanceTo(end);
+      read(batch, end);
+      database = selectedInUnit;
+      batch.advanceTo(end, append);
+    }
+  }
+
+  private void read(StreamBatch batch, int end) throws IOException {
+    for (int i = batch.next(); i < end; i++) {
+      batch.select(i, request);
+      if (request.is(0, SELECT) && request.argc() == 2) {
+        selectedInUnit = databaseOf(request);
+      } else if (request.is(0, REPLCONF) && request.argc() > 1 && request.is(1, GETACK)) {
+        acknowledge.run();
+      }
     }
   }
 

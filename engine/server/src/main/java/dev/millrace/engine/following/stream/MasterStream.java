@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class MasterStream implements StreamApplier.Source, AutoCloseable {
-  /** How long commands are applied before this replica's own clients get a turn. */
+  /** How long commands are applied in one round of the executor. */
   public static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   private final StreamApplier applier;
@@ -131,7 +131,7 @@ public final class MasterStream implements StreamApplier.Source, AutoCloseable {
   }
 
   @Override
-  public void applied(long address, int bytes) {
+  public void applied(long address, long bytes) {
     if (rereading) {
       appliedOffset += bytes;
       databaseApplied = client.database();

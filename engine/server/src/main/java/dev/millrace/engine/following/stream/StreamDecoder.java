@@ -35,8 +35,7 @@ public final class StreamDecoder implements AutoCloseable {
 
   /** Creates a decoder that resolves command names with {@code lookup}. */
   public StreamDecoder(CommandLookup lookup) {
-    decoder = new RequestDecoder(lookup, new RequestLimits());
-    decoder.unlimitedBulk(true);
+    decoder = new RequestDecoder(lookup, RequestLimits.ofStream());
   }
 
   /**

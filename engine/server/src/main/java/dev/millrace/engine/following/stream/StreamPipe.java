@@ -9,6 +9,7 @@ import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestDecoder;
 import dev.millrace.engine.protocol.RequestLimits;
 import dev.millrace.engine.recovery.StreamBatch;
+import dev.millrace.engine.recovery.TransactionHead;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.Objects;
@@ -35,6 +36,9 @@ public final class StreamPipe implements MasterLink.StreamSink {
    */
   private static final int REUSED_COMMANDS_MAX = 8192;
 
+  /** An open transaction moves to its {@link TransactionHead} in pieces of about this size. */
+  private static final int PIECE_BYTES = 1 << 20;
+
   /** Decides whether this server can execute a command. Called on the reading thread. */
   @FunctionalInterface
   public interface CommandCheck extends AutoCloseable {
@@ -45,6 +49,7 @@ public final class StreamPipe implements MasterLink.StreamSink {
     default void close() {}
   }
 
+  private final CommandLookup lookup;
   private final CommandCheck check;
   private final Runnable onReady;
   private final Semaphore room = new Semaphore(BATCHES_MAX);
@@ -54,6 +59,7 @@ public final class StreamPipe implements MasterLink.StreamSink {
   private final RequestDecoder decoder;
   private final Request request = new Request();
   private @Nullable StreamBatch current = new StreamBatch();
+  private @Nullable TransactionHead head;
   private int checked;
   private int whole;
 
@@ -68,10 +74,10 @@ public final class StreamPipe implements MasterLink.StreamSink {
    * @param onReady called on the reading thread when the pipe is no longer empty
    */
   public StreamPipe(CommandLookup lookup, CommandCheck check, Runnable onReady) {
+    this.lookup = lookup;
     this.check = check;
     this.onReady = onReady;
-    decoder = new RequestDecoder(new RecentCommands(lookup), new RequestLimits());
-    decoder.unlimitedBulk(true);
+    decoder = new RequestDecoder(new RecentCommands(lookup), RequestLimits.ofStream());
   }
 
   @Override
@@ -86,9 +92,12 @@ public final class StreamPipe implements MasterLink.StreamSink {
       decoder.decode(batch, Integer.MAX_VALUE);
       checkNewCommands(batch);
       if (whole == 0) {
+        if (checked > 0 && batch.filled() >= PIECE_BYTES) {
+          moveToHead(batch);
+        }
         return;
       }
-      current = continuationOf(batch);
+      current = continuationOf(batch, whole);
     } catch (IOException | MemoryRefusedError | RuntimeException e) {
       failure =
           e instanceof IOException invalid
@@ -96,7 +105,11 @@ public final class StreamPipe implements MasterLink.StreamSink {
               : new IOException("cannot decode the replication stream: " + e, e);
       current = null;
     }
-    batch.seal(whole, batch.positionAfter(whole), failure);
+    if (head != null) {
+      batch.continues(head);
+      head = null;
+    }
+    batch.seal(whole, batch.bytesUpTo(whole), failure);
     decoder.reset();
     checked = 0;
     whole = 0;
@@ -117,7 +130,7 @@ public final class StreamPipe implements MasterLink.StreamSink {
         // It would discard this pipe, and so the batch that is being applied.
         throw new IOException("the master sent '" + request.text(0) + "', which is not replicated");
       }
-      boolean isInTransaction = whole < checked;
+      boolean isInTransaction = whole < checked || (whole == 0 && head != null);
       StreamDecoder.refuse(check.unsupported(request, isInTransaction));
       if (isInTransaction
           ? batch.has(checked, Trait.ENDS_TRANSACTION)
@@ -128,10 +141,21 @@ public final class StreamPipe implements MasterLink.StreamSink {
     StreamDecoder.requireOnlyCommands(batch, decoder.consumed() - batch.positionAfter(checked));
   }
 
+  private void moveToHead(StreamBatch batch) {
+    if (head == null) {
+      head = new TransactionHead(lookup);
+    }
+    head.add(batch.base(), batch.positionAfter(checked));
+    current = continuationOf(batch, checked);
+    batch.close();
+    decoder.reset();
+    checked = 0;
+  }
+
   /** Begins the next batch with the incomplete command or transaction, which is decoded again. */
-  private StreamBatch continuationOf(StreamBatch batch) {
+  private StreamBatch continuationOf(StreamBatch batch, int commands) {
     StreamBatch next = Objects.requireNonNullElseGet(pollFree(), StreamBatch::new);
-    int from = batch.positionAfter(whole);
+    int from = batch.positionAfter(commands);
     next.append(batch.base() + from, batch.filled() - from);
     return next;
   }
@@ -158,6 +182,10 @@ public final class StreamPipe implements MasterLink.StreamSink {
     if (current != null) {
       current.close();
       current = null;
+    }
+    if (head != null) {
+      head.close();
+      head = null;
     }
     check.close();
   }

@@ -201,4 +201,40 @@ class MasterStreamQueueTest {
     assertThat(parts.stream.offset()).isEqualTo(sent);
     assertThat(parts.store.position().offset()).isZero();
   }
+
+  @Test
+  void aLongTransactionShouldBeAppliedOnlyOnceItIsCompleteAndValid() {
+    List<String> words = IntStream.range(0, 20_000).mapToObj(i -> "w".repeat(100) + i).toList();
+    for (String last : List.of("NOTE unfinished", "NONESUCH", "EXEC")) {
+      assertThat(parts.applied).isEmpty();
+      assertThat(parts.stream.offset()).isZero();
+      reconnect();
+      receive("MULTI");
+      words.forEach(word -> receive("NOTE " + word));
+      receive(last);
+      queue.applyAll();
+    }
+    assertThat(parts.applied).isEqualTo(words);
+    assertThat(parts.stream.offset())
+        .isEqualTo(
+            FollowerParts.bytes("MULTI", "EXEC").length
+                + words.stream()
+                    .mapToLong(word -> FollowerParts.bytes("NOTE " + word).length)
+                    .sum());
+  }
+
+  @Test
+  void l7_theRepliesWithinATransactionShouldNotPileUp() {
+    List<Long> pending = new ArrayList<>();
+    parts.commands.add(
+        Command.named("pop")
+            .arity(1)
+            .handledBy(call -> {
+              pending.add(call.reply().bytesPending());
+              call.reply().bulk(new byte[100_000]);
+            }));
+    receive("MULTI", "POP", "POP", "POP", "EXEC");
+    queue.applyAll();
+    assertThat(pending).hasSize(3).allMatch(bytes -> bytes < 100_000);
+  }
 }

@@ -41,8 +41,8 @@ class StreamPipeTest {
 
   private int removeOldest() throws IOException {
     StreamBatch batch = Objects.requireNonNull(pipe.peek());
-    int bytes = batch.bytes();
-    batch.advanceTo(batch.end());
+    int bytes = Math.toIntExact(batch.bytes());
+    batch.advanceTo(batch.end(), (_, _) -> {});
     pipe.removeIfApplied();
     return bytes;
   }
