@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import java.util.concurrent.TimeUnit;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.Envelope;
@@ -48,6 +49,7 @@ import org.slf4j.LoggerFactory;
 final class ReplicaSender implements TransferTarget, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaSender.class);
   private static final int SLICE_BYTES_MAX = FrameEncoder.PLAIN_BYTES_MAX;
+  private static final long FINISH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** Notified of a sender's progress, on any thread. */
   interface Listener {
@@ -89,6 +91,9 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   private volatile boolean onlyBase;
   private volatile boolean valkeyFormat;
   private volatile @Nullable Connection mainConnection;
+
+  // When finishAt was first called. Executor thread.
+  private long finishingSinceNanos;
 
   // Accessed only by the thread that is running the send loop, pump().
   private @Nullable BacklogReader reader;
@@ -157,14 +162,22 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
   }
 
   /**
-   * Sends the stream up to {@code end}, as far as that needs no wait for the replica, and then
-   * closes the connection. Executor thread.
+   * Sends the stream up to {@code end}, and then closes the connection. A transfer goes on too,
+   * because the replica may already have all of its base. Executor thread.
    */
   void finishAt(long end) {
-    finalOffset = Math.min(finalOffset, sendLimit.applyAsLong(end));
-    if (keepsUp) {
-      pump();
-    } else {
+    if (finalOffset == Long.MAX_VALUE) {
+      finishingSinceNanos = feeds.log().environment().nanoTime();
+      finalOffset = sendLimit.applyAsLong(end);
+    }
+    streamGrew();
+  }
+
+  /** Ends {@link #finishAt} for a replica that does not catch up in time. Executor thread. */
+  void closeIfOverdue() {
+    if (finalOffset != Long.MAX_VALUE
+        && !keepsUp
+        && feeds.log().environment().nanoTime() - finishingSinceNanos >= FINISH_NANOS) {
       close();
       connection.close();
     }
@@ -274,7 +287,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
    */
   @Override
   public long sendLimit() {
-    return sendLimit.applyAsLong(Long.MAX_VALUE);
+    return Math.min(sendLimit.applyAsLong(Long.MAX_VALUE), finalOffset);
   }
 
   /** Whether this connection carries only the RDB, without the stream. */
@@ -377,7 +390,7 @@ final class ReplicaSender implements TransferTarget, AutoCloseable {
     if (sent > start) {
       connection.flush(() -> handed(sent));
     }
-    if (sent >= finalOffset || ((!keepsUp || from.fellBehind()) && finalOffset != Long.MAX_VALUE)) {
+    if (sent >= finalOffset) {
       connection.flush(() -> {
         closed = true;
         connection.close();

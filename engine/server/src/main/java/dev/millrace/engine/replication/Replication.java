@@ -331,13 +331,17 @@ public final class Replication implements Periodic {
   }
 
   /**
-   * Like {@link #closeReplicas}, but a replica that keeps up is first sent the rest of the stream.
+   * Like {@link #closeReplicas}, but the replicas are first sent the rest of the stream.
    */
   public void finishReplicas() {
     stream.publish();
     for (Replica replica : List.copyOf(replicas.attached())) {
       ReplicaSender sender = replica.sender();
       if (sender == null) {
+        close(replica);
+      } else if (replica.sentOffset() == Long.MAX_VALUE) {
+        // Its full sync has not begun.
+        sender.close();
         close(replica);
       } else {
         sender.finishAt(stream.offset());
@@ -447,6 +451,7 @@ public final class Replication implements Periodic {
       ReplicaSender sender = replica.sender();
       if (sender != null) {
         sender.failIfTrimmed();
+        sender.closeIfOverdue();
       }
       if (replica.state() == Replica.State.WAIT_BASE && sender != null) {
         // A newline is a keepalive while the base is being written.

@@ -1,0 +1,56 @@
+package dev.millrace.engine.integration;
+
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests what a master sends to its replicas when it becomes a replica itself. */
+@Tag("slow")
+class DemotedMasterTest {
+  @ParameterizedTest
+  @Simulated
+  @CsvSource({"yes,no", "no,no", "yes,yes"})
+  void aReplicaThatHasJustReceivedItsBaseShouldGetTheLastWrite(String aof, String compression) {
+    SimulatedServer master =
+        SimulatedServer.start("appendonly " + aof, "repl-compression " + compression);
+    SimulatedServer replica = SimulatedServer.start("repl-compression " + compression);
+    master.client().text("SET", "order", "open");
+    replica.client().text("REPLICAOF", master.host.address(), master.port());
+    while (!master.client().text("INFO", "replication").contains("state=online")) {
+      sleepMillis(0);
+    }
+
+    master.client().text("SET", "order", "paid");
+    demote(master);
+
+    eventually(() -> "paid".equals(replica.client().text("GET", "order")));
+    eventually(() -> master.infoNumber("replication", "connected_slaves") == 0);
+  }
+
+  @Test
+  @Simulated
+  void aReplicaThatDoesNotReadShouldBeDisconnectedSoon() {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = SimulatedServer.start();
+    replica.follow(master);
+    master.routeTo(replica).stall();
+    master.client().text("SET", "large", "v".repeat(8 << 20));
+
+    demote(master);
+
+    sleepMillis(3000);
+    assertThat(master.infoNumber("replication", "connected_slaves")).isZero();
+  }
+
+  /** The new master never answers, so that the replica cannot resync. */
+  private static void demote(SimulatedServer master) {
+    master.client().text("REPLICAOF", master.host.address(), 1);
+  }
+}
