@@ -116,6 +116,7 @@ public final class Executor implements Runnable {
     this.flow = new FlowControl(ring, clients, replies.bound(), clock);
     this.backPressure = backPressure;
     this.network = replies.wakeLoops();
+    dispatcher.streams().serveReadyKeysBy(this::serveReady);
   }
 
   /**

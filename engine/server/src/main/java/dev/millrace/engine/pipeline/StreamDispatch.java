@@ -22,6 +22,7 @@ public final class StreamDispatch {
   private final Call call;
   private final Effects effects;
   private final CommandTimer timer;
+  private Runnable serveReady = () -> {};
 
   // The client and the results of the latest command.
   private @Nullable Client applying;
@@ -87,6 +88,20 @@ public final class StreamDispatch {
   /** The number of changes to the dataset since startup, including changes by failed commands. */
   public long changesTotal() {
     return call.changesTotal();
+  }
+
+  /** Whether a client is blocked on a key that has become ready. */
+  public boolean hasReadyKeys() {
+    return dispatcher.hasReady();
+  }
+
+  /** Serves the clients that are blocked on ready keys. Call outside a transaction. */
+  public void serveReadyKeys() {
+    serveReady.run();
+  }
+
+  void serveReadyKeysBy(Runnable executor) {
+    serveReady = executor;
   }
 
   boolean isInBulk() {

@@ -49,6 +49,9 @@ public final class StreamApplier {
      */
     default void applied(long address, long bytes) {}
 
+    /** Called after {@link #applied} if a client is blocked on a key that has become ready. */
+    default void keysReady() {}
+
     /**
      * Reports a command that this server cannot execute. If this returns, the command is skipped.
      *
@@ -121,7 +124,7 @@ public final class StreamApplier {
         if (groupEnd - index > 1) {
           lookAhead.load(batch, index, groupEnd, client.database());
         }
-        index = applyGroup(batch, index, groupEnd, leftNanos);
+        index = applyGroup(batch, index, groupEnd, leftNanos, before);
         leftNanos = nanosMax - (environment.nanoTime() - startNanos);
       }
       reportUpTo(batch, index);
@@ -132,7 +135,7 @@ public final class StreamApplier {
   }
 
   /** Returns the index of the first command that was not applied. */
-  private int applyGroup(StreamBatch batch, int from, int end, long nanosMax) throws IOException {
+  private int applyGroup(StreamBatch batch, int from, int end, long nanosMax, ExpiryMode ofClients) throws IOException {
     long nowMillis = clockMillis.getAsLong();
     long startNanos = environment.nanoTime();
     long nowNanos = startNanos;
@@ -149,6 +152,14 @@ public final class StreamApplier {
           request.keyHash() == 0 && batch.has(i, Trait.BEGINS_TRANSACTION)
               ? queueInPlace(batch, i + 1, end)
               : i + 1;
+      if (dispatcher.hasReadyKeys() && !client.transaction().isOpen()) {
+        // The next command may remove what a blocked client waits for.
+        reportUpTo(batch, i);
+        keyspace.expiryMode(ofClients);
+        source.keysReady();
+        keyspace.expiryMode(ExpiryMode.IGNORE);
+        nowNanos = environment.nanoTime();
+      }
       if (nowNanos - startNanos > nanosMax && !client.transaction().isOpen()) {
         return i;
       }

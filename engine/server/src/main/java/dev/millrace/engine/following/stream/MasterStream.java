@@ -1,5 +1,6 @@
 package dev.millrace.engine.following.stream;
 
+import dev.millrace.engine.pipeline.StreamDispatch;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SkippedData;
@@ -27,6 +28,7 @@ public final class MasterStream implements StreamApplier.Source, AutoCloseable {
   public static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   private final StreamApplier applier;
+  private final StreamDispatch dispatch;
   private final ReplicationStream stream;
   private final Keyspace keyspace;
   private final Client client;
@@ -57,6 +59,7 @@ public final class MasterStream implements StreamApplier.Source, AutoCloseable {
     this.client = client;
     this.digests = digests;
     this.failures = failures;
+    this.dispatch = dispatcher.streams();
     this.applier = new StreamApplier(dispatcher, client, keyspace, clockMillis, this);
   }
 
@@ -138,6 +141,11 @@ public final class MasterStream implements StreamApplier.Source, AutoCloseable {
     } else {
       stream.appendFromMaster(address, bytes, client.database());
     }
+  }
+
+  @Override
+  public void keysReady() {
+    dispatch.serveReadyKeys();
   }
 
   @Override
