@@ -34,6 +34,8 @@ final class Comparison implements AutoCloseable {
           | ^geosearch.*BYPOLYGON | ^hsetex.*\\s[NX]X | ^zscan.*NOSCORES | ^bitcount.*<>.*syntax
           # Calls that only Redis 7.0 accepts.
           | ^lrem.*-9223372036854775808 | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
+          # A value that has expired is not parsed.
+          | ^restore.*(ABSTTL|9223372036854775807).*=>.*OK.*<>.*Bad\\sdata
           # A field's expiry needs memory.
           | ^hp?expire(at)?\\s.*=>\\s-(OOM|EXECABORT)
           # Which of several mistakes is reported.
@@ -42,6 +44,9 @@ final class Comparison implements AutoCloseable {
           | ^set.*IFD.*GET.*=>.*hexadecimal | ^l(set|index).*922337203685477580
           """,
           Pattern.DOTALL | Pattern.COMMENTS);
+
+  /** The commands for which Redis, as documented, can treat an expired field as present. */
+  static final String USES_EXPIRED_FIELDS = "hm?set|hsetex|hdel|hp?expire(at)?";
 
   private final Peer redis;
   private final Player player;
@@ -70,15 +75,17 @@ final class Comparison implements AutoCloseable {
       Step step = steps.get(i);
       Outcome our = ours.get(i);
       Outcome their = theirs.get(i);
-      boolean setsTtl = i > 0 && (setsTtl(our) || setsTtl(their));
-      // With a TTL of a few milliseconds, even the notifications of this step depend on time.
+      boolean setsTtl = i > 0 && (setsTtl(step, our) || setsTtl(step, their));
+      // After a TTL of a few milliseconds, the outcomes depend on time.
       boolean isShort = setsTtl && !Collections.disjoint(step.request(), RequestDraw.SMALL);
       boolean isEqual =
           normal(step, our).equals(normal(step, their))
-              && (isShort || i == 0 || events(step, our).equals(events(step, their)));
-      // A TTL of 1 ms can end while the command runs.
+              && (i == 0 || events(step, our).equals(events(step, their)));
+      // A short TTL can end while the command runs.
       boolean hasEnded =
-          setsTtl && step.request().contains("1") && our.error().equals(their.error());
+          setsTtl
+              && (step.request().contains("1") || hasExpiry(our) || hasExpiry(their))
+              && our.error().equals(their.error());
       if (isEqual) {
         compared++;
       } else if (!hasEnded && !isExcused(step, our, their)) {
@@ -97,19 +104,34 @@ final class Comparison implements AutoCloseable {
     }
   }
 
-  /** SORT looks up its patterns in the order of a hash table. */
   private static List<String> events(Step step, Outcome outcome) {
+    List<String> all = outcome.events();
+    if (step.command().name().matches("hm?get|hexists|hstrlen|hsetnx|hincrby.*")
+        && all.size() > 1
+        && all.get(1).equals(all.getFirst().replaceFirst("^hexpired", "del"))) {
+      // Redis 8.8 omits the event of the last field.
+      return all.subList(1, all.size());
+    }
+    // SORT looks up its patterns in the order of a hash table.
     return step.command().name().startsWith("sort")
         ? outcome.events().stream().sorted().toList()
         : outcome.events();
+  }
+
+  /** Whether something expired after the first event of a step. */
+  private static boolean hasExpiry(Outcome outcome) {
+    return outcome.events().stream().skip(1).anyMatch(event -> event.matches("(?s)h?expired .*"));
   }
 
   private static boolean hasTimedOut(Outcome outcome) {
     return outcome.reply().matches("[*$]-1\r\n");
   }
 
-  private static boolean setsTtl(Outcome outcome) {
-    return outcome.events().stream().anyMatch(event -> event.contains("expire"));
+  private static boolean setsTtl(Step step, Outcome outcome) {
+    return outcome.events().stream()
+        .anyMatch(event ->
+            event.matches("(?s)(hexpire|expired?) .*")
+                || (event.startsWith("restore ") && !step.request().get(2).equals("0")));
   }
 
   private static List<String> normal(Step step, Outcome outcome) {
@@ -121,7 +143,9 @@ final class Comparison implements AutoCloseable {
   private boolean isExcused(Step step, Outcome our, Outcome their) {
     Command command = step.command();
     boolean isRandom =
-        command.tips().contains("nondeterministic_output") && our.error().equals(their.error());
+        command.tips().contains("nondeterministic_output")
+            && our.error().equals(their.error())
+            && (command.isWrite() || our.events().equals(their.events()));
     boolean isRefusedByOnce =
         step.context() == Step.Context.ONCE
             && !our.error().isEmpty()

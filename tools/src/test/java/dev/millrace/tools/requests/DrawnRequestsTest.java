@@ -37,6 +37,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
+import java.util.function.Predicate;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -121,6 +122,17 @@ class DrawnRequestsTest {
     }
   }
 
+  @Test
+  void restoreShouldNotifyAsRedis7Does() {
+    try (RealRedis redis = RealRedis.start(settings());
+        InProcessServer master = InProcessServer.start(settings());
+        Comparison comparison = new Comparison(redis)) {
+      playEachAlone(
+          master, comparison, Condition.NORMAL, command -> command.name().equals("restore"), 400);
+      comparison.assertNoDifference();
+    }
+  }
+
   static LongStream seeds() {
     return LongStream.range(
         SEED,
@@ -135,6 +147,44 @@ class DrawnRequestsTest {
         Comparison comparison = new Comparison(redis)) {
       run(seed, LONG_RUN, comparison::add);
       comparison.assertNoDifference();
+    }
+  }
+
+  @Test
+  @Tag("long")
+  void commandsThatFindFieldsExpiredShouldNotifyAsRedis8Does() {
+    try (RealRedis redis = LaterPeers.REDIS_8.start(settings("--enable-debug-command", "yes"));
+        InProcessServer master =
+            InProcessServer.start(
+                settings("--redis-version", "8.8", "--enable-debug-command", "yes"));
+        Comparison comparison = new Comparison(redis)) {
+      playEachAlone(
+          master,
+          comparison,
+          Condition.EXPIRED_FIELDS,
+          command ->
+              command.group().equals("hash")
+                  && !command.name().matches(Comparison.USES_EXPIRED_FIELDS),
+          1000);
+      comparison.assertNoDifference();
+    }
+  }
+
+  /** Gives each request new keys, for commands after which a comparison usually has to end. */
+  private static void playEachAlone(
+      Peer master,
+      Comparison comparison,
+      Condition condition,
+      Predicate<Command> chosen,
+      int count) {
+    RequestDraw draw = new RequestDraw(new SplittableRandom(SEED));
+    List<Command> some = commands.stream().filter(chosen).toList();
+    Step ping = new Step(some.getFirst(), words("PING"), Context.CLIENT);
+    try (Player player = new Player(master.port())) {
+      for (int i = 0; i < count; i++) {
+        Episode episode = new Episode(2, condition, ping, List.of(step(draw, draw.any(some))));
+        comparison.add(episode, play(player, episode));
+      }
     }
   }
 
@@ -216,8 +266,7 @@ class DrawnRequestsTest {
           steps.add(step(draw, draw.any(draw.oneIn(20) ? onKeys : family)));
         }
         Command waits = draw.any(blocking);
-        Condition condition =
-            draw.oneIn(4) ? draw.any(List.of(Condition.values())) : Condition.NORMAL;
+        Condition condition = draw.oneIn(4) ? draw.any(Condition.ON_ANY_SERVER) : Condition.NORMAL;
         Episode episode =
             new Episode(
                 2 + i % 2, condition, new Step(waits, draw.of(waits), Context.CLIENT), steps);

@@ -12,7 +12,11 @@ record Episode(int protocol, Condition condition, Step blocked, List<Step> steps
   enum Condition {
     NORMAL,
     RESTRICTED_USER,
-    OVER_MAXMEMORY
+    OVER_MAXMEMORY,
+    /** Hash fields have expired, and only commands remove them. Needs DEBUG. */
+    EXPIRED_FIELDS;
+
+    static final List<Condition> ON_ANY_SERVER = List.of(NORMAL, RESTRICTED_USER, OVER_MAXMEMORY);
   }
 
   /** What a step caused: its raw reply, and keyspace notifications. */

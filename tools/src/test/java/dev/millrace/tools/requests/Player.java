@@ -2,6 +2,7 @@ package dev.millrace.tools.requests;
 
 import static dev.millrace.tools.requests.RequestDraw.words;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.testing.RespClient;
@@ -12,6 +13,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.net.SocketTimeoutException;
 import java.nio.charset.StandardCharsets;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -46,6 +48,13 @@ final class Player implements AutoCloseable {
       PEXPIREAT {t}string2 3000000000000
       """
           .formatted("m".repeat(70));
+  private static final String EXPIRING_FIELDS =
+      """
+      DEBUG SET-ACTIVE-EXPIRE 0
+      HSET {t}hash2 a 1
+      HPEXPIRE {t}hash1 5 FIELDS 2 a c
+      HPEXPIRE {t}hash2 5 FIELDS 1 a
+      """;
   private static final String END_OF_STEP = "__keyevent@step";
   private static final List<String> BETWEEN_DATABASES = words("move copy swapdb");
   private static final List<String> ECHO = List.of("ECHO", END_OF_STEP);
@@ -83,11 +92,14 @@ final class Player implements AutoCloseable {
     waiter.read();
 
     KEYS.lines().forEach(this::queue);
+    if (episode.condition() == Episode.Condition.EXPIRED_FIELDS) {
+      expireFields();
+    }
     queue("HELLO " + episode.protocol());
     queue("CLIENT UNBLOCK " + waiterId);
     queue(
         switch (episode.condition()) {
-          case NORMAL -> "PING";
+          case NORMAL, EXPIRED_FIELDS -> "PING";
           case RESTRICTED_USER -> "AUTH restricted any";
           case OVER_MAXMEMORY -> "CONFIG SET maxmemory 1";
         });
@@ -120,6 +132,17 @@ final class Player implements AutoCloseable {
     }
     repliesUntilEcho();
     return outcomes;
+  }
+
+  private void expireFields() {
+    queue(ECHO);
+    send(client);
+    repliesUntilEcho();
+    EXPIRING_FIELDS.lines().forEach(line -> client.text(words(line).toArray()));
+    await()
+        .pollInSameThread()
+        .pollInterval(Duration.ofMillis(2))
+        .until(() -> client.text("HKEYS", "{t}hash2").equals("[]"));
   }
 
   private List<String> repliesUntilEcho() {
@@ -155,7 +178,9 @@ final class Player implements AutoCloseable {
         return events;
       }
       String[] databaseAndEvent = channel.substring(channel.indexOf('@') + 1).split("__:", 2);
-      if (RequestDraw.SMALL.contains(databaseAndEvent[0]) && !key.contains("millrace:once:")) {
+      // The keys of earlier episodes expire at any time.
+      boolean isArchived = Integer.parseInt(databaseAndEvent[0]) >= FIRST_ARCHIVE;
+      if (!isArchived && !key.contains("millrace:once:")) {
         events.add(databaseAndEvent[1] + " " + databaseAndEvent[0] + " " + key);
       }
     }

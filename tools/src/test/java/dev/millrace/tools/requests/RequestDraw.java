@@ -2,12 +2,15 @@ package dev.millrace.tools.requests;
 
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /** Draws requests from a command's declaration, and makes mistakes in a third of them. */
 final class RequestDraw {
@@ -46,11 +49,22 @@ final class RequestDraw {
   private static final List<String> TYPES =
       words("string bitmap hyperloglog list hash set sorted-set geo stream");
 
+  /** RESTORE payloads with valid checksums: a string, a list, a hash and a truncated hash. */
+  private static final List<String> PAYLOADS =
+      Stream.of(
+              "0001610a00bffeef9b8f367db4",
+              "010101610a00f5b052938dc0e462",
+              "0401016101620a0070cd45b7bce5883a",
+              "0402016101620a0066fd42929703739d")
+          .map(hex -> new String(HexFormat.of().parseHex(hex), StandardCharsets.ISO_8859_1))
+          .toList();
+
   /** Likely values by the name of a string argument. Without an entry it gets {@link #TEXTS}. */
   private static final List<Map.Entry<Pattern, List<String>>> VOCABULARY =
       List.of(
           entry("(.*[-_])?id|threshold", "0 1-1 2-0 3 9-* 20-1 $ > >"),
           entry("start|stop|end|min|max|from.*|to.*", "- + - + 0 -1 2 (1 [a (c"),
+          Map.entry(Pattern.compile("serialized-value"), PAYLOADS),
           entry("group.*", "a"),
           entry(".*time", "0 0 100000"),
           entry("function", "run"),

@@ -215,9 +215,11 @@ public final class Keyspace implements AutoCloseable {
     evictedListener = listener;
   }
 
-  /** Sets the listener for newly created keys. */
-  public void onAdded(KeyListener listener) {
+  /** Sets the listener for newly created keys, and returns the one that it replaces. */
+  public KeyListener onAdded(KeyListener listener) {
+    KeyListener before = addedListener;
     addedListener = listener;
+    return before;
   }
 
   /** Sets the listener for read misses. */
@@ -397,10 +399,7 @@ public final class Keyspace implements AutoCloseable {
     return expiryTurns;
   }
 
-  /**
-   * Returns the active defragmenter, which empties sparsely used slabs so that their memory can be
-   * released.
-   */
+  /** The active defragmenter, which empties sparsely used slabs to release their memory. */
   public ActiveDefrag defrag() {
     return defrag;
   }

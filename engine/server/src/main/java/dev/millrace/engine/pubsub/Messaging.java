@@ -46,8 +46,11 @@ public final class Messaging implements AutoCloseable {
     if (!call.repliesAsRedis70()) {
       outbox.deferMessagesTo(call::current);
     }
-    keyspace.onAdded((database, key, length) ->
-        keyEvents.onEvent(KeyspaceEvents.NEW, "new", database, key, length));
+    keyspace.onAdded((database, key, length) -> {
+      if (database != keyspace.scratchDatabase()) {
+        keyEvents.onEvent(KeyspaceEvents.NEW, "new", database, key, length);
+      }
+    });
     keyspace.onMissed((database, key, length) ->
         keyEvents.onEvent(KeyspaceEvents.KEY_MISS, "keymiss", database, key, length));
   }

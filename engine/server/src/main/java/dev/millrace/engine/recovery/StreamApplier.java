@@ -135,7 +135,8 @@ public final class StreamApplier {
   }
 
   /** Returns the index of the first command that was not applied. */
-  private int applyGroup(StreamBatch batch, int from, int end, long nanosMax, ExpiryMode ofClients) throws IOException {
+  private int applyGroup(StreamBatch batch, int from, int end, long nanosMax, ExpiryMode ofClients)
+      throws IOException {
     long nowMillis = clockMillis.getAsLong();
     long startNanos = environment.nanoTime();
     long nowNanos = startNanos;

@@ -1,6 +1,5 @@
 package dev.millrace.engine.replication;
 
-import java.util.concurrent.TimeUnit;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.zstd.Envelope;
@@ -16,6 +15,7 @@ import dev.millrace.engine.replication.transfer.TransferTarget;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;

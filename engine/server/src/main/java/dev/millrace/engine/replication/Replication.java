@@ -330,9 +330,7 @@ public final class Replication implements Periodic {
     rdbChannels.closeAll();
   }
 
-  /**
-   * Like {@link #closeReplicas}, but the replicas are first sent the rest of the stream.
-   */
+  /** Like {@link #closeReplicas}, but the replicas are first sent the rest of the stream. */
   public void finishReplicas() {
     stream.publish();
     for (Replica replica : List.copyOf(replicas.attached())) {

@@ -37,7 +37,7 @@ class FieldExchangeTest {
         "HINCRBY h a 2",
         "HINCRBYFLOAT h a 2",
         "HSETEX h FIELDS 1 a 2",
-        "HPERSIST h FIELDS 1 a",
+        "HGETEX h PERSIST FIELDS 1 a",
         "SORT names ALPHA GET *->a STORE out"
       })
   void aHashWithOnlyExpiredFieldsShouldBeDeletedBeforeAWriteRuns(String write) {

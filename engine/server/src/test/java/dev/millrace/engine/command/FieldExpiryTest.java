@@ -90,6 +90,18 @@ class FieldExpiryTest {
   }
 
   @Test
+  void hrandfieldShouldDeleteExpiredFields() {
+    try (CommandRunner runner = new CommandRunner(1)) {
+      wire(runner, "HSET h a 1 b 2 c 3");
+      wire(runner, "HPEXPIRE h 100 FIELDS 2 a b");
+      runner.advanceMillis(101);
+      assertThat(wire(runner, "HRANDFIELD h 5")).isEqualTo("*1\r\n$1\r\nc\r\n");
+      assertThat(wire(runner, "HRANDFIELD h")).isEqualTo("$1\r\nc\r\n");
+      assertThat(runner.takeStream()).contains("0> HDEL h a", "0> HDEL h b");
+    }
+  }
+
+  @Test
   void shouldHideAndActivelyDeleteExpiredFields() {
     try (CommandRunner runner = new CommandRunner(1)) {
       wire(runner, "HSET h a 1 b 2 c 3");
@@ -97,8 +109,7 @@ class FieldExpiryTest {
       runner.advanceMillis(101);
       runner.takeStream();
       assertThat(wire(runner, "HGETALL h")).isEqualTo("*2\r\n$1\r\nc\r\n$1\r\n3\r\n");
-      assertThat(wire(runner, "HRANDFIELD h 5")).isEqualTo("*1\r\n$1\r\nc\r\n");
-      assertThat(wire(runner, "HRANDFIELD h")).isEqualTo("$1\r\nc\r\n");
+      assertThat(wire(runner, "HPERSIST h FIELDS 1 a")).isEqualTo("*1\r\n:-2\r\n");
       assertThat(wire(runner, "HSCAN h 0"))
           .isEqualTo("*2\r\n$1\r\n0\r\n*2\r\n$1\r\nc\r\n$1\r\n3\r\n");
       assertThat(wire(runner, "HLEN h")).isEqualTo(":3\r\n");

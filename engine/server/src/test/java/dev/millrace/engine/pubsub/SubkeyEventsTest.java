@@ -119,7 +119,14 @@ class SubkeyEventsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"HMGET h a b", "HDEL h a b", "HPERSIST h FIELDS 2 a b"})
+  @ValueSource(
+      strings = {
+        "HMGET h a b",
+        "HDEL h a b",
+        "HGETEX h FIELDS 2 a b",
+        "HGETEX h PXAT 1 FIELDS 2 a b",
+        "HGETDEL h FIELDS 2 a b"
+      })
   void shouldPublishHexpiredWhenACommandAccessesExpiredFields(String line) {
     addExpiredFields("2 a 1 b 1");
 
@@ -131,7 +138,8 @@ class SubkeyEventsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"HGET h a", "HEXISTS h a", "HSTRLEN h a", "SORT list BY *->a"})
+  @ValueSource(
+      strings = {"HGET h a", "HEXISTS h a", "HSTRLEN h a", "HRANDFIELD h", "SORT list BY *->a"})
   void shouldPublishHexpiredWhenAReadHitsAnExpiredField(String line) {
     events("RPUSH list h");
     addExpiredFields("1 a 1");

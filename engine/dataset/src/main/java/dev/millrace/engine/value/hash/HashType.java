@@ -44,6 +44,7 @@ public final class HashType extends PackedOrTable {
   /** Returned by {@link #expireAt} for a missing field. */
   public static final long NO_FIELD = -2;
 
+  private static final int FIELDS_EXAMINED_MAX = 1024;
   private static final int RANDOM_TRIES = 100;
 
   private final SlabAllocator memory;
@@ -414,6 +415,16 @@ public final class HashType extends PackedOrTable {
     }
     database.delete(current, hash);
     return 0;
+  }
+
+  /**
+   * Deletes the expired ones of a bounded number of fields, and the key if no field remains.
+   * Returns whether it has deleted any.
+   */
+  public boolean deleteSomeExpired(Database database, long entry) {
+    return expiry.isDue(entry)
+        && expiry.deletes()
+        && expireSome(database, entry, FIELDS_EXAMINED_MAX) > 0;
   }
 
   /** Whether the last {@link #set} added a field, or the last {@link #remove} removed one. */

@@ -20,6 +20,7 @@ import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.ExpiryMode;
+import dev.millrace.engine.keyspace.KeyListener;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.snapshot.DumpPayload;
@@ -163,7 +164,14 @@ final class DumpCommands implements CommandGroup {
       return;
     }
     int before = Overwrites.before(call, 1);
-    long entry = replace(call, database, old, hash, expireAt);
+    long entry;
+    // Loading sets the old value aside and may fail, which subscribers must not see.
+    KeyListener onAdded = call.keyspace().onAdded((_, _, _) -> {});
+    try {
+      entry = replace(call, database, old, hash, expireAt);
+    } finally {
+      call.keyspace().onAdded(onAdded);
+    }
     if (entry == 0) {
       call.reply().ok();
       return;
@@ -175,6 +183,7 @@ final class DumpCommands implements CommandGroup {
     }
     call.changed();
     call.keyChanged(1);
+    call.notify(KeyspaceEvents.NEW, "new", 1);
     call.notify(KeyspaceEvents.GENERIC, "restore", 1);
     Overwrites.after(call, 1, before);
     call.reply().ok();

@@ -118,10 +118,11 @@ final class FieldExchangeCommands implements CommandGroup {
   }
 
   private void getAndDelete(Call call) {
-    long entry = HashCommands.findForWrite(call);
+    // WRONGTYPE takes precedence over argument errors.
+    long _ = HashCommands.findForWrite(call);
     int first = NamedFields.first(call, 2, NamedFields.COUNT_NOT_POSITIVE);
     end = call.argc();
-    replyAndRemove(call, entry, first);
+    replyAndRemove(call, HashCommands.findForWrite(call, hashes, first, 1), first);
   }
 
   private void replyAndRemove(Call call, long entry, int first) {
@@ -144,8 +145,8 @@ final class FieldExchangeCommands implements CommandGroup {
     }
     reading.parse(call);
     end = reading.end;
-    long entry = HashCommands.findForWrite(call);
     int first = reading.first;
+    long entry = HashCommands.findForWrite(call, hashes, first, end, 1);
     long at = reading.expiry;
     if (at >= 0 && call.keyspace().expiresImmediately(at)) {
       replyAndRemove(call, entry, first);

@@ -214,9 +214,8 @@ final class FieldExpiryCommands implements CommandGroup {
 
   private void persist(Call call) {
     // WRONGTYPE takes precedence over argument errors.
-    long _ = HashCommands.findForWrite(call);
+    long entry = HashCommands.findForWrite(call);
     int first = NamedFields.first(call, 2, NamedFields.COUNT_NOT_POSITIVE);
-    long entry = HashCommands.findForWrite(call, hashes, first, 1);
     if (entry == 0) {
       NamedFields.replyEach(call, first, NO_FIELD);
       return;

@@ -65,7 +65,7 @@ final class HashSampleCommands implements CommandGroup {
       replyWithCount(call);
       return;
     }
-    long entry = HashCommands.find(call);
+    long entry = find(call);
     if (entry != 0 && hashes.random(entry, field, value)) {
       Elements.reply(call.reply(), field);
     } else {
@@ -85,7 +85,7 @@ final class HashSampleCommands implements CommandGroup {
     if (withValues && Math.abs(count) > Long.MAX_VALUE / 2) {
       throw OUT_OF_RANGE;
     }
-    long entry = HashCommands.find(call);
+    long entry = find(call);
     ReplyWriter to = call.reply();
     long length = entry == 0 ? 0 : hashes.liveLength(entry);
     if (length == 0) {
@@ -105,6 +105,14 @@ final class HashSampleCommands implements CommandGroup {
       hashes.sample(entry, shown, replyField);
     }
     reply = null;
+  }
+
+  /** Looks up the hash and, as Redis does, deletes expired fields first. */
+  private long find(Call call) {
+    long entry = HashCommands.find(call);
+    return entry != 0 && hashes.deleteSomeExpired(call.database(), entry)
+        ? call.database().findQuietly(call.address(1), call.length(1), call.keyHash(1))
+        : entry;
   }
 
   private void replyField(Element shownField, Element shownValue) {
