@@ -11,6 +11,7 @@ import dev.millrace.tools.backup.BackupCommand;
 import dev.millrace.tools.backup.CopyCommand;
 import dev.millrace.tools.backup.SettleCommand;
 import dev.millrace.tools.backup.StatusCommand;
+import dev.millrace.tools.check.CheckCommand;
 import dev.millrace.tools.compare.CompareCommand;
 import dev.millrace.tools.demo.ClusterDemoCommand;
 import dev.millrace.tools.demo.DemoCommand;
@@ -97,6 +98,7 @@ public final class Millrace {
             .addSubcommand(new CopyCommand(out)));
     line.addSubcommand(new HistoryCommand(out));
     line.addSubcommand(new RestoreCommand(out));
+    line.addSubcommand(new CheckCommand(out));
     line.addSubcommand(new CompareCommand(out));
     line.addSubcommand(new DemoCommand(out, terminal));
     line.addSubcommand(new ClusterDemoCommand(out, terminal));

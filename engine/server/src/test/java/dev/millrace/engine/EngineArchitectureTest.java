@@ -169,10 +169,14 @@ class EngineArchitectureTest {
                     "PastKeys",
                     "StreamCheck",
                     "StreamKeys",
+                    "ToolConfig",
+                    "KeyBatches",
+                    "RdbFile",
                     "StreamWrites",
                     "KeyPrefixes",
                     "WritesByPrefix"),
-            "server", List.of("Server", "MillraceServer", "GracefulShutdown", "Exit"));
+            "server",
+                List.of("Server", "ServerTables", "MillraceServer", "GracefulShutdown", "Exit"));
     exposed.forEach((name, expected) ->
         assertThat(
                 topLevelOf(classes, name)

@@ -15,7 +15,7 @@ import picocli.CommandLine.TypeConversionException;
  * The options of {@code backup} that control when a new base snapshot is taken and how much data is
  * kept.
  */
-final class RetentionOptions {
+public final class RetentionOptions {
   private static final long STREAM_BYTES_MIN = 64L << 20;
   private static final Pattern SIZE = Pattern.compile("(\\d{1,12})(?:([kmgt])(b?))?");
 
@@ -64,7 +64,7 @@ final class RetentionOptions {
   }
 
   /** Reads a duration. */
-  static final class DurationText implements ITypeConverter<Duration> {
+  public static final class DurationText implements ITypeConverter<Duration> {
     @Override
     public Duration convert(String text) {
       try {

@@ -3,6 +3,7 @@ package dev.millrace.tools.resp;
 import java.io.IOException;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.Set;
 
 /** The fields of a reply to {@code INFO}. Immutable. */
 public final class InfoText {
@@ -16,6 +17,11 @@ public final class InfoText {
         fields.put(line.substring(0, colon), line.substring(colon + 1));
       }
     }
+  }
+
+  /** The names of all fields. */
+  public Set<String> names() {
+    return Set.copyOf(fields.keySet());
   }
 
   /** A field's raw value; empty if the field is missing. */

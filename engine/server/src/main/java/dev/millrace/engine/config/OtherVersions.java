@@ -15,7 +15,7 @@ import java.util.stream.Collectors;
  *
  * <p>Immutable and thread-safe.
  */
-final class OtherVersions {
+public final class OtherVersions {
   private static final Map<String, String> EQUIVALENT_NAMES =
       Map.ofEntries(
           Map.entry("primaryauth", "masterauth"),
@@ -118,7 +118,7 @@ final class OtherVersions {
   }
 
   /** Whether the name is a known directive of another version. */
-  static boolean isKnown(String name) {
+  public static boolean isKnown(String name) {
     return REMOVED.contains(name) || isIgnored(name) || ONLY_OFF.containsKey(name);
   }
 

@@ -125,7 +125,7 @@ public final class Words {
   }
 
   /** Double-quotes and escapes {@code text} so that it round-trips through {@link #split}. */
-  static String quote(String text) {
+  public static String quote(String text) {
     StringBuilder quoted = new StringBuilder(text.length() + 2).append('"');
     for (int i = 0; i < text.length(); i++) {
       char c = text.charAt(i);

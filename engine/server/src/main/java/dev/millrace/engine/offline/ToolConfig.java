@@ -10,7 +10,7 @@ import java.io.InputStream;
 import java.util.List;
 
 /** Builds the configuration for tools that read an AOF without a server. */
-final class ToolConfig {
+public final class ToolConfig {
   private ToolConfig() {}
 
   /**
@@ -18,7 +18,7 @@ final class ToolConfig {
    *
    * @param directives the overrides, as on a server's command line
    */
-  static Config with(List<String> directives) throws IOException {
+  public static Config with(List<String> directives) throws IOException {
     Config config = new Config();
     try {
       new ConfigLoader(config, Release.PRODUCT)

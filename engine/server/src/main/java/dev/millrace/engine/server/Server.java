@@ -116,7 +116,7 @@ public final class Server {
     oomScore.watch();
   }
 
-  private static ServerLifecycle newLifecycle(
+  static ServerLifecycle newLifecycle(
       Subsystems subsystems,
       Supervision supervision,
       Runnable onShutdown,

@@ -32,6 +32,16 @@ class ConfigurationPageTest {
   }
 
   @Test
+  void theDocsShouldListTheDirectivesWithoutEffect() throws IOException {
+    String page = Files.readString(PAGE);
+    assertThat(
+            ROW.matcher(page.substring(page.indexOf("## Without effect")))
+                .results()
+                .map(row -> row.group(1)))
+        .containsExactlyInAnyOrderElementsOf(WithoutEffect.NAMES);
+  }
+
+  @Test
   void theDocsShouldListEveryVisibleDirective() throws IOException {
     List<String> shown =
         new Config()

@@ -1,0 +1,224 @@
+package dev.millrace.tools.check;
+
+import dev.millrace.aof.files.FileErrors;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigFileException;
+import dev.millrace.engine.config.ConfigFileException.Problem;
+import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.Directive;
+import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.config.OtherVersions;
+import dev.millrace.engine.config.Release;
+import dev.millrace.engine.config.WithoutEffect;
+import dev.millrace.engine.config.Words;
+import dev.millrace.engine.config.WrittenText;
+import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.server.ServerTables;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
+
+/**
+ * Checks directives by giving them to the server's own loader. Values may be secrets, and are not
+ * reported.
+ */
+final class ConfigCheck {
+  private static final String TOPIC = "directives";
+
+  /** What belongs to one process, and is not copied to another. */
+  private static final Set<String> LOCAL =
+      Set.of("dir", "port", "bind", "replicaof", "pidfile", "logfile", "unixsocket");
+
+  @FunctionalInterface
+  private interface Trial {
+    void run(Config config) throws IOException;
+  }
+
+  private ConfigCheck() {}
+
+  static void ofFile(Path file, Report report) throws IOException {
+    String content = WrittenText.read(file);
+    boolean isSentinel = Pattern.compile("(?im)^[ \t]*sentinel\\s").matcher(content).find();
+    Config config = newConfig(isSentinel ? Mode.SENTINEL : Mode.STANDALONE);
+    report.describe(isSentinel ? "a Sentinel's configuration file" : "a configuration file");
+    for (Problem problem : load(config, content)) {
+      String name = problem.content().split("[^-\\w.]", 2)[0];
+      String place =
+          "line "
+              + problem.line()
+              + (problem.included().isEmpty() ? "" : " of" + problem.included())
+              + ", "
+              + (name.matches("(?i)loadmodule|dir")
+                  ? problem.content().replaceFirst("^(\\S+\\s+\\S+).*", "$1")
+                  : name)
+              + ": ";
+      // The file may have been copied from the machine that has these paths.
+      boolean isPath =
+          name.matches("(?i)dir|include")
+              && problem.error().matches("(?i).*(no such file|can't (open|list)).*");
+      report.add(
+          isPath ? Section.NOT_CHECKED : Section.UNSUPPORTED,
+          TOPIC,
+          decoded((problem.line() > 0 ? place : "") + problem.error()));
+    }
+    config.warnings().forEach(warning -> report.add(Section.DIFFERENT, "modules", warning));
+    config.notices().forEach(notice -> report.add(Section.DIFFERENT, TOPIC, notice));
+    reportWithoutEffect(config, report);
+    if (!isSentinel) {
+      reportPersistence(config, report);
+    }
+    tryStart(config, report);
+    report.add(
+        Section.SUPPORTED,
+        TOPIC,
+        config.all().stream().filter(Directive::isExplicit).count() + " accepted");
+    report.beyondFile("the commands and types in use, and the sizing");
+    report.next(isSentinel ? "sentinel" : "server", file.toString());
+  }
+
+  private static void reportPersistence(Config config, Report report) {
+    if (!config.persistence.appendonly.isExplicit()) {
+      report.add(Section.DIFFERENT, TOPIC, "appendonly is not set, and defaults to yes");
+    }
+    if (config.persistence.appendonly.value()
+        && config.persistence.save.isExplicit()
+        && !config.persistence.save.value().isEmpty()) {
+      report.add(Section.DIFFERENT, TOPIC, "save points apply only with appendonly no");
+    }
+  }
+
+  /** Checks what a start checks only after it has read the file. */
+  private static void tryStart(Config config, Report report) throws IOException {
+    try (ServerTables millrace = new ServerTables()) {
+      attempt(
+          "TLS",
+          millrace::tryTls,
+          config.all().stream().filter(Directive::namesFile).toList(),
+          config,
+          report);
+      if (config.mode().hasDataset()) {
+        millrace
+            .tryRenames(config)
+            .forEach(error -> report.add(Section.UNSUPPORTED, TOPIC, withoutSecrets(error)));
+        attempt("ACL users", millrace::tryUsers, List.of(config.server.aclfile), config, report);
+      } else if (config.server.aclfile.isSet() || !config.userLines().isEmpty()) {
+        report.add(Section.NOT_CHECKED, "ACL users", "those of a Sentinel");
+      }
+    }
+  }
+
+  private static void attempt(
+      String topic, Trial trial, List<Directive> files, Config config, Report report) {
+    try {
+      trial.run(config);
+    } catch (IOException refused) {
+      boolean hasFiles =
+          files.stream()
+              .allMatch(file ->
+                  file.text().isEmpty()
+                      || Files.isReadable(
+                          config.persistence.directory().resolve(decoded(file.text()))));
+      report.add(
+          hasFiles ? Section.UNSUPPORTED : Section.NOT_CHECKED,
+          topic,
+          withoutSecrets(FileErrors.of(refused)));
+    }
+  }
+
+  /**
+   * Checks the reply to {@code CONFIG GET *}, which does not tell the user's values from defaults.
+   */
+  static void ofValues(List<String> namesAndValues, Report report) {
+    if (namesAndValues.isEmpty()) {
+      report.add(Section.NOT_CHECKED, TOPIC, "CONFIG GET shows none");
+      return;
+    }
+    Config config = newConfig(Mode.STANDALONE);
+    Set<String> absent = new TreeSet<>();
+    for (int i = 0; i + 1 < namesAndValues.size(); i += 2) {
+      String name = namesAndValues.get(i);
+      String value = namesAndValues.get(i + 1);
+      Directive directive = config.find(name);
+      if (directive == null) {
+        absent.add(name);
+      }
+      // Only known names reach the loader, so that a server cannot make it include a local file.
+      boolean isTried =
+          directive == null
+              ? OtherVersions.isKnown(name)
+              : !LOCAL.contains(directive.name()) && !value.equals(directive.text());
+      if (isTried && (!value.isEmpty() || name.equals("save"))) {
+        load(config, name + " " + Words.quote(value))
+            .forEach(
+                problem -> report.add(Section.UNSUPPORTED, TOPIC, name + ": " + problem.error()));
+      }
+    }
+    reportWithoutEffect(config, report);
+    report.list(
+        Section.DIFFERENT, TOPIC, "absent, which matters only if you have set them", absent);
+    report.list(
+        Section.NOT_REPLICATED,
+        TOPIC,
+        "these differ from Millrace's defaults; put yours into millrace.conf",
+        changed(config).filter(name -> !WithoutEffect.NAMES.contains(name)).toList());
+  }
+
+  /** Classifies a loaded module as the server would classify its {@code loadmodule} line. */
+  static Section ofModule(String name) {
+    if (name.equals("vectorset")) {
+      // Every Redis 8 has it, without such a line.
+      return Section.DIFFERENT;
+    }
+    Config config = new Config();
+    if (!load(config, "loadmodule " + Words.quote(name)).isEmpty()) {
+      return Section.UNSUPPORTED;
+    }
+    return config.warnings().isEmpty() ? Section.SUPPORTED : Section.DIFFERENT;
+  }
+
+  private static void reportWithoutEffect(Config config, Report report) {
+    report.list(
+        Section.DIFFERENT,
+        TOPIC,
+        "without effect",
+        changed(config).filter(WithoutEffect.NAMES::contains).toList());
+  }
+
+  private static Stream<String> changed(Config config) {
+    return config.all().stream()
+        .filter(each -> each.isExplicit() && !each.isDefault())
+        .map(Directive::name)
+        .sorted();
+  }
+
+  private static Config newConfig(Mode mode) {
+    return new Config(mode, ServerParts.load(mode)::declare);
+  }
+
+  private static List<Problem> load(Config config, String content) {
+    try {
+      new ConfigLoader(config, Release.PRODUCT).load(content);
+      return List.of();
+    } catch (ConfigFileException refused) {
+      return refused.problems();
+    }
+  }
+
+  /** Removes password rules, and the new name of a renamed command, from an error message. */
+  static String withoutSecrets(String error) {
+    return decoded(error)
+        .replaceAll("'([<>#!])\\S*'", "'$1...'")
+        .replaceFirst("(?i)^(rename-command \\S+) \\S*:", "$1:");
+  }
+
+  /** Decodes UTF-8 that is held with one byte per char. */
+  static String decoded(String bytes) {
+    return new String(bytes.getBytes(StandardCharsets.ISO_8859_1), StandardCharsets.UTF_8);
+  }
+}

@@ -1,0 +1,174 @@
+package dev.millrace.tools.check;
+
+import dev.millrace.engine.protocol.Json;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.EnumMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+
+/** The findings about one source, as one screen of text or as JSON. */
+final class Report {
+  private static final int COLUMNS = 110;
+  private static final int ITEMS_SHOWN = 8;
+  private static final int FINDINGS_SHOWN = 12;
+  private static final String MORE = "and %d more (see --json)";
+
+  enum Verdict {
+    COMPATIBLE(0, "no obstacle found"),
+    INCOMPLETE(3, "no obstacle found, but parts were not checked"),
+    INCOMPATIBLE(4, "it uses something that Millrace lacks");
+
+    final int exitCode;
+    private final String text;
+
+    Verdict(int exitCode, String text) {
+      this.exitCode = exitCode;
+      this.text = text;
+    }
+  }
+
+  private record Finding(String topic, String text, List<String> items) {
+    String line() {
+      List<String> shown = new ArrayList<>(items.stream().limit(ITEMS_SHOWN).toList());
+      if (items.size() > ITEMS_SHOWN) {
+        shown.add(MORE.formatted(items.size() - ITEMS_SHOWN));
+      }
+      return text + (shown.isEmpty() ? "" : ": " + String.join(", ", shown));
+    }
+
+    Object json() {
+      return new TreeMap<>(Map.of("topic", topic, "text", text, "items", items));
+    }
+  }
+
+  private final String source;
+  private final Map<Section, List<Finding>> findings = new EnumMap<>(Section.class);
+  private final Map<String, Object> figures = new LinkedHashMap<>();
+  private String description = "";
+  private String next = "";
+  private boolean hasGaps;
+
+  Report(String source) {
+    this.source = source;
+  }
+
+  void describe(String text) {
+    description = text;
+  }
+
+  void add(Section section, String topic, String text) {
+    add(section, new Finding(topic, text, List.of()));
+  }
+
+  /** Adds a finding, unless it has no items. */
+  void list(Section section, String topic, String text, Collection<String> items) {
+    if (!items.isEmpty()) {
+      add(section, new Finding(topic, text, List.copyOf(items)));
+    }
+  }
+
+  /** Like {@link #list}, for names with counts. */
+  void count(Section section, String topic, String text, Map<String, Long> counts) {
+    list(
+        section,
+        topic,
+        text,
+        counts.entrySet().stream()
+            .sorted(Map.Entry.<String, Long>comparingByValue().reversed())
+            .map(each -> each.getKey() + " (" + each.getValue() + ")")
+            .toList());
+  }
+
+  /** Names what no source of this kind shows. That does not change the verdict. */
+  void beyondFile(String text) {
+    findingsOf(Section.NOT_CHECKED)
+        .add(new Finding("server", text + ": run millrace check HOST:PORT", List.of()));
+  }
+
+  private void add(Section section, Finding finding) {
+    hasGaps |= section == Section.NOT_CHECKED;
+    findingsOf(section).add(finding);
+  }
+
+  private List<Finding> findingsOf(Section section) {
+    return findings.computeIfAbsent(section, _ -> new ArrayList<>());
+  }
+
+  /** Adds a value for programs, which a finding states in words. */
+  void figure(String name, Object value) {
+    figures.put(name, value);
+  }
+
+  /** Sets the arguments of the {@code millrace} command to run next. */
+  void next(String... arguments) {
+    next =
+        Arrays.stream(arguments)
+            .map(word -> word.matches("[-\\w./:]+") ? word : "'" + word.replace("'", "'\\''") + "'")
+            .collect(Collectors.joining(" ", "millrace ", ""));
+  }
+
+  Verdict verdict() {
+    if (!findingsOf(Section.UNSUPPORTED).isEmpty()) {
+      return Verdict.INCOMPATIBLE;
+    }
+    return hasGaps ? Verdict.INCOMPLETE : Verdict.COMPATIBLE;
+  }
+
+  String json() {
+    Map<String, Object> object = new LinkedHashMap<>();
+    object.put("source", source);
+    object.put("description", description);
+    object.put("verdict", verdict().name().toLowerCase(Locale.ROOT));
+    for (Section section : Section.values()) {
+      object.put(
+          section.name().toLowerCase(Locale.ROOT),
+          findingsOf(section).stream().map(Finding::json).toList());
+    }
+    object.put("figures", figures);
+    object.put("next", next);
+    return Json.of(object);
+  }
+
+  void print(PrintWriter out) {
+    out.println(printable(source + ": " + description));
+    out.println();
+    for (Section section : Section.values()) {
+      List<Finding> all = findingsOf(section);
+      if (!all.isEmpty()) {
+        out.println(section.heading);
+      }
+      all.stream().limit(FINDINGS_SHOWN).forEach(each -> printRow(out, each.topic, each.line()));
+      if (all.size() > FINDINGS_SHOWN) {
+        printRow(out, "", MORE.formatted(all.size() - FINDINGS_SHOWN));
+      }
+    }
+    out.printf("%nResult: %s.%n", verdict().text);
+    out.println(
+        (verdict() == Verdict.INCOMPATIBLE ? "Next, once that is resolved: " : "Next: ")
+            + printable(next));
+  }
+
+  private static void printRow(PrintWriter out, String topic, String text) {
+    StringBuilder line = new StringBuilder("  %-11s".formatted(topic));
+    int margin = line.length();
+    for (String word : printable(text).split(" ", -1)) {
+      if (line.length() > margin && line.length() + word.length() >= COLUMNS) {
+        out.println(line);
+        line = new StringBuilder(" ".repeat(margin));
+      }
+      line.append(' ').append(word);
+    }
+    out.println(line);
+  }
+
+  private static String printable(String text) {
+    return text.replaceAll("\\p{C}", "?");
+  }
+}

@@ -1,0 +1,208 @@
+package dev.millrace.tools.check;
+
+import dev.millrace.engine.acl.AclException;
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.server.ServerTables;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.InfoText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+
+/**
+ * Checks what a running server uses. It sends only reads whose cost does not grow with the data.
+ */
+final class ServerCheck {
+  /** The documented differences that the name of a command gives away. */
+  static final Map<String, String> DIFFERENCES =
+      Map.of(
+          "migrate", "is refused inside MULTI and scripts",
+          "debug", "lacks the subcommands that show Redis's internals",
+          "script|debug", "is refused: there is no Lua debugger",
+          "module|load", "is refused",
+          "module|loadex", "is refused",
+          "client|capa", "never causes a redirection",
+          "object|encoding", "names other encodings for some values",
+          "trimslots", "is accepted only from a master",
+          "eval", "keeps only the 500 most recently used scripts cached, as Redis 7.4 does");
+
+  private static final Pattern MODULE = Pattern.compile("(?m)^module:name=([^,]+)");
+
+  private final Instance server;
+  private final ServerTables millrace;
+  private final Report report;
+
+  ServerCheck(Instance server, ServerTables millrace, Report report) {
+    this.server = server;
+    this.millrace = millrace;
+    this.report = report;
+  }
+
+  void run(Address address, long keysMax) throws IOException, InterruptedException {
+    InfoText info = server.info("default");
+    if (!info.text("sentinel_masters").isEmpty()) {
+      throw new IOException(address + " is a Sentinel: check its master, or its sentinel.conf");
+    }
+    if (info.text("loading").equals("1")) {
+      throw new IOException(address + " is loading its dataset: try again afterwards");
+    }
+    describe(info);
+    checkCommands(info);
+    new TypeScan(server, keysMax).report(millrace, !info.names().isEmpty());
+    checkModules();
+    List<String> directives = server.list("directives", "CONFIG", "GET", "*");
+    if (directives != null) {
+      ConfigCheck.ofValues(directives, report);
+    }
+    checkUsers(info);
+    long scripts = Instance.number(info, "number_of_cached_scripts");
+    if (scripts < 0) {
+      report.add(Section.NOT_CHECKED, "scripts", "INFO does not count the cached scripts");
+    } else if (scripts > 0) {
+      report.add(
+          Section.NOT_REPLICATED,
+          "scripts",
+          scripts + " cached: EVALSHA gets NOSCRIPT until clients load them again");
+    }
+    chooseNext(address, info);
+  }
+
+  private void describe(InfoText info) {
+    String valkey = info.text("valkey_version");
+    String product = valkey.isEmpty() ? "Redis " + info.text("redis_version") : "Valkey " + valkey;
+    boolean isReplica = info.text("role").equals("slave");
+    report.describe(
+        info.names().isEmpty()
+            ? "a server that refuses INFO"
+            : product + (isReplica ? ", replica" : ", master"));
+    if (isReplica) {
+      report.add(
+          Section.NOT_CHECKED,
+          "master",
+          "the commands of its clients: also check "
+              + info.text("master_host")
+              + ":"
+              + info.text("master_port"));
+    }
+    if (isClusterNode(info)) {
+      report.add(Section.NOT_CHECKED, "cluster", "the other shards: check each master");
+    }
+  }
+
+  private static boolean isClusterNode(InfoText info) {
+    return info.text("cluster_enabled").equals("1");
+  }
+
+  private void checkCommands(InfoText info) throws IOException {
+    Map<String, Long> calls = server.calls();
+    if (calls.isEmpty()) {
+      report.add(Section.NOT_CHECKED, "commands", "INFO commandstats is refused or empty");
+      return;
+    }
+    Map<String, Long> lacking = new TreeMap<>();
+    calls.forEach((name, count) -> {
+      String shown = name.replace('|', ' ').toUpperCase(Locale.ROOT);
+      if (millrace.command(name) == null) {
+        lacking.put(shown, count);
+      } else if (DIFFERENCES.containsKey(name)) {
+        report.add(Section.DIFFERENT, "commands", shown + " " + DIFFERENCES.get(name));
+      }
+    });
+    report.count(Section.UNSUPPORTED, "commands", "calls", lacking);
+    report.add(
+        Section.SUPPORTED,
+        "commands",
+        "%d of the %d called since the start (%s ago) or CONFIG RESETSTAT"
+            .formatted(
+                calls.size() - lacking.size(),
+                calls.size(),
+                Sizing.text(Duration.ofSeconds(Instance.number(info, "uptime_in_seconds")))));
+  }
+
+  private void checkModules() throws IOException {
+    // Unlike MODULE LIST, INFO needs no administrator. Unlike FT._LIST, it does not make the next
+    // check find a search command in use.
+    if (!(server.connection().request("INFO", "modules") instanceof Reply.Text(String text))
+        || text.isBlank()) {
+      report.add(Section.NOT_CHECKED, "modules", "INFO modules is refused or empty");
+      return;
+    }
+    checkModules(text, millrace, report);
+  }
+
+  /** Checks the reply to {@code INFO modules}. */
+  static void checkModules(String text, ServerTables millrace, Report report) {
+    List<String> names = MODULE.matcher(text).results().map(found -> found.group(1)).toList();
+    Map<Section, List<String>> modules =
+        names.stream()
+            .collect(
+                Collectors.groupingBy(name ->
+                    millrace.hasModule(name) ? Section.SUPPORTED : ConfigCheck.ofModule(name)));
+    modules.forEach((section, some) ->
+        report.list(
+            section,
+            "modules",
+            switch (section) {
+              case SUPPORTED -> "built in";
+              case DIFFERENT -> "absent, which matters only if their commands or data are in use";
+              default -> "loaded";
+            },
+            some));
+    long indexes = Instance.number(new InfoText(text), "search_number_of_indexes");
+    if (indexes > 0) {
+      report.add(
+          Section.UNSUPPORTED, "types", "search indexes (" + indexes + "); " + TypeScan.SKIPPING);
+    } else if (indexes < 0 && names.contains("search")) {
+      report.add(
+          Section.NOT_CHECKED, "types", "INFO does not count the search indexes: run FT._LIST");
+    }
+  }
+
+  private void checkUsers(InfoText info) throws IOException {
+    boolean hasAcl = !info.text("redis_version").matches("[2-5]\\..*");
+    List<String> lines = hasAcl ? server.list("ACL users", "ACL", "LIST") : null;
+    List<String> users = new ArrayList<>();
+    for (String line : lines == null ? List.<String>of() : lines) {
+      List<String> words = List.of(line.split(" +"));
+      if (!line.matches("user default on( (nopass|sanitize-payload|~\\*|&\\*|alldbs))* \\+@all")) {
+        users.add(ConfigCheck.decoded(words.get(1)));
+      }
+      try {
+        millrace.tryUser(words);
+      } catch (AclException refused) {
+        report.add(Section.UNSUPPORTED, "ACL users", ConfigCheck.withoutSecrets(refused.text()));
+      }
+    }
+    report.list(Section.NOT_REPLICATED, "ACL users", "copy their lines from ACL LIST", users);
+  }
+
+  private void chooseNext(Address address, InfoText info) throws IOException {
+    Reply psync = server.connection().request("COMMAND", "INFO", "psync");
+    if (psync.equals(new Reply.Items(List.of(Reply.Nothing.TEXT)))
+        || psync.equals(new Reply.Items(List.of(Reply.Nothing.ITEMS)))) {
+      report.add(
+          Section.NOT_REPLICATED, "data", "PSYNC is disabled: export an RDB file, and import that");
+      report.next("restore", "EXPORT.rdb", "--into", "HOST:PORT");
+      return;
+    }
+    if (!(psync instanceof Reply.Items)) {
+      server.refused("PSYNC", "COMMAND INFO", psync);
+    }
+    if (isClusterNode(info)) {
+      report.next("server", "millrace.conf", "--cluster-enabled", "yes");
+    } else {
+      report.next(
+          "server",
+          "millrace.conf",
+          "--replicaof",
+          address.host(),
+          Integer.toString(address.port()));
+    }
+  }
+}

@@ -1,0 +1,149 @@
+package dev.millrace.tools.check;
+
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.command.Command;
+import dev.millrace.engine.server.ServerTables;
+import dev.millrace.tools.resp.InfoText;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Locale;
+import java.util.Map;
+
+/** Computes memory, retention and volume by the rules of docs/production.md. */
+final class Sizing {
+  private static final long GB = 1L << 30;
+
+  /** The sizes of a GET and of a SET with a short key and value. */
+  private static final int READ_BYTES = 25;
+
+  private static final int WRITE_BYTES = 50;
+
+  private Sizing() {}
+
+  /**
+   * A server's counters at one moment.
+   *
+   * @param writes calls of write commands, also by scripts
+   * @param reads all other calls
+   */
+  record Counters(InfoText info, long writes, long reads) {
+    static Counters of(Instance server, ServerTables millrace) throws IOException {
+      InfoText info = server.info("default");
+      long writes = 0;
+      long reads = 0;
+      for (Map.Entry<String, Long> calls : server.calls().entrySet()) {
+        Command command = millrace.command(calls.getKey());
+        if (command == null || command.isWrite() || command.name().endsWith("publish")) {
+          writes += calls.getValue();
+        } else {
+          reads += calls.getValue();
+        }
+      }
+      return new Counters(info, writes, reads);
+    }
+
+    /** Without a backlog, the offset stands still or counts commands. */
+    boolean hasOffset() {
+      return info.text("repl_backlog_active").equals("1");
+    }
+
+    long growth(Counters before, String field) {
+      return Instance.number(info, field) - Instance.number(before.info, field);
+    }
+
+    /** The bytes that a replica would have got; negative if counters are missing or were reset. */
+    long estimateSince(Counters before) {
+      long input = growth(before, "total_net_input_bytes");
+      long written = writes - before.writes;
+      if (input <= 0 || written < 0 || reads <= before.reads) {
+        return -1;
+      }
+      // A script can write more than its client sent.
+      long ofClients = Math.max(input - READ_BYTES * (reads - before.reads), WRITE_BYTES * written);
+      long deletions = growth(before, "expired_keys") + growth(before, "evicted_keys");
+      return (written == 0 ? 0 : ofClients) + WRITE_BYTES * deletions;
+    }
+  }
+
+  static void measure(
+      Instance server, ServerTables millrace, Duration period, Duration outage, Report report)
+      throws IOException, InterruptedException {
+    long startNanos = System.nanoTime();
+    Counters before = Counters.of(server, millrace);
+    for (long second = 0; second < period.toSeconds(); second++) {
+      // The server may close idle connections.
+      Reply _ = server.connection().request("PING");
+      Thread.sleep(Duration.ofSeconds(1));
+    }
+    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
+    report(before, Counters.of(server, millrace), elapsed, outage, report);
+  }
+
+  static void report(
+      Counters before, Counters after, Duration period, Duration outage, Report report) {
+    long dataBytes = Instance.number(after.info, "used_memory");
+    if (dataBytes < 0) {
+      report.add(Section.NOT_CHECKED, "sizing", "INFO does not show the memory");
+      return;
+    }
+    memory(dataBytes, "in use on this server", report);
+    boolean isExact = before.hasOffset() && after.hasOffset();
+    long bytes = isExact ? after.growth(before, "master_repl_offset") : after.estimateSince(before);
+    if (bytes < 0) {
+      report.add(
+          Section.NOT_CHECKED, "write rate", "the counters of INFO are missing or were reset");
+      return;
+    }
+    long rate = Math.ceilDiv(bytes * 1000, period.toMillis());
+    report.figure("write_bytes_per_second", rate);
+    report.figure("write_rate_estimated", !isExact);
+    report.add(
+        Section.SIZING,
+        "write rate",
+        "%s/s over %s, %s. Measure at peak load"
+            .formatted(
+                text(rate),
+                text(period),
+                isExact
+                    ? "from the replication offset"
+                    : "estimated from client traffic, because a server without replicas has no replication offset"));
+
+    // A base is at most as large as the dataset.
+    long retentionGb = Math.ceilDiv(rate * outage.toSeconds() + dataBytes, GB);
+    long volumeGb = Math.ceilDiv(2 * (retentionGb * GB + dataBytes), GB);
+    report.figure("outage_seconds", outage.toSeconds());
+    report.figure("retention_bytes", retentionGb * GB);
+    report.figure("volume_bytes", volumeGb * GB);
+    report.add(
+        Section.SIZING,
+        "disk",
+        "for an outage of %s at that rate: aof-retention-size %dgb, on a volume of %d GB"
+            .formatted(text(outage), retentionGb, volumeGb));
+  }
+
+  static void memory(long dataBytes, String origin, Report report) {
+    long processBytes = dataBytes + dataBytes / 4 + GB;
+    report.figure("data_bytes", dataBytes);
+    report.figure("memory_bytes", processBytes);
+    report.add(
+        Section.SIZING,
+        "memory",
+        "%s %s: plan %s for the process".formatted(text(dataBytes), origin, text(processBytes)));
+  }
+
+  private static String text(long bytes) {
+    int power = Math.clamp((63 - Long.numberOfLeadingZeros(bytes)) / 10, 0, 4);
+    return power == 0
+        ? bytes + " B"
+        : String.format(
+            Locale.ROOT, "%.1f %cB", bytes / Math.pow(1024, power), " KMGT".charAt(power));
+  }
+
+  /** Formats a duration such as {@code 1h30m}. */
+  static String text(Duration duration) {
+    return Duration.ofSeconds(duration.toSeconds())
+        .toString()
+        .substring("PT".length())
+        .toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,51 @@
+package dev.millrace.tools.check;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.tools.resp.InfoText;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class SizingTest {
+  private static Sizing.Counters counters(
+      int backlog, long offset, long input, long writes, long reads) {
+    String info =
+        "used_memory:%d\nrepl_backlog_active:%d\nmaster_repl_offset:%d\ntotal_net_input_bytes:%d"
+            .formatted(4L << 30, backlog, offset, input);
+    return new Sizing.Counters(new InfoText(info), writes, reads);
+  }
+
+  private static String json(Sizing.Counters before, Sizing.Counters after) {
+    Report report = new Report("server");
+    Sizing.report(before, after, Duration.ofSeconds(10), Duration.ofHours(1), report);
+    return report.json();
+  }
+
+  @Test
+  void theExampleOfTheManualShouldGiveItsFigures() {
+    assertThat(json(counters(1, 0, 0, 0, 0), counters(1, 20 << 20, 1, 1, 1)))
+        .contains(
+            "2.0 MB/s",
+            "aof-retention-size 12gb",
+            "volume of 32 GB",
+            "plan 6.0 GB",
+            "\"write_rate_estimated\":false");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1025000,1000,1000,100000", "90000,0,1000,0", "100,1000,1,5000"})
+  void withoutABacklogTheRateShouldBeEstimatedFromWritesOnly(
+      long input, long writes, long reads, long rate) {
+    assertThat(json(counters(0, 0, 0, 0, 0), counters(0, writes, input, writes, reads)))
+        .contains("\"write_bytes_per_second\":" + rate + ",", "estimated from");
+  }
+
+  @Test
+  void countersThatWereResetShouldGiveNoRetention() {
+    assertThat(json(counters(0, 0, 900, 9, 9), counters(0, 0, 100, 1, 1)))
+        .contains("incomplete")
+        .doesNotContain("retention");
+  }
+}
