@@ -47,7 +47,7 @@ final class Groups {
     this.reads = reads;
     this.labels = labels;
     this.scratch = scratch;
-    reduction = new Reduction(type);
+    reduction = new Reduction(type, reads.limits);
     sorted =
         type.newTree((entry, other) -> {
           int order = Name.compare(valueOf(entry), valueOf(other));
@@ -73,6 +73,8 @@ final class Groups {
     if (reads.query.aggregators.size() > 1) {
       throw Arguments.error("GROUPBY is not allowed when multiple aggregators are specified");
     }
+    reads.query.isGrouped = true;
+    reduction.begin(reducer);
   }
 
   void reply(Call call, Tree matches) {
@@ -123,7 +125,7 @@ final class Groups {
     query.direction = direction;
     query.count = count;
     call.reply().begin();
-    call.reply().endArray(reduction.drain(reducer, query, reads.replies.to(call.reply())));
+    call.reply().endArray(reduction.drain(query, reads.replies.to(call.reply())));
   }
 
   private void replyHead(Call call, long value) {

@@ -30,7 +30,7 @@ final class LatestBucket {
     }
     long rule = RuleLinks.ruleBetween(source, destination);
     time = Rule.openBucket(rule);
-    value = bucket.resume(rule).result();
+    value = bucket.resume(rule).openResult();
     return time != Rule.NO_BUCKET && SampleStore.isNewest(Series.of(destination), time);
   }
 }

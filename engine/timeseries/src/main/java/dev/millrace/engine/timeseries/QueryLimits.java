@@ -4,7 +4,8 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.NumberDirective;
 
 /**
- * Bounds the samples that one query decodes (law L6) and the values that it produces (law L7).
+ * Bounds the samples that one query asks for (law L6) and the values that it returns (law L7). The
+ * rest of a chunk that is decoded to reach them does not count: no query could avoid it.
  *
  * <p>Owned by: executor thread.
  */
@@ -45,7 +46,7 @@ final class QueryLimits {
 
   private static CommandError exceeded(String verb, NumberDirective limit) {
     return Arguments.error(
-        "the query %s more than %d samples; narrow the range, add COUNT, or raise %s"
+        "the query %s more than %d samples; narrow the range or the filter, add COUNT, or raise %s"
             .formatted(verb, limit.value(), limit.name()));
   }
 }

@@ -33,6 +33,10 @@ final class RangeQuery {
   long count;
   boolean wantsLatest;
   boolean wantsEmpty;
+
+  /** Whether the rows go to a {@link Reduction} rather than into the reply. */
+  boolean isGrouped;
+
   long duration;
   long alignment;
 
@@ -49,6 +53,7 @@ final class RangeQuery {
   /** Parses the arguments from {@code first} on, which is the start of the range. */
   void parse(Call call, int first, Direction order) {
     direction = order;
+    isGrouped = false;
     from = Arguments.from(call, first);
     to = Arguments.to(call, first + 1);
     wantsLatest = Keyword.LATEST.find(call, first) != 0;

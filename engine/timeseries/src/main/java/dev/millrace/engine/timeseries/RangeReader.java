@@ -50,11 +50,10 @@ final class RangeReader {
     chunks = type.chunks;
     scan = type.newScan();
     latest = new LatestBucket(type.links);
-    SampleScan aside = type.newScan();
-    earlier = new Neighbor(aside, Direction.REVERSE, limits);
-    later = new Neighbor(aside, Direction.FORWARD, limits);
-    secondEarlier = new Neighbor(aside, Direction.REVERSE, limits);
-    secondLater = new Neighbor(aside, Direction.FORWARD, limits);
+    earlier = new Neighbor(type.newScan(), Direction.REVERSE, limits);
+    later = new Neighbor(type.newScan(), Direction.FORWARD, limits);
+    secondEarlier = new Neighbor(type.newScan(), Direction.REVERSE, limits);
+    secondLater = new Neighbor(type.newScan(), Direction.FORWARD, limits);
     Arrays.setAll(buckets, _ -> new Accumulator());
   }
 
@@ -70,7 +69,9 @@ final class RangeReader {
       if (Chunk.firstTime(chunk) >= from) {
         limits.scanned(Chunk.count(chunk));
         limits.produced(
-            query.aggregators.isEmpty() && !query.hasFilters() ? Chunk.count(chunk) : 0);
+            query.aggregators.isEmpty() && !query.hasFilters() && !query.isGrouped
+                ? Chunk.count(chunk)
+                : 0);
       }
     }
   }
@@ -89,7 +90,6 @@ final class RangeReader {
     }
     scan.open(series, from, query.to, query.direction);
     while (rows < query.count && scan.next()) {
-      limits.scanned(scan.takeDecoded());
       take(scan.samples);
     }
     if (hasLatest && isForward) {
@@ -125,8 +125,10 @@ final class RangeReader {
   }
 
   private void take(Samples samples) {
+    int inRange = samples.size();
     query.filter(samples);
-    for (int i = 0; i < samples.size() && rows < query.count; ) {
+    int i = 0;
+    while (i < samples.size() && rows < query.count) {
       if (width == 0) {
         values[0] = samples.value(i);
         emit(samples.time(i++), 1);
@@ -134,6 +136,7 @@ final class RangeReader {
         i = takeIntoBucket(samples, i);
       }
     }
+    limits.scanned(rows < query.count ? inRange : i);
   }
 
   /**
@@ -247,13 +250,14 @@ final class RangeReader {
         time = isForward ? last + 1 : start - 1) {
       start = Buckets.start(time, query.duration, query.alignment);
       last = Buckets.last(time, query.duration, query.alignment);
+      limits.scanned(query.isGrouped ? 1 : 0);
       emitBucket();
     }
   }
 
   private void emitBucket() {
     for (int i = 0; i < width; i++) {
-      values[i] = buckets[i].hasSamples() ? buckets[i].result() : emptyValue(buckets[i]);
+      values[i] = buckets[i].hasSamples() ? buckets[i].queryResult() : emptyValue(buckets[i]);
     }
     emit(Buckets.plus(start, query.reportedOffset), width);
   }
@@ -275,7 +279,10 @@ final class RangeReader {
     boolean hasEarlier = earlier.find(low() - 1);
     boolean hasLater = later.find(high());
     if (hasEarlier && hasLater) {
-      return (between(low()) + between(high())) / 2;
+      return Accumulator.within(
+          (between(low()) + between(high())) / 2,
+          Math.min(earlier.value, later.value),
+          Math.max(earlier.value, later.value));
     }
     if (hasEarlier && secondEarlier.find(earlier.time - 1)) {
       return heldAt(low(), earlier, secondEarlier);
@@ -297,7 +304,7 @@ final class RangeReader {
 
   private void emit(long time, int columns) {
     if (rows < query.count) {
-      limits.produced(columns);
+      limits.produced(query.isGrouped ? 0 : columns);
       rows++;
       out.row(time, values, columns);
     }

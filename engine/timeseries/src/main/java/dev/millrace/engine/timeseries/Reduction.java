@@ -9,51 +9,60 @@ import dev.millrace.engine.timeseries.store.Direction;
 import dev.millrace.engine.timeseries.store.SeriesType;
 
 /**
- * Collects the rows of several series off the heap, and reduces the values that have the same time.
+ * Reduces the values of several series that have the same time. It keeps one state per time, off
+ * the heap.
  *
  * <p>Owned by: executor thread.
  */
 final class Reduction implements Rows {
-  /** For each time, the position in {@link #lists} of its first link. */
+  /** For each time, the end of its state in {@link #states}. */
   private final Tree times;
 
-  /**
-   * Linked lists of values. Each value is followed by its link: the position of the next link, or
-   * 0.
-   */
-  private final Longs lists = new Longs();
+  private final Longs states = new Longs();
 
+  private final QueryLimits limits;
   private final TreeCursor cursor = new TreeCursor();
   private final Accumulator reduced = new Accumulator();
   private final double[] result = new double[1];
 
-  Reduction(SeriesType type) {
+  Reduction(SeriesType type, QueryLimits limits) {
+    this.limits = limits;
     times = type.newTree((_, _) -> 0);
-    type.onClose(lists::close);
+    type.onClose(states::close);
+  }
+
+  void begin(Aggregator reducer) {
+    reduced.begin(reducer);
   }
 
   @Override
   public void row(long time, double[] values, int width) {
-    long first = times.find(time, _ -> 0);
-    lists.add(Double.doubleToRawLongBits(values[0]));
-    lists.add(first == 0 ? 0 : lists.get(first));
-    if (first == 0) {
-      times.insert(time, lists.size() - 1);
+    long end = times.find(time, _ -> 0);
+    if (end == 0) {
+      limits.produced(1);
+      reduced.nextBucket();
+      for (int i = 0; i < Accumulator.REDUCER_LONGS; i++) {
+        states.add(0);
+      }
+      end = states.size();
+      times.insert(time, end);
     } else {
-      lists.set(first, lists.size() - 1);
+      reduced.resumeReducer(states, end);
     }
+    reduced.offer(0, values[0]);
+    reduced.storeReducer(states, end);
   }
 
   /** Produces the reduced rows in the query's order, forgets all, and returns their number. */
-  long drain(Aggregator reducer, RangeQuery query, Rows out) {
+  long drain(RangeQuery query, Rows out) {
     long rows = Math.min(times.size(), query.count);
     for (long row = 0; row < rows; row++) {
       times.select(query.direction == Direction.FORWARD ? row : times.size() - 1 - row, cursor);
-      reduced.begin(reducer);
-      for (long link = cursor.item(); link != 0; link = lists.get(link)) {
-        reduced.offer(0, Double.longBitsToDouble(lists.get(link - 1)));
-      }
-      result[0] = reduced.hasSamples() || reducer.isCount() ? reduced.result() : Double.NaN;
+      reduced.resumeReducer(states, cursor.item());
+      result[0] =
+          reduced.hasSamples() || reduced.aggregator().isCount()
+              ? reduced.queryResult()
+              : Double.NaN;
       out.row(cursor.prefix(), result, 1);
     }
     clear();
@@ -62,6 +71,6 @@ final class Reduction implements Rows {
 
   void clear() {
     times.close();
-    lists.clear();
+    states.clear();
   }
 }

@@ -93,6 +93,25 @@ class SeriesKeysTest {
   }
 
   @Test
+  void aLimitShouldCountOnlyWhatTheQueryAsksFor() throws Exception {
+    for (int i = 0; i < 3000; i++) {
+      series.play("TS.ADD k" + i % 3 + " " + i / 3 * 10 + " 1 LABELS a b");
+    }
+    series.configure("ts-max-scan-samples", "40", "ts-max-reply-samples", "10");
+    series.play(
+        """
+        TS.MRANGE 9980 + FILTER a=b
+        TS.MREVRANGE - + COUNT 1 FILTER a=b
+        TS.MRANGE 9900 + FILTER a=b GROUPBY a REDUCE sum
+        TS.RANGE k0 5000 5040 AGGREGATION twa 5 EMPTY
+        """);
+    assertThat(series.run("TS.MRANGE 9890 + FILTER a=b GROUPBY a REDUCE sum"))
+        .endsWith("ts-max-reply-samples");
+    assertThat(series.run("TS.RANGE k0 9000 + FILTER_BY_VALUE 2 3"))
+        .endsWith("ts-max-scan-samples");
+  }
+
+  @Test
   void aClusterNodeShouldRefuseWhatWouldCrossShards() throws Exception {
     try (SeriesRunner node = new SeriesRunner(SlotHashing.KEYS)) {
       node.configure("ts-compaction-policy", "max:1s:1h");

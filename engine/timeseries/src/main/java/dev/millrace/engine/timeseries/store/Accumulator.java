@@ -1,5 +1,6 @@
 package dev.millrace.engine.timeseries.store;
 
+import dev.millrace.engine.memory.Longs;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.value.ModuleRdb;
 import dev.millrace.engine.value.ValueSink;
@@ -37,7 +38,22 @@ public final class Accumulator {
   private static final int LACKS_PREVIOUS = 7;
   private static final int WEIGHTED = 8;
 
-  private final long[] fields = new long[FIELDS_MAX];
+  // Two more fields check the result of a query, and no rule stores them: the bounds of an average,
+  // or the state of Welford's algorithm for a variance.
+  private static final int LOWEST = FIELDS_MAX;
+  private static final int HIGHEST = FIELDS_MAX + 1;
+  private static final int MEAN = FIELDS_MAX;
+  private static final int DEVIATIONS = FIELDS_MAX + 1;
+
+  /** Redis's variance is reported unless its relative error is larger than this. */
+  private static final double VARIANCE_ERROR_MAX = 1e-6;
+
+  private static final int[] REDUCER_FIELDS = {VALUE, SQUARES, SQUARED, MEAN, DEVIATIONS};
+
+  /** The size of the state of an aggregator that REDUCE accepts. */
+  public static final int REDUCER_LONGS = REDUCER_FIELDS.length + 1;
+
+  private final long[] fields = new long[FIELDS_MAX + 2];
   private Aggregator aggregator = Aggregator.SUM;
   private boolean hasSamples;
 
@@ -64,6 +80,10 @@ public final class Accumulator {
     long previousTime = fields[PREVIOUS_TIME];
     double previousValue = real(PREVIOUS_VALUE);
     Arrays.fill(fields, 0);
+    if (aggregator == Aggregator.AVG || aggregator == Aggregator.TWA) {
+      real(LOWEST, Double.POSITIVE_INFINITY);
+      real(HIGHEST, Double.NEGATIVE_INFINITY);
+    }
     switch (aggregator) {
       case MIN, MAX, RANGE -> {
         real(VALUE, -Double.MAX_VALUE);
@@ -121,14 +141,25 @@ public final class Accumulator {
 
   private boolean addSum(Samples samples, int from, int to) {
     double sum = real(VALUE);
+    double low = real(LOWEST);
+    double high = real(HIGHEST);
     for (int i = from; i < to; i++) {
-      sum += samples.value(i);
+      double value = samples.value(i);
+      sum += value;
+      if (value < low) {
+        low = value;
+      }
+      if (value > high) {
+        high = value;
+      }
     }
     if (!Double.isFinite(sum) || fields[IS_MEAN] != 0) {
       return false;
     }
     real(VALUE, aggregator == Aggregator.COUNT ? real(VALUE) + (to - from) : sum);
     real(AVERAGED, real(AVERAGED) + (to - from));
+    real(LOWEST, low);
+    real(HIGHEST, high);
     return true;
   }
 
@@ -174,14 +205,26 @@ public final class Accumulator {
       case STD_P, STD_S, VAR_P, VAR_S -> {
         real(VALUE, real(VALUE) + value);
         real(SQUARES, real(SQUARES) + value * value);
-        fields[SQUARED]++;
+        addDeviation(value, (double) ++fields[SQUARED]);
       }
       case TWA -> addWeighted(time, value);
     }
   }
 
+  private void addDeviation(double value, double count) {
+    double distance = value - real(MEAN);
+    real(MEAN, real(MEAN) + (value / count - real(MEAN) / count));
+    real(DEVIATIONS, real(DEVIATIONS) + (count - 1) / count * distance * distance);
+  }
+
+  private void widenBounds(double value) {
+    real(LOWEST, Math.min(real(LOWEST), value));
+    real(HIGHEST, Math.max(real(HIGHEST), value));
+  }
+
   /** Keeps the sum, or the mean once the sum would overflow. */
   private void addToAverage(double value) {
+    widenBounds(value);
     double count = real(AVERAGED) + 1;
     real(AVERAGED, count);
     if (fields[IS_MEAN] != 0) {
@@ -208,6 +251,7 @@ public final class Accumulator {
       fields[PREVIOUS_TIME] = time;
       real(PREVIOUS_VALUE, value);
       fields[LACKS_PREVIOUS] = 0;
+      widenBounds(value);
     }
   }
 
@@ -217,10 +261,12 @@ public final class Accumulator {
       long exit = fields[EXIT_TIME];
       addArea(fields[PREVIOUS_TIME], real(PREVIOUS_VALUE), exit, valueAt(exit, time, value));
       fields[LAST_TIME] = exit;
+      widenBounds(value);
     }
   }
 
   private void addWeighted(long time, double value) {
+    widenBounds(value);
     if (fields[WEIGHTED]++ > 0) {
       addArea(fields[PREVIOUS_TIME], real(PREVIOUS_VALUE), time, value);
     } else if (fields[LACKS_PREVIOUS] != 0) {
@@ -252,7 +298,7 @@ public final class Accumulator {
     return value + (double) (at - time) * (laterValue - value) / (double) (laterTime - time);
   }
 
-  /** The aggregate of the samples that were added. */
+  /** The aggregate of the samples that were added, as Redis computes it and rules store it. */
   public double result() {
     return switch (aggregator) {
       case MIN -> real(MINIMUM);
@@ -260,10 +306,7 @@ public final class Accumulator {
       case MAX, SUM, COUNT, COUNTNAN, COUNTALL, FIRST, LAST -> real(VALUE);
       case AVG ->
           fields[IS_MEAN] != 0 || real(AVERAGED) == 0 ? real(VALUE) : real(VALUE) / real(AVERAGED);
-      case VAR_P -> variance();
-      case VAR_S -> sampleVariance();
-      case STD_P -> Math.sqrt(variance());
-      case STD_S -> Math.sqrt(sampleVariance());
+      case VAR_P, VAR_S, STD_P, STD_S -> spread(variance());
       case TWA ->
           fields[FIRST_TIME] == fields[LAST_TIME]
               ? real(PREVIOUS_VALUE)
@@ -279,9 +322,57 @@ public final class Accumulator {
     return count == 0 ? 0 : (real(SQUARES) - 2 * sum * sum / count + mean * mean * count) / count;
   }
 
-  private double sampleVariance() {
+  /** Derives this aggregator's result from the population variance. */
+  private double spread(double variance) {
     double count = (double) fields[SQUARED];
-    return count <= 1 ? 0 : variance() * count / (count - 1);
+    double ofSample = count <= 1 ? 0 : variance * count / (count - 1);
+    return switch (aggregator) {
+      case VAR_S -> ofSample;
+      case STD_S -> Math.sqrt(ofSample);
+      case STD_P -> Math.sqrt(variance);
+      default -> variance;
+    };
+  }
+
+  /** As {@link #result}, but never impossible through rounding. Not for the state of a rule. */
+  public double queryResult() {
+    return switch (aggregator) {
+      case AVG, TWA -> within(result(), real(LOWEST), real(HIGHEST));
+      case VAR_P, VAR_S, STD_P, STD_S -> {
+        double stable = real(DEVIATIONS) / (double) fields[SQUARED];
+        boolean isClose = Math.abs(variance() - stable) < stable * VARIANCE_ERROR_MAX;
+        yield isClose || !Double.isFinite(real(MEAN)) ? result() : spread(stable);
+      }
+      default -> result();
+    };
+  }
+
+  /** The result of a rule's open bucket for a query: its variance is never negative. */
+  public double openResult() {
+    return switch (aggregator) {
+      case VAR_P, VAR_S, STD_P, STD_S -> spread(Math.max(0, variance()));
+      default -> result();
+    };
+  }
+
+  /** Unlike {@link Math#clamp}, accepts any bounds and keeps the sign of a zero. */
+  public static double within(double value, double low, double high) {
+    return value < low ? low : value > high ? high : value;
+  }
+
+  /** Continues from the {@link #REDUCER_LONGS} values before {@code end}. */
+  public void resumeReducer(Longs states, long end) {
+    for (int i = 0; i < REDUCER_FIELDS.length; i++) {
+      fields[REDUCER_FIELDS[i]] = states.get(end - REDUCER_LONGS + i);
+    }
+    hasSamples = states.get(end - 1) != 0;
+  }
+
+  public void storeReducer(Longs states, long end) {
+    for (int i = 0; i < REDUCER_FIELDS.length; i++) {
+      states.set(end - REDUCER_LONGS + i, fields[REDUCER_FIELDS[i]]);
+    }
+    states.set(end - 1, hasSamples ? 1 : 0);
   }
 
   /** Continues the open bucket of a rule. */

@@ -18,7 +18,6 @@ public final class SampleScan implements AutoCloseable {
   private long chunk;
   private long from;
   private long to;
-  private long decoded;
 
   SampleScan(SlabAllocator memory) {
     chunks = new ChunkTree(memory);
@@ -34,6 +33,12 @@ public final class SampleScan implements AutoCloseable {
     return this;
   }
 
+  /** Makes an open scan begin with the chunk that holds a time. */
+  public SampleScan seek(long series, long time) {
+    chunk = chunks.seek(series, time);
+    return this;
+  }
+
   /** Reads at least one sample, or returns false at the end. */
   public boolean next() {
     boolean isForward = direction == Direction.FORWARD;
@@ -43,7 +48,6 @@ public final class SampleScan implements AutoCloseable {
       reader.open(chunk);
       reader.skipThrough(from - 1);
       samples.size(reader.read(samples.reserve(count), count, to));
-      decoded += reader.index;
       chunk = isForward ? chunks.next() : chunks.previous();
       if (samples.size() > 0) {
         if (!isForward) {
@@ -53,13 +57,6 @@ public final class SampleScan implements AutoCloseable {
       }
     }
     return false;
-  }
-
-  /** Returns the number of samples decoded since the last call. */
-  public long takeDecoded() {
-    long count = decoded;
-    decoded = 0;
-    return count;
   }
 
   @Override
