@@ -2,6 +2,8 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSearch;
+import dev.millrace.aof.format.TimeSearch.Crossing;
 import dev.millrace.aof.format.TimeSpan;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -9,6 +11,7 @@ import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -129,25 +132,83 @@ public final class BranchTimes {
     return null;
   }
 
-  /** The timestamps on either side of a given time. Either may be null. */
-  private record Neighbors(@Nullable TimeMark before, @Nullable TimeMark next) {}
-
-  private Neighbors neighborsOf(long millis, long start) throws IOException {
-    TimeMark before = null;
-    for (Page page : pagesWithin(start, branch.end())) {
-      TimeSpan span = spanWithin(page, start, branch.end());
-      if (span != null && span.last().millis() <= millis) {
-        before = span.last();
-        continue;
+  /**
+   * Passes this branch's timestamps to a search for {@code millis}.
+   *
+   * @param from the first timestamp to pass, or null for all
+   */
+  void feed(TimeSearch search, long millis, int number, @Nullable TimeMark from)
+      throws IOException {
+    long start = from == null ? 0 : from.offset();
+    List<Page> all = pagesWithin(start, branch.end());
+    boolean hasBegun = from == null;
+    for (int i = 0; i < all.size(); i++) {
+      Page page = all.get(i);
+      hasBegun |= page.span.first().equals(from);
+      boolean isNeeded =
+          !hasBegun || page.span.last().offset() > branch.end() || spans(page, page, millis);
+      // Up to 0.4.0 a bucket called a page dense despite a step back, so read the neighbors too.
+      boolean mayStepBack =
+          !page.span.dense()
+              || spans(all.get(Math.max(0, i - 1)), page, millis)
+              || spans(page, all.get(Math.min(all.size() - 1, i + 1)), millis)
+              || TimeSpan.isStepBack(page.span.first(), page.span.last());
+      List<TimeMark> marks =
+          isNeeded ? page.source.read() : mayStepBack ? readIfIntact(page) : List.of();
+      if (marks.isEmpty() && !isNeeded) {
+        search.skip(number, page.span);
       }
-      for (TimeMark next : within(page.source.read(), start, branch.end())) {
-        if (next.millis() > millis) {
-          return new Neighbors(before, next);
+      for (TimeMark mark : within(marks, start, branch.end())) {
+        hasBegun |= mark.equals(from);
+        if (hasBegun) {
+          search.add(number, mark);
         }
-        before = next;
       }
     }
-    return new Neighbors(before, null);
+  }
+
+  private static boolean spans(Page first, Page last, long millis) {
+    return (first.span.first().millis() <= millis) != (last.span.last().millis() <= millis);
+  }
+
+  /** A corrupt file must not prevent a restore to a time outside it. */
+  private static List<TimeMark> readIfIntact(Page page) {
+    try {
+      return page.source.read();
+    } catch (IOException _) {
+      return List.of();
+    }
+  }
+
+  /** Returns the result of a search in these branches, or throws if it is ambiguous. */
+  static Crossing onlyCrossing(TimeSearch search, long millis, List<Branch> branches)
+      throws IOException {
+    List<Crossing> found = search.finish(System.currentTimeMillis());
+    if (found.size() > 1) {
+      throw new IOException(
+          "%s is ambiguous, because the clock was set back. It can mean %s. Give one of these offsets instead; `millrace history` lists a key's offsets"
+              .formatted(
+                  Moment.of(millis),
+                  found.stream()
+                      .map(each ->
+                          "offset "
+                              + each.offset()
+                              + " of "
+                              + branches.get(each.branch()).address())
+                      .collect(Collectors.joining(", or later "))));
+    }
+    return found.getFirst();
+  }
+
+  private Crossing crossingOf(long millis) throws IOException {
+    TimeSearch search = new TimeSearch(millis);
+    feed(search, millis, 0, null);
+    return onlyCrossing(search, millis, List.of(branch));
+  }
+
+  /** As {@link #at(long, Crossing, boolean)}, for a branch that stands alone. */
+  TimeMark at(long millis) throws IOException {
+    return at(millis, crossingOf(millis), true);
   }
 
   /**
@@ -156,10 +217,9 @@ public final class BranchTimes {
    * @param isNewest whether this is the backup's newest {@link Branch}
    * @throws IOException if the offset at that time is unknown
    */
-  TimeMark at(long millis, boolean isNewest) throws IOException {
-    Neighbors neighbors = neighborsOf(millis, branch.start());
-    TimeMark before = neighbors.before;
-    TimeMark next = neighbors.next;
+  TimeMark at(long millis, Crossing crossing, boolean isNewest) throws IOException {
+    TimeMark before = crossing.offset() < branch.start() ? null : crossing.before();
+    TimeMark next = crossing.next();
     if (next != null) {
       if (before == null) {
         throw branch.tooEarly(Moment.of(millis));
@@ -203,9 +263,9 @@ public final class BranchTimes {
    * first timestamp, and {@code Long.MAX_VALUE} for a time after the last.
    */
   long offsetAt(long millis) throws IOException {
-    Neighbors neighbors = neighborsOf(millis, 0);
-    TimeMark before = neighbors.before;
-    TimeMark next = neighbors.next;
+    Crossing crossing = crossingOf(millis);
+    TimeMark before = crossing.before();
+    TimeMark next = crossing.next();
     if (before == null) {
       if (next == null && branch.start() < branch.end()) {
         throw new IOException(branch.address() + " has no timestamps; give offsets");

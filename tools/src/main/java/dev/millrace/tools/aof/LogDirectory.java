@@ -163,7 +163,7 @@ record LogDirectory(Path path, FileSegmentStore store, LogOptions options) {
 
   /** The offset that the stream had reached at the given time. */
   long writtenBy(long millis) throws IOException {
-    return new DirectoryBranch(this).times().at(millis, true).offset();
+    return new DirectoryBranch(this).times().at(millis).offset();
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSearch;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -99,19 +100,38 @@ public record Timeline(String name, List<Branch> branches) {
    * the new master's data is used.
    */
   public RestorePoint atTime(long millis) throws IOException {
-    Branch chosen = branches.getFirst();
-    for (Branch branch : branches.reversed()) {
-      TimeMark first = firstMarkOf(branch);
-      if (first != null && first.millis() <= millis) {
-        chosen = branch;
-        break;
+    TimeSearch search = new TimeSearch(millis);
+    for (int i = 0; i < branches.size(); i++) {
+      try {
+        TimeMark first = i == 0 ? null : firstMarkOf(branches.get(i));
+        if (i == 0 || first != null) {
+          branches.get(i).times().feed(search, millis, i, first);
+        }
+      } catch (IOException e) {
+        // An earlier branch only helps to explain jumps of the clock, so it may be corrupt.
+        if (i >= newestBranchAt(millis)) {
+          throw e;
+        }
       }
     }
+    TimeSearch.Crossing crossing = BranchTimes.onlyCrossing(search, millis, branches);
+    Branch chosen = branches.get(crossing.branch());
     if (!chosen.isRestorable()) {
       throw chosen.tooEarly(Moment.of(millis));
     }
-    TimeMark mark = chosen.times().at(millis, chosen.equals(newest()));
+    TimeMark mark = chosen.times().at(millis, crossing, chosen.equals(newest()));
     return RestorePoint.verified(chosen, mark.offset(), mark);
+  }
+
+  /** The index of the newest branch that had begun at a time, or 0. */
+  private int newestBranchAt(long millis) throws IOException {
+    for (int i = branches.size() - 1; i > 0; i--) {
+      TimeMark first = firstMarkOf(branches.get(i));
+      if (first != null && first.millis() <= millis) {
+        return i;
+      }
+    }
+    return 0;
   }
 
   /**

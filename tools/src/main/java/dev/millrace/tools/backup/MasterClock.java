@@ -12,7 +12,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +44,10 @@ final class MasterClock implements AutoCloseable {
   private TimeMark last;
   private @Nullable TimeMark skipped;
   private long fetchFrom;
+
+  /** The recorded timestamps at {@link #fetchFrom} that were seen. Each reply repeats them. */
+  private final Set<TimeMark> fetched = new HashSet<>();
+
   private long firstSampledOffset = -1;
 
   /**
@@ -127,14 +133,15 @@ final class MasterClock implements AutoCloseable {
         if (item instanceof List<?> mark
             && mark.get(0) instanceof Long offset
             && mark.get(1) instanceof Long millis) {
-          if (offset > sample.offset() || (offset == sample.offset() && millis > sample.millis())) {
+          boolean isOwn = mark.get(2).equals("written");
+          TimeMark recorded =
+              new TimeMark(
+                  offset, millis, isOwn ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT);
+          if (follows(recorded, sample)
+              && (offset > sample.offset() || !TimeSpan.isStepBack(recorded, sample))) {
             return true;
           }
-          fetchFrom = offset;
-          boolean isOwn = mark.get(2).equals("written");
-          addRecorded(
-              new TimeMark(
-                  offset, millis, isOwn ? TimeMark.Origin.MASTER : TimeMark.Origin.RECEIPT));
+          addRecorded(recorded);
         }
       }
       if (page.size() < PAGE_MARKS) {
@@ -153,11 +160,19 @@ final class MasterClock implements AutoCloseable {
    * closely follows the previous timestamp.
    */
   void addRecorded(TimeMark mark) {
+    if (mark.offset() != fetchFrom) {
+      fetchFrom = mark.offset();
+      fetched.clear();
+    }
+    boolean continuesLast = fetched.contains(last);
+    if (!fetched.add(mark)) {
+      return;
+    }
     long pauseMillis = mark.millis() - last.millis();
     if (mark.origin() == TimeMark.Origin.MASTER
         || (pauseMillis >= 0 && pauseMillis <= TimeSpan.GAP_MILLIS_MAX)) {
       keepSkipped();
-      add(mark);
+      add(mark, continuesLast);
     }
   }
 
@@ -176,20 +191,30 @@ final class MasterClock implements AutoCloseable {
       keepSkipped();
     }
     skipped = null;
-    add(sample);
+    add(sample, true);
   }
 
   /** Queues the last sample that {@link #addSample} skipped, if there is one. */
   void keepSkipped() {
     if (skipped != null) {
-      add(skipped);
+      add(skipped, false);
       skipped = null;
     }
   }
 
-  private void add(TimeMark mark) {
-    if (mark.offset() > last.offset()
-        || (mark.offset() == last.offset() && mark.millis() > last.millis())) {
+  private static boolean follows(TimeMark mark, TimeMark other) {
+    return mark.offset() > other.offset()
+        || (mark.offset() == other.offset() && mark.millis() > other.millis());
+  }
+
+  /**
+   * Queues a timestamp unless it is older than the last one.
+   *
+   * @param isNewer whether it is known to be newer, so that a lower time shows a step of the clock
+   */
+  private void add(TimeMark mark, boolean isNewer) {
+    if (follows(mark, last)
+        || (isNewer && mark.offset() == last.offset() && TimeSpan.isStepBack(last, mark))) {
       waiting.add(mark);
       last = mark;
     }

@@ -51,4 +51,11 @@ class MasterClockTest {
     assertThat(keptOf(new TimeMark(100, 90_000, RECEIPT), new TimeMark(200, 90_500, RECEIPT), own))
         .containsExactly(own);
   }
+
+  @Test
+  void aJumpAndItsCorrectionShouldBeKeptOnceThoughEachReplyRepeatsThem() throws IOException {
+    TimeMark ahead = new TimeMark(100, 7_232_000, MASTER);
+    TimeMark corrected = new TimeMark(100, 35_000, MASTER);
+    assertThat(keptOf(ahead, corrected, ahead, corrected)).containsExactly(ahead, corrected);
+  }
 }

@@ -1,6 +1,7 @@
 package dev.millrace.engine.recovery;
 
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSearch;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
@@ -13,6 +14,7 @@ import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.function.Consumer;
 import java.util.function.ToLongFunction;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
@@ -46,24 +48,37 @@ public final class WriteTimesFile implements ReplayTimes {
   /** Reads up to {@code countMax} records, starting with the first at or after {@code offset}. */
   public List<TimeMark> read(long offset, int countMax) throws IOException {
     List<TimeMark> marks = new ArrayList<>();
+    forEach(offset, countMax, marks::add);
+    return marks;
+  }
+
+  /** Reads all records, and returns where they cross a time; see {@link TimeSearch#finish}. */
+  public List<TimeSearch.Crossing> crossings(long millis, long nowMillis) throws IOException {
+    TimeSearch search = new TimeSearch(millis);
+    forEach(0, Integer.MAX_VALUE, mark -> search.add(0, mark));
+    return search.finish(nowMillis);
+  }
+
+  private void forEach(long offset, int countMax, Consumer<TimeMark> action) throws IOException {
+    int count = 0;
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
       ByteBuffer page = ByteBuffer.allocate(PAGE_RECORDS * RECORD_BYTES);
       long position = countBefore(file, offset) * RECORD_BYTES;
-      while (marks.size() < countMax && file.read(page.clear(), position) >= RECORD_BYTES) {
+      while (count < countMax && file.read(page.clear(), position) >= RECORD_BYTES) {
         for (int at = 0;
-            at + RECORD_BYTES <= page.position() && marks.size() < countMax;
+            at + RECORD_BYTES <= page.position() && count < countMax;
             at += RECORD_BYTES) {
           TimeMark mark = decode(page, at);
           if (mark != null && mark.offset() >= offset) {
-            marks.add(mark);
+            action.accept(mark);
+            count++;
           }
           position += RECORD_BYTES;
         }
       }
-    } catch (NoSuchFileException e) {
-      return List.of();
+    } catch (NoSuchFileException _) {
+      // Nothing has been recorded yet.
     }
-    return marks;
   }
 
   @Override
@@ -71,7 +86,10 @@ public final class WriteTimesFile implements ReplayTimes {
     return read(offset, 1).stream().findFirst().orElse(null);
   }
 
-  /** Returns the last record before the given time, or null if there is none. */
+  /**
+   * Returns the last record before the given time, or null if there is none. If the clock has
+   * jumped, this may be any place where the records cross that time.
+   */
   public @Nullable TimeMark lastBefore(long millis) throws IOException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
       long count = countBefore(file, TimeMark::millis, millis);

@@ -4,6 +4,7 @@ import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSearch.Crossing;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;
@@ -25,12 +26,6 @@ final class PrefixScan {
   private static final int CHUNK_BYTES = 64 << 10;
   private static final int ROWS = 10;
 
-  /**
-   * The number of timestamps to read when searching for the start of a second. They are looked up
-   * by offset, and several can share one offset, so reading one is not enough.
-   */
-  private static final int NEARBY_MARKS = 16;
-
   private final Period period;
   private final DiskLog disk;
   private volatile long percent;
@@ -43,8 +38,9 @@ final class PrefixScan {
    * The replication offset at the start of a given second.
    *
    * @param exact false if timestamps are missing, so that the true offset may be higher
+   * @param isPreceded whether there is a timestamp before that second
    */
-  private record Bound(long offset, boolean exact) {}
+  private record Bound(long offset, boolean exact, boolean isPreceded) {}
 
   PrefixScan(Period period, DiskLog disk) {
     this.disk = disk;
@@ -78,7 +74,7 @@ final class PrefixScan {
     }
     // If there is no timestamp from before the period, retention or a full sync has removed the
     // start of the period from the AOF. The result is then marked as partial.
-    boolean beginsLater = from > 0 && times.lastBefore(period.from() * 1000) == null;
+    boolean beginsLater = from > 0 && !start.isPreceded();
     return Map.of(
         "partial",
         beginsLater || !start.exact() || !end.exact() || (from < to && (from < first || last < to)),
@@ -90,24 +86,26 @@ final class PrefixScan {
 
   private static Bound boundAt(WriteTimesFile times, long second, long written, long nowMillis)
       throws IOException {
-    TimeMark mark = times.lastBefore(second * 1000);
-    List<TimeMark> marks = mark != null ? List.of(mark) : times.read(0, 1);
-    if (marks.isEmpty()) {
+    List<Crossing> found = times.crossings(second * 1000 - 1, nowMillis);
+    if (found.size() > 1) {
+      throw new IOException(
+          "the clock was set back, so that time can mean any of the offsets "
+              + found.stream().map(Crossing::offset).toList()
+              + "; use `millrace aof top` with offsets");
+    }
+    TimeMark before = found.getFirst().before();
+    TimeMark next = found.getFirst().next();
+    TimeMark mark = before != null ? before : next;
+    if (mark == null) {
       throw new IOException("it has no write times yet");
     }
-    long offset = marks.getFirst().offset();
+    long offset = mark.offset();
     if (second * 1000 > nowMillis) {
       // The requested second is in the future, so return the end of the AOF. Do not stop at the
       // last timestamp, because the newest writes may have no timestamp yet.
-      return new Bound(Math.max(offset, written), true);
+      return new Bound(Math.max(offset, written), true, before != null);
     }
-    long next =
-        times.read(offset, NEARBY_MARKS).stream()
-            .filter(later -> later.millis() >= second * 1000)
-            .mapToLong(TimeMark::offset)
-            .findFirst()
-            .orElse(written);
-    return new Bound(offset, next <= offset);
+    return new Bound(offset, (next == null ? written : next.offset()) <= offset, before != null);
   }
 
   private void read(SegmentedLog log, long from, long to, StreamWrites writes) throws IOException {
