@@ -196,7 +196,7 @@ final class Conversion {
     });
     store.syncDirectory();
     compressed.stamp(store.stamp(compressed.fileName()));
-    compressed.verified(log.nowMillis());
+    compressed.verified(log.environment().monotonicMillis());
     runLocked(() -> {
       if (!segments.exchangeUnlessRead(segment, compressed)) {
         throw new CancelledException();

@@ -314,7 +314,7 @@ public final class FileChecks {
       markBad(file, problem);
     } else if (content.isComplete()) {
       file.stamp(done.stamp());
-      file.verified(log.nowMillis());
+      file.verified(log.environment().monotonicMillis());
     }
   }
 

@@ -5,6 +5,7 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.retention.BaseClaims;
+import dev.millrace.backlog.Environment;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -22,6 +23,7 @@ final class HeldBases {
   private final SegmentStore store;
   private final Ledger ledger;
   private final LongSupplier clockMillis;
+  private final Environment environment;
   private final ManifestFile manifest;
   private final BaseClaims claims;
 
@@ -34,11 +36,13 @@ final class HeldBases {
       SegmentStore store,
       Ledger ledger,
       LongSupplier clockMillis,
+      Environment environment,
       ManifestFile manifest,
       RecoveredLog found) {
     this.store = store;
     this.ledger = ledger;
     this.clockMillis = clockMillis;
+    this.environment = environment;
     this.manifest = manifest;
     this.claims = new BaseClaims(store);
     replace(found);
@@ -114,7 +118,7 @@ final class HeldBases {
             offset, draft.bytesWritten(), clockMillis.getAsLong(), draft.crc32c()));
     ledger.syncUnlessDiskFull();
     BaseInfo info = BaseInfo.of(store, name, draft.bytesWritten());
-    add(Base.trusted(info, draft.crc32c(), draft.stamp(), clockMillis.getAsLong()));
+    add(Base.trusted(info, draft.crc32c(), draft.stamp(), environment.monotonicMillis()));
   }
 
   private void add(Base base) {

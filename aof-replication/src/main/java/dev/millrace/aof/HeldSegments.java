@@ -148,7 +148,13 @@ final class HeldSegments {
     return store.isInMemory() || segment == null
         ? null
         : Retention.headroom(
-            segment, segments, bases.all(), end, roomBytes, options, clockMillis.getAsLong());
+            segment,
+            segments,
+            bases.all(),
+            end,
+            roomBytes,
+            options,
+            options.environment().monotonicMillis());
   }
 
   /**
@@ -369,7 +375,7 @@ final class HeldSegments {
 
   private Retention.@Nullable Reason reason(
       List<BaseInfo> spare, long written, long neededFrom, long freeBytes, LogOptions options) {
-    long nowMillis = clockMillis.getAsLong();
+    long nowMillis = options.environment().monotonicMillis();
     // Spare bases count towards the free-space limit, but not towards the retention size.
     long spareBytes = spare.stream().mapToLong(BaseInfo::bytes).sum();
     return store.isInMemory()

@@ -97,7 +97,14 @@ public final class LogCut implements AutoCloseable {
       Manifest manifest =
           LogRollback.finish(log.options(), store, log.ledger(), now, step, shorter);
       return LogRollback.truncatedLog(
-          manifest, before, log.baseFiles(), log.startsEmpty(), step.fork(), shorter, now);
+          manifest,
+          before,
+          log.baseFiles(),
+          log.startsEmpty(),
+          step.fork(),
+          shorter,
+          now,
+          log.environment().monotonicMillis());
     });
   }
 

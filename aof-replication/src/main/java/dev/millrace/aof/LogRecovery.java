@@ -449,7 +449,7 @@ final class LogRecovery {
         late.add(() -> check.rewriteAndFsync(durable, check.fileEnd()));
       }
       Segment segment = sealed(check.name(), check.fileEnd(), check.wholeCrc(), now);
-      markVerified(segment, now);
+      markVerified(segment);
       segments.add(segment);
     }
     SegmentCheck last = checks.getLast();
@@ -459,8 +459,8 @@ final class LogRecovery {
     if (seal != null && seal.end() == end && end > open.start()) {
       // The server crashed between sealing this segment and creating the next, so create the next
       // one now.
-      open.seal(end, seal.crc32c(), seal.millis());
-      markVerified(open, now);
+      open.seal(seal, now, options.environment().monotonicMillis());
+      markVerified(open);
       segments.add(open);
       open = new Segment(new SegmentName(end));
       store.create(open.name().fileName()).close();
@@ -487,7 +487,7 @@ final class LogRecovery {
         check.fsyncIfPossible();
       }
     }
-    List<Base> bases = adoptedBases(files, base, now);
+    List<Base> bases = adoptedBases(files, base);
     ReplicationHistory history = history(bases.isEmpty(), end, clean, now);
     List<SegmentInfo> infos =
         segments.stream()
@@ -526,9 +526,9 @@ final class LogRecovery {
             .compressed(index.table().storedBytes());
   }
 
-  private void markVerified(Segment segment, long now) throws IOException {
+  private void markVerified(Segment segment) throws IOException {
     segment.stamp(store.stamp(segment.fileName()));
-    segment.verified(now);
+    segment.verified(options.environment().monotonicMillis());
   }
 
   private Segment sealed(SegmentName name, long end, @Nullable Integer knownCrc, long now)
@@ -536,11 +536,11 @@ final class LogRecovery {
     LedgerRecord.Sealed seal = state.sealed(name.startOffset());
     Segment segment = new Segment(name);
     if (seal != null && seal.end() == end) {
-      segment.seal(end, seal.crc32c(), seal.millis());
+      segment.seal(seal, now, options.environment().monotonicMillis());
     } else {
       // The ledger does not say when the segment was sealed, so use the current time. At worst,
       // retention keeps the segment longer than configured.
-      segment.seal(end, knownCrc, now);
+      segment.seal(end, knownCrc, now, options.environment().monotonicMillis());
       if (knownCrc != null) {
         // A Sealed record declares the segment durable, so it must wait for any deferred fsync.
         late.add(
@@ -550,8 +550,8 @@ final class LogRecovery {
     return segment;
   }
 
-  private List<Base> adoptedBases(LogFiles files, @Nullable BaseName base, long now)
-      throws IOException {
+  private List<Base> adoptedBases(LogFiles files, @Nullable BaseName base) throws IOException {
+    long now = options.environment().monotonicMillis();
     List<Base> kept = new ArrayList<>();
     for (BaseName name : files.bases().reversed()) {
       if (base == null || name.offset() > base.offset()) {

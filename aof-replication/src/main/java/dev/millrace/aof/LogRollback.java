@@ -187,13 +187,16 @@ final class LogRollback {
       boolean beganEmpty,
       DivergencePoint fork,
       ReplicationHistory history,
-      long now) {
+      long now,
+      long monotonicMillis) {
     long end = fork.offset();
     List<Segment> kept = new ArrayList<>();
     for (Segment segment : before) {
       if (segment.start() < end) {
         kept.add(
-            segment.end(end) <= end && segment.isSealed() ? segment : endedAt(segment, end, now));
+            segment.end(end) <= end && segment.isSealed()
+                ? segment
+                : endedAt(segment, end, now, monotonicMillis));
       }
     }
     Segment open = new Segment(new SegmentName(end));
@@ -225,9 +228,9 @@ final class LogRollback {
    * Returns a truncated segment without a checksum. The checksum is computed when the segment is
    * first sent to a replica.
    */
-  private static Segment endedAt(Segment longer, long end, long now) {
+  private static Segment endedAt(Segment longer, long end, long now, long monotonicMillis) {
     Segment shorter = new Segment(longer.name());
-    shorter.seal(end, null, now);
+    shorter.seal(end, null, now, monotonicMillis);
     return shorter;
   }
 }

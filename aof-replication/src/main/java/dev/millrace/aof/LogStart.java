@@ -150,7 +150,8 @@ final class LogStart {
             false,
             List.of());
     Manifest manifest = new Manifest(new BaseName(base.offset()), 1, List.of()).plus(first);
-    Base file = Base.trusted(base, draft.crc32c(), draft.stamp(), clockMillis.getAsLong());
+    Base file =
+        Base.trusted(base, draft.crc32c(), draft.stamp(), options.environment().monotonicMillis());
     return new RecoveredLog(
         manifest,
         true,

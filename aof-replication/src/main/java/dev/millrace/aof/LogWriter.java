@@ -158,7 +158,7 @@ public final class LogWriter {
     // The file already exists if an earlier attempt failed midway on a full disk.
     SegmentFile nextFile = store.exists(name) ? store.open(name) : store.create(name);
     checkpoint(selectedDb);
-    open.seal(written, wholeCrc, log.nowMillis());
+    open.seal(written, wholeCrc, log.nowMillis(), log.environment().monotonicMillis());
     log.addSegment(next);
     syncer.rolled(wholeCrc, new LogSyncer.OpenFile(next, nextFile));
     file = nextFile;

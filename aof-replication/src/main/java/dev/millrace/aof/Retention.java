@@ -52,7 +52,7 @@ final class Retention {
       return null;
     }
     boolean overLimit = written - oldest.start() > MEMORY_BYTES_MAX;
-    return overLimit || nowMillis - oldest.sealedMillis() >= MEMORY_MILLIS
+    return overLimit || oldest.ageMillis(nowMillis) >= MEMORY_MILLIS
         ? new Reason(RetentionLimit.MEMORY, "it takes memory")
         : null;
   }
@@ -164,7 +164,7 @@ final class Retention {
     if (bytesForReplicas(segments, bases) > freeBytes) {
       return new Reason(RetentionLimit.VOLUME, "the volume has " + freeBytes + " bytes left");
     }
-    long age = nowMillis - oldest.sealedMillis();
+    long age = oldest.ageMillis(nowMillis);
     if (!isNeeded
         && options.retentionMillis() != Long.MAX_VALUE
         && age >= options.retentionMillis()) {
@@ -283,7 +283,7 @@ final class Retention {
     RetentionLimit limit = volumeLimit < sizeLimit ? RetentionLimit.VOLUME : RetentionLimit.SIZE;
     long windowMillis = options.retentionMillis();
     boolean ages = windowMillis != Long.MAX_VALUE && segment.isSealed();
-    long ageMillis = ages ? Math.clamp(nowMillis - segment.sealedMillis(), 0, windowMillis) : 0;
+    long ageMillis = ages ? Math.clamp(segment.ageMillis(nowMillis), 0, windowMillis) : 0;
     return new Headroom(
         Math.max(0, windowBytes - usedBytes),
         windowBytes,

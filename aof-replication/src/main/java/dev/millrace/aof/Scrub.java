@@ -36,7 +36,7 @@ public final class Scrub {
   public Scrub(SegmentedLog log) {
     this.log = log;
     this.checks = log.checks();
-    this.openVerifiedMillis = log.nowMillis();
+    this.openVerifiedMillis = log.environment().monotonicMillis();
   }
 
   /** Whether this scrubber belongs to the given AOF. */
@@ -103,14 +103,14 @@ public final class Scrub {
    * that was never verified, and then the file whose last verification is oldest.
    */
   private @Nullable Verification beginNext(List<CheckedFile> files) throws IOException {
-    long now = log.nowMillis();
+    long now = log.environment().monotonicMillis();
     CheckedFile oldest = null;
     for (CheckedFile file : files) {
       if (file.isBad() || file.content().bytes() == 0) {
         continue;
       }
       if (!file.content().isComplete()) {
-        if (Math.abs(now - openVerifiedMillis) >= openPeriodMillis(file)) {
+        if (now - openVerifiedMillis >= openPeriodMillis(file)) {
           openVerifiedMillis = now;
           openVerifiedEnd = file.start() + file.content().bytes();
           return new Verification(log.store(), file);

@@ -4,6 +4,7 @@ import dev.millrace.aof.directory.CompressedSegment;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.OffsetRange;
 import java.io.IOException;
@@ -30,9 +31,10 @@ final class Segment extends CheckedFile {
   private final long savedBytes;
   private final AtomicInteger readers = new AtomicInteger();
   private volatile Form form;
-  // This field need not be volatile. seal() sets it and then writes the volatile field "content". A
-  // thread that sees the new content therefore also sees this time.
+  // These fields need not be volatile. seal() sets them and then writes the volatile field
+  // "content". A thread that sees the new content therefore also sees these times.
   private long sealedMillis;
+  private long sealedMonotonicMillis;
   private volatile Content content = new Content(0, 0, false);
   private volatile boolean recreated;
 
@@ -59,6 +61,7 @@ final class Segment extends CheckedFile {
   private Segment inForm(Form otherForm, long otherSavedBytes) {
     Segment other = new Segment(name, otherForm, otherSavedBytes);
     other.sealedMillis = sealedMillis;
+    other.sealedMonotonicMillis = sealedMonotonicMillis;
     other.content = content;
     return other;
   }
@@ -145,12 +148,23 @@ final class Segment extends CheckedFile {
     return sealedMillis;
   }
 
+  /** The time since the segment was sealed. */
+  long ageMillis(long monotonicMillis) {
+    return monotonicMillis - sealedMonotonicMillis;
+  }
+
   /** Records the checksum of the open segment up to {@code end}. */
   void checkpoint(long end, int crc32c) {
     content = new Content(end - start(), crc32c, false);
   }
 
-  void seal(long end, @Nullable Integer checksum, long millis) {
+  /** The wall clock gives a segment's age at a start; the monotonic clock continues it. */
+  void seal(LedgerRecord.Sealed record, long wallMillis, long monotonicMillis) {
+    long ageMillis = Math.max(0, wallMillis - record.millis());
+    seal(record.end(), record.crc32c(), record.millis(), monotonicMillis - ageMillis);
+  }
+
+  void seal(long end, @Nullable Integer checksum, long millis, long monotonicMillis) {
     Check.that(!isSealed(), "a segment is sealed once");
     Check.that(
         end >= start(),
@@ -158,6 +172,7 @@ final class Segment extends CheckedFile {
         end,
         start());
     sealedMillis = millis;
+    sealedMonotonicMillis = monotonicMillis;
     content = new Content(end - start(), checksum, true);
   }
 

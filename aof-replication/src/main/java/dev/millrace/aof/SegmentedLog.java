@@ -95,7 +95,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.clockMillis = clockMillis;
     this.notes = new LogNotes(ledger, clockMillis, found.recovery().end());
     this.manifest = new ManifestFile(store, options.name(), found);
-    this.bases = new HeldBases(store, ledger, clockMillis, manifest, found);
+    this.bases = new HeldBases(store, ledger, clockMillis, options.environment(), manifest, found);
     this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());
     this.drafts = new BaseDrafts(this, segments);
     this.retention = new LogRetention(this, segments, bases);

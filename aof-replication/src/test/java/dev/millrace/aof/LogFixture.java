@@ -1,5 +1,7 @@
 package dev.millrace.aof;
 
+import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.SystemEnvironment;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -28,7 +30,23 @@ final class LogFixture {
   LogFixture(MemoryStore store, MemoryLedger ledger, LogOptions options) throws IOException {
     this.store = store;
     this.ledger = ledger;
-    this.log = open(store, ledger, options, () -> millis);
+    Environment environment =
+        new SystemEnvironment() {
+          @Override
+          public long monotonicMillis() {
+            return millis;
+          }
+        };
+    LogOptions timed =
+        new LogOptions(
+            options.name(),
+            options.segmentBytes(),
+            options.retentionBytes(),
+            options.retentionMillis(),
+            options.fsync(),
+            options.basesKept(),
+            environment);
+    this.log = open(store, ledger, timed, () -> millis);
     this.writer = new DirectWriter(log);
   }
 

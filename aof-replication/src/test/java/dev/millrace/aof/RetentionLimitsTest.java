@@ -39,7 +39,7 @@ class RetentionLimitsTest {
     void write(long bytes) {
       for (long end = written + bytes; written < end; ) {
         written += SEGMENT;
-        segments.getLast().seal(written, 0, nowMillis);
+        segments.getLast().seal(written, 0, 0, nowMillis);
         segments.add(new Segment(new SegmentName(written)));
         retire();
       }

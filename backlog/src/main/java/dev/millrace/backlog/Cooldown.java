@@ -1,9 +1,7 @@
 package dev.millrace.backlog;
 
 /**
- * A wall-clock delay between two attempts at a task. The cooldown also expires if the clock is set
- * back by more than the delay. With a plain deadline, the task would stall until the clock caught
- * up.
+ * A delay between two attempts at a task, on the monotonic clock.
  *
  * <p>Owned by: one thread.
  */
@@ -32,7 +30,7 @@ public final class Cooldown {
   }
 
   public boolean isOver(long nowMillis) {
-    return !wasStarted() || Math.abs(nowMillis - startedMillis) >= lengthMillis;
+    return !wasStarted() || nowMillis - startedMillis >= lengthMillis;
   }
 
   /** If the cooldown has expired, restarts it and returns true. */

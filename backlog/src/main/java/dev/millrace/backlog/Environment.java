@@ -31,7 +31,15 @@ public interface Environment {
   /** The monotonic clock, as {@link System#nanoTime}. */
   long nanoTime();
 
-  /** The wall clock, as {@link System#currentTimeMillis}. */
+  /**
+   * The monotonic clock in milliseconds, for delays and timeouts. It is never near 0, which can
+   * therefore mean "never" or "long ago". It means nothing to another process.
+   */
+  default long monotonicMillis() {
+    return 10_000_000_000_000L + Math.floorDiv(nanoTime(), 1_000_000);
+  }
+
+  /** The wall clock, for times that are stored or shown. It may jump in either direction. */
   long currentTimeMillis();
 
   /** The wall clock, in microseconds since the epoch. */

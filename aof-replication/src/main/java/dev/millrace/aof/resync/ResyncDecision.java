@@ -73,6 +73,17 @@ public record ResyncDecision(
     BASE_RESUMED
   }
 
+  /** Returns this decision with another display name. */
+  public ResyncDecision named(String name) {
+    return new ResyncDecision(
+        name, outcome, rule, requestedId, requestedStart, explanation, setting, memory, log);
+  }
+
+  /** The link's remote address, which begins the explanation. A replica may have two links. */
+  public String link() {
+    return explanation.split(" ", 2)[0];
+  }
+
   @Override
   public String toString() {
     return explanation;

@@ -28,7 +28,9 @@ public record ResyncEntry(long millis, ResyncDecision decision, @Nullable Resync
   private static void end(List<ResyncEntry> entries, ResyncEnd end) {
     for (int i = entries.size() - 1; i >= 0; i--) {
       ResyncEntry entry = entries.get(i);
-      if (entry.end == null && entry.decision.replica().equals(end.replica())) {
+      if (entry.end == null
+          && (entry.decision.link().equals(end.replica())
+              || entry.decision.replica().equals(end.replica()))) {
         entries.set(i, new ResyncEntry(entry.millis, entry.decision, end));
         return;
       }

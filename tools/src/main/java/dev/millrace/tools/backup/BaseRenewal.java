@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.resp.Address;
@@ -46,7 +47,8 @@ final class BaseRenewal implements AutoCloseable {
     this.writer = writer;
     baseOffset = newest.offset();
     baseBytes = newest.bytes();
-    baseMillis = newest.millis();
+    baseMillis =
+        Environment.SYSTEM.monotonicMillis() - (System.currentTimeMillis() - newest.millis());
   }
 
   boolean isInProgress() {
@@ -62,7 +64,7 @@ final class BaseRenewal implements AutoCloseable {
    */
   void startIfDue(Address master, ReplicationId id, ReplicationLink.WaitCallback onWait)
       throws IOException {
-    long now = System.currentTimeMillis();
+    long now = Environment.SYSTEM.monotonicMillis();
     // Take no snapshot while more than a segment of received data is waiting to be stored. On a
     // slow link, back-to-back snapshots would keep the backup from catching up.
     boolean isBehind = writer.received() - writer.committed() > BranchWriter.SEGMENT_BYTES;
@@ -146,7 +148,7 @@ final class BaseRenewal implements AutoCloseable {
         // delay.
         BasePart held = target.heldPart();
         if (held != null && (offered == null || offered.base().equals(held.base()))) {
-          notBeforeMillis = System.currentTimeMillis() + RESUME_MILLIS;
+          notBeforeMillis = Environment.SYSTEM.monotonicMillis() + RESUME_MILLIS;
         }
         throw new IOException(FileErrors.of(ready.file.exceptionNow()));
       }
@@ -155,7 +157,7 @@ final class BaseRenewal implements AutoCloseable {
       }
       baseOffset = ready.offset;
       baseBytes = ready.file.resultNow();
-      baseMillis = System.currentTimeMillis();
+      baseMillis = Environment.SYSTEM.monotonicMillis();
       notBeforeMillis = 0;
       return true;
     } finally {

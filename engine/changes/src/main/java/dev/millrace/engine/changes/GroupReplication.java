@@ -108,7 +108,7 @@ final class GroupReplication {
     hasReplicas = isReplicating();
     // Do not append during a pause, because a failover waits for the offset to stop advancing.
     if (!hasReplicas
-        || server.clients().pauses().isPaused(System.currentTimeMillis())
+        || server.clients().pauses().isPaused(server.machine().environment().monotonicMillis())
         || !server.replication().ping(payload)) {
       due = true;
     }

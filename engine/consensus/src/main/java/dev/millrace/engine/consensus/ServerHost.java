@@ -213,7 +213,7 @@ final class ServerHost implements Host {
 
   @Override
   public long wallMillis() {
-    return server.clock().getAsLong();
+    return server.clock().wallMillis();
   }
 
   @Override

@@ -10,14 +10,6 @@ public interface KeyspaceClock {
   /** Unix time in milliseconds, as of the command being executed. */
   long millis();
 
-  /**
-   * Returns how far {@link #millis} is behind this server's wall clock, normally 0. The nodes of a
-   * consensus group share one clock for key expiry, and that clock can lag.
-   */
-  default long lagMillis() {
-    return 0;
-  }
-
   /** Monotonic nanoseconds for time budgets; not frozen during a command. */
   long nanos();
 

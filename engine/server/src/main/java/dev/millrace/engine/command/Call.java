@@ -175,16 +175,13 @@ public final class Call {
 
   /**
    * Returns the current time to use for expiry and for timestamps stored in values. A consensus
-   * group shares one such clock, which can be behind {@link #serverMillis}.
+   * group shares one such clock, which can be behind the wall clock.
    */
   public long nowMillis() {
-    return nowMillis - keyspace().clock().lagMillis();
+    return keyspace.clock().millis();
   }
 
-  /**
-   * Returns the server's wall clock time, for use in timeouts. It can differ from {@link
-   * #nowMillis} only with synchronous replication (voters).
-   */
+  /** Returns the server's monotonic time, for timeouts and ages. It is not a Unix time. */
   public long serverMillis() {
     return nowMillis;
   }

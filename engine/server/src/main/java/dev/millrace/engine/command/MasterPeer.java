@@ -15,7 +15,7 @@ public interface MasterPeer {
   /** The {@code ip:port} we connected from. */
   String localAddress();
 
-  /** When the link came up, in milliseconds since the epoch. */
+  /** When the link came up, on the monotonic clock. */
   long connectedMillis();
 
   /** Seconds since data was last received from the master. */

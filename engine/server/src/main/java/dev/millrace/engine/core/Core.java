@@ -15,7 +15,7 @@ import dev.millrace.engine.pipeline.Statistics;
  *
  * @param loading the state and progress of dataset loading
  * @param requests the executor's input ring, for request batches and control tasks
- * @param startedMillis the server's start time
+ * @param startedMillis the server's start, on the monotonic clock
  */
 public record Core(
     Config config,
@@ -60,7 +60,7 @@ public record Core(
         dataset.clock.getAsLong());
   }
 
-  /** The executor's clock, in milliseconds since the epoch. */
+  /** The executor's clock. */
   public Clock clock() {
     return dataset.clock;
   }

@@ -175,7 +175,8 @@ public final class Following implements AutoCloseable {
             offset ->
                 new LogReread(store.log(), pipes.fromLog(core.requests()::wake), offset).start(),
             limitFile,
-            dataset.clock);
+            dataset.clock,
+            dataset.clock::fromWall);
     position = new ReplicaPosition(core.condition(), delay);
     queue =
         new MasterStreamQueue(
@@ -316,7 +317,7 @@ public final class Following implements AutoCloseable {
         log.stockBarrier().flagIfSelectMissing();
       }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
-      delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock().getAsLong()), saved);
+      delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock()), saved);
     } else {
       storage.store().stream().databaseAtEnd(database);
     }
@@ -344,7 +345,7 @@ public final class Following implements AutoCloseable {
             core.condition(),
             delay,
             storage.store().stream(),
-            core.clock(),
+            core.clock()::wallMillis,
             rollbackProgress,
             ageWatch);
     return masterSide.infoSection(

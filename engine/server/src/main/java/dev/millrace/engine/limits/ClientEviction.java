@@ -173,7 +173,7 @@ final class ClientEviction implements Periodic {
   public void tick(long nowMillis) {
     if (!isCounting()) {
       replied.clear();
-      if (Math.abs(nowMillis - allCountedMillis) < SECOND_MILLIS && sum.maxmemoryBytes() == 0) {
+      if (nowMillis - allCountedMillis < SECOND_MILLIS && sum.maxmemoryBytes() == 0) {
         return;
       }
     }

@@ -106,7 +106,7 @@ public final class Limits {
             clientEviction,
             scripts,
             settings.replBacklogSize::value);
-    memoryPeak = new MemoryPeak(memoryFacts, dataset.clock);
+    memoryPeak = new MemoryPeak(memoryFacts, dataset.clock::wallMillis);
   }
 
   /** The checks that run before each command. */

@@ -26,29 +26,33 @@ public final class ArrivalTimes {
    */
   public static ArrivalTimes of(List<OffsetTime> known, long end, long now) {
     ArrivalTimes times = new ArrivalTimes();
+    long latest = Long.MIN_VALUE;
     for (OffsetTime one : known) {
-      times.add(one.offset(), Math.min(one.millis(), now));
+      // A time in the future is from a wrong clock. The next one dates those bytes too.
+      if (one.millis() <= now) {
+        latest = Math.max(latest, one.millis());
+        times.add(one.offset(), latest);
+      }
     }
     times.add(end, now);
     return times;
   }
 
   /**
-   * Records that all data before {@code offset} had arrived by {@code now}. Offsets and times
-   * should be roughly increasing across calls.
+   * Records that all data before {@code offset} had arrived by {@code now}. {@link #offsetAt}
+   * requires times that never decrease.
    */
   public void add(long offset, long now) {
     int last = marks.size() - 1;
-    long millis = last < 0 ? now : Math.max(marks.time(last), now);
-    if (last >= 0 && now - intervalStartMillis < resolutionMillis) {
-      marks.set(last, offset, millis);
+    if (last >= 0 && now >= marks.time(last) && now - intervalStartMillis < resolutionMillis) {
+      marks.set(last, offset, now);
       return;
     }
     if (marks.isFull()) {
       downsample();
     }
     intervalStartMillis = now;
-    marks.append(offset, millis);
+    marks.append(offset, now);
   }
 
   private void downsample() {

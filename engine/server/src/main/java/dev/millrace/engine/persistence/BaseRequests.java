@@ -312,7 +312,7 @@ public final class BaseRequests implements Slice {
 
     if (continueNow) {
       retry.cancel();
-      long nowMillis = disk.environment().currentTimeMillis();
+      long nowMillis = monotonicMillis.getAsLong();
       // Continue immediately, so that INFO shows no idle gap between creating an AOF and writing
       // its first base snapshot.
       boolean _ = run(nowMillis);

@@ -51,7 +51,7 @@ final class DueSaves {
    */
   boolean retry(long nowMillis) {
     long pauseMillis = points.get().isEmpty() ? SLOW_RETRY_MILLIS : RETRY_MILLIS;
-    if (saves.lastOk() || Math.abs(nowMillis - saves.endedMillis()) < pauseMillis) {
+    if (saves.lastOk() || nowMillis - saves.endedMillis() < pauseMillis) {
       return false;
     }
     LOG.info("The last save failed. Saving again...");
@@ -68,7 +68,7 @@ final class DueSaves {
       return false;
     }
     long all = changes.getAsLong();
-    long elapsedSeconds = (nowMillis - saves.lastSaveMillis()) / SECOND_MILLIS;
+    long elapsedSeconds = (nowMillis - saves.savedAtMillis()) / SECOND_MILLIS;
     SavePoint reached = reached(points.get(), all - saves.changesSaved(), elapsedSeconds);
     if (reached == null) {
       return false;

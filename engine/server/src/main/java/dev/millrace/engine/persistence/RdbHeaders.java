@@ -49,6 +49,6 @@ final class RdbHeaders {
     Map<String, String> auxFields = keyspace.skipped().auxFields();
     auxFields.putAll(keyspace.sourceFacts().auxFields());
     return new RdbHeader(
-        Release.REDIS, clock.getAsLong() / 1000, keyspace.usedBytes(), point, isBase, auxFields);
+        Release.REDIS, clock.wallMillis() / 1000, keyspace.usedBytes(), point, isBase, auxFields);
   }
 }

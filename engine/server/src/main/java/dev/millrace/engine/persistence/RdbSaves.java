@@ -6,6 +6,7 @@ import dev.millrace.engine.snapshot.SnapshotOutcome;
 import dev.millrace.engine.snapshot.SnapshotStore;
 import java.nio.file.Path;
 import java.util.function.Consumer;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,9 +29,11 @@ public final class RdbSaves {
   private final Snapshots snapshots;
   private final Supplier<Path> target;
   private final Supplier<RdbHeader> header;
+  private final LongSupplier wallMillis;
   private boolean saving;
   private long failuresInARow;
   private long lastSaveMillis;
+  private long savedAtMillis;
   private long lastDurationMillis = -1;
   private long startedMillis;
   private long changesAtStart;
@@ -43,11 +46,17 @@ public final class RdbSaves {
    * @param startMillis the server's start time, which counts as the time of the last save
    */
   public RdbSaves(
-      Snapshots snapshots, Supplier<Path> target, Supplier<RdbHeader> header, long startMillis) {
+      Snapshots snapshots,
+      Supplier<Path> target,
+      Supplier<RdbHeader> header,
+      long startMillis,
+      LongSupplier wallMillis) {
     this.snapshots = snapshots;
     this.target = target;
     this.header = header;
-    this.lastSaveMillis = startMillis;
+    this.wallMillis = wallMillis;
+    this.savedAtMillis = startMillis;
+    this.lastSaveMillis = wallMillis.getAsLong();
   }
 
   /** Whether a save is in progress. */
@@ -66,6 +75,11 @@ public final class RdbSaves {
   /** The time of the last successful save, in Unix milliseconds. */
   public long lastSaveMillis() {
     return lastSaveMillis;
+  }
+
+  /** As {@link #lastSaveMillis}, but on the monotonic clock. */
+  long savedAtMillis() {
+    return savedAtMillis;
   }
 
   /** When the last save ended, whatever its result; meaningless while one is running. */
@@ -136,7 +150,8 @@ public final class RdbSaves {
     }
     lastDurationMillis = outcome.durationNanos() / 1_000_000;
     if (saved) {
-      lastSaveMillis = startedMillis + lastDurationMillis;
+      savedAtMillis = endedMillis();
+      lastSaveMillis = wallMillis.getAsLong();
       changesSaved = changesAtStart;
       LOG.info(
           "saved {} keys, {} bytes, in {} ms", outcome.keys(), outcome.bytes(), lastDurationMillis);

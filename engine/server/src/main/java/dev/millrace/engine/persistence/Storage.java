@@ -91,7 +91,8 @@ public final class Storage implements StorageAtShutdown {
             snapshots,
             config.persistence::rdbFile,
             () -> headers.ofFile(position.offset()),
-            core.startedMillis());
+            core.startedMillis(),
+            dataset.clock::wallMillis);
     replacedDatasets = new ReplacedDatasets(config, snapshots, position, headers);
     digests =
         new DigestsAtOffset(
@@ -130,7 +131,7 @@ public final class Storage implements StorageAtShutdown {
             snapshots,
             new BaseRequests.DatasetState(position, core.condition(), core.loading()),
             () -> new StandaloneLog(environment, config, directories),
-            () -> TimeUnit.NANOSECONDS.toMillis(environment.nanoTime()));
+            environment::monotonicMillis);
     persistence =
         new ServerPersistence(
             dataset.call, dataset.clock, snapshots, saves, saveRequests, baseRequests, bases);

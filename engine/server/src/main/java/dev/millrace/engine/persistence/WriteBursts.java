@@ -1,13 +1,15 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.format.TimeSpan;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
  * Records a {@link TimeMark} (offset and time) before and after each burst of writes to the
  * replication stream. A burst never crosses a wall-clock second, so the offset at the end of every
- * second is known exactly.
+ * second is known exactly. A jump of the clock gets a mark on either side, so that readers can
+ * measure it.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,25 +20,36 @@ final class WriteBursts {
    */
   private static final long PAUSE_MILLIS = 100;
 
+  /** Bounds the marks at one offset, which must fit in one reply of MILLRACE TIMES. */
+  private static final int JUMPS_PER_OFFSET_MAX = 64;
+
   private static final long NO_BURST = -1;
 
   private final LongSupplier clockMillis;
+  private final LongSupplier monotonicMillis;
   private final Consumer<TimeMark> marks;
   private long offset;
+  private long wallMinusMonotonic;
+
+  /** 0 until this stream has a mark: before that, the offset may not be that of the AOF. */
+  private int jumpsLeft;
+
   private long lastWriteMillis = NO_BURST;
   private TimeMark.Origin origin = TimeMark.Origin.MASTER;
 
-  WriteBursts(LongSupplier clockMillis, Consumer<TimeMark> marks) {
+  WriteBursts(LongSupplier clockMillis, LongSupplier monotonicMillis, Consumer<TimeMark> marks) {
     this.clockMillis = clockMillis;
+    this.monotonicMillis = monotonicMillis;
     this.marks = marks;
   }
 
   /** Records the current end of the stream. Allocates only when a burst begins or ends. */
   void observe(long end, TimeMark.Origin writeOrigin) {
+    long now = clockMillis.getAsLong();
+    markJump(now, writeOrigin);
     if (end == offset && lastWriteMillis == NO_BURST) {
       return;
     }
-    long now = clockMillis.getAsLong();
     if (now / 1000 != lastWriteMillis / 1000
         || writeOrigin != origin
         || (end == offset && now - lastWriteMillis >= PAUSE_MILLIS)) {
@@ -49,6 +62,18 @@ final class WriteBursts {
       }
       offset = end;
       lastWriteMillis = now;
+      jumpsLeft = JUMPS_PER_OFFSET_MAX;
+    }
+  }
+
+  private void markJump(long now, TimeMark.Origin clock) {
+    long expected = monotonicMillis.getAsLong() + wallMinusMonotonic;
+    wallMinusMonotonic += now - expected;
+    if (Math.abs(now - expected) > TimeSpan.CORRECTION_MILLIS_MAX && jumpsLeft > 0) {
+      jumpsLeft--;
+      endBurst();
+      marks.accept(new TimeMark(offset, expected, clock));
+      marks.accept(new TimeMark(offset, now, clock));
     }
   }
 
@@ -59,12 +84,14 @@ final class WriteBursts {
   void restartAt(long start) {
     endBurst();
     offset = start;
+    jumpsLeft = 0;
   }
 
   /** Records the current offset although nothing was written. */
   void markNow(TimeMark.Origin clock) {
     endBurst();
     marks.accept(new TimeMark(offset, clockMillis.getAsLong(), clock));
+    jumpsLeft = JUMPS_PER_OFFSET_MAX;
   }
 
   void endBurst() {

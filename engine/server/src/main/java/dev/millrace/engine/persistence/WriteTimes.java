@@ -4,6 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
@@ -13,7 +14,6 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -44,11 +44,7 @@ public final class WriteTimes {
   // Owned by the file thread. Ensures that a failure is logged once, not every second.
   private String lastFailure = "";
 
-  WriteTimes(
-      Environment environment,
-      StreamStore store,
-      LongSupplier clockMillis,
-      Consumer<Runnable> executor) {
+  WriteTimes(Environment environment, StreamStore store, Clock clock, Consumer<Runnable> executor) {
     this.environment = environment;
     this.files =
         environment.newPool(
@@ -58,7 +54,7 @@ public final class WriteTimes {
     this.stream = store.stream();
     this.disk = store.log();
     this.executor = executor;
-    this.bursts = new WriteBursts(clockMillis, this::store);
+    this.bursts = new WriteBursts(clock::wallMillis, clock, this::store);
   }
 
   /** Records the current replication offset. Called at the end of every executor loop iteration. */

@@ -6,28 +6,31 @@ import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
 
 /**
- * Cached wall-clock time. It is refreshed once per executor loop iteration, so all commands of an
+ * The executor's time. It is refreshed once per executor loop iteration, so all commands of an
  * iteration see the same time.
+ *
+ * <p>{@link #getAsLong} is monotonic, and so is the {@code nowMillis} that the executor passes to
+ * commands and jobs. A time that is stored or shown comes from {@link #wallMillis}.
  *
  * <p>Owned by: executor thread.
  */
 public final class Clock implements LongSupplier {
   private final Environment environment;
   private LongUnaryOperator lagSource = _ -> 0;
-  private long millis;
+  private long monotonicMillis;
+  private long wallMillis;
   private long lagMillis;
 
-  /** Creates a clock over the environment's wall time. */
   public Clock(Environment environment) {
     this.environment = environment;
-    this.millis = environment.currentTimeMillis();
+    refresh();
   }
 
-  /** Updates and returns the cached time. */
-  public long refresh() {
-    millis = environment.currentTimeMillis();
-    lagMillis = lagSource.applyAsLong(millis);
-    return millis;
+  /** Reads both clocks again. */
+  public void refresh() {
+    monotonicMillis = environment.monotonicMillis();
+    wallMillis = environment.currentTimeMillis();
+    lagMillis = lagSource.applyAsLong(wallMillis);
   }
 
   /**
@@ -38,7 +41,7 @@ public final class Clock implements LongSupplier {
    */
   public void keyspaceLag(LongUnaryOperator lagAt) {
     lagSource = lagAt;
-    lagMillis = lagAt.applyAsLong(millis);
+    lagMillis = lagAt.applyAsLong(wallMillis);
   }
 
   /** The clock used for key expiry. */
@@ -46,12 +49,7 @@ public final class Clock implements LongSupplier {
     return new KeyspaceClock() {
       @Override
       public long millis() {
-        return millis - lagMillis;
-      }
-
-      @Override
-      public long lagMillis() {
-        return lagMillis;
+        return wallMillis - lagMillis;
       }
 
       @Override
@@ -61,9 +59,19 @@ public final class Clock implements LongSupplier {
     };
   }
 
-  /** Milliseconds since the epoch, as of the last refresh. */
+  /** {@link Environment#monotonicMillis}, as of the last refresh. */
   @Override
   public long getAsLong() {
-    return millis;
+    return monotonicMillis;
+  }
+
+  /** Milliseconds since the epoch, as of the last refresh. */
+  public long wallMillis() {
+    return wallMillis;
+  }
+
+  /** Converts a Unix time to the monotonic clock, assuming that the wall clock is right now. */
+  public long fromWall(long unixMillis) {
+    return Math.clamp(unixMillis, 0, Long.MAX_VALUE / 2) - wallMillis + monotonicMillis;
   }
 }

@@ -181,13 +181,14 @@ public final class Executor implements Runnable {
       // Expiry or a task from another thread may have made a blocked client's key ready.
       serveReady();
     }
-    moreWork = clients.hasRunnable();
     if (slicePauseNanos >= 0 || pauses.forDisk() != Held.NOTHING || !room) {
       ticks.active(now);
     }
     if (ticks.isDue(now)) {
       tick(now);
     }
+    // After the tick, which may have ended a pause.
+    moreWork = clients.hasRunnable();
     endRound();
     long ended = environment.nanoTime();
     rounds.ranCommands(clientNanos);
@@ -202,7 +203,7 @@ public final class Executor implements Runnable {
     ring.affinity().refresh();
     pauses.expire(clock.getAsLong());
     if (!pauses.isPaused(clock.getAsLong())) {
-      dispatcher.waiters().tickKeyWaits(clock.getAsLong());
+      dispatcher.waiters().tickKeyWaits();
     }
     ticks.run(now, clock);
   }
@@ -441,7 +442,7 @@ public final class Executor implements Runnable {
       if (busyError == null && dispatcher.hasReady()) {
         serveReady();
         at = environment.nanoTime();
-        // Serving has advanced the clock, and a TTL must not start before that time.
+        // Serving has advanced the clock, and a timeout must not start before that time.
         nowMillis = clock.getAsLong();
       }
     }

@@ -151,8 +151,8 @@ final class WaiterDispatch {
    * Schedules retries of blocked commands that depend on time, such as XREADGROUP CLAIM. When a
    * retry is due, the command's keys are marked as ready.
    */
-  void tickKeyWaits(long nowMillis) {
-    call.waiters().tick(nowMillis);
+  void tickKeyWaits() {
+    call.waiters().tick(call.nowMillis());
   }
 
   private static KeyAttempt refusal(String error) {

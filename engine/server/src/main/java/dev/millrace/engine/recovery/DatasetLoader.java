@@ -230,10 +230,11 @@ public final class DatasetLoader {
       LoadProgress fileProgress,
       UnaryOperator<KeyspaceLoader> origin)
       throws IOException {
+    dataset.clock.refresh();
     KeyspaceLoader loader =
         origin
             .apply(new KeyspaceLoader(dataset.keyspace, expiredBefore))
-            .countingExpiredAt(dataset.clock.refresh())
+            .countingExpiredAt(dataset.clock.wallMillis())
             .reservingFor(Files.size(file))
             .onFunctionLibrary(onLibrary)
             .afterEachKey(fileProgress::afterEach);

@@ -128,7 +128,7 @@ final class AbsenceWatch {
   }
 
   private boolean isCheckDue(long nowMillis) {
-    return Math.abs(nowMillis - checkedMillis) >= SECOND_MILLIS
+    return nowMillis - checkedMillis >= SECOND_MILLIS
         || replication.offset() - checkedOffset >= CHECK_BYTES;
   }
 

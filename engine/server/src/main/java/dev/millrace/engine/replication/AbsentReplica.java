@@ -10,7 +10,8 @@ import dev.millrace.engine.config.ReplicaOf;
  * @param id the replication ID that the replica followed
  * @param offset the last offset that the replica acknowledged
  * @param sentOffset how far the stream was sent to the replica; {@link Long#MAX_VALUE} if unknown
- * @param sinceMillis the time of last contact, in Unix milliseconds
+ * @param sinceMillis the time of last contact: monotonic, but a Unix time in the {@link
+ *     ReplicasFile}
  * @param reported the state that the server log last reported for the replica
  */
 record AbsentReplica(
@@ -43,6 +44,10 @@ record AbsentReplica(
   /** Whether a PSYNC with this replication ID and offset could come from this replica. */
   boolean matchesPsync(ReplicationId askedId, long askedOffset) {
     return id.equals(askedId) && offset <= askedOffset && askedOffset <= sentOffset;
+  }
+
+  AbsentReplica withSince(long millis) {
+    return new AbsentReplica(address, id, offset, sentOffset, millis, reported);
   }
 
   AbsentReplica withReported(Outlook.State state) {

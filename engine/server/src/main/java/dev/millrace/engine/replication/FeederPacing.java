@@ -87,7 +87,7 @@ final class FeederPacing implements Periodic {
     // than a replica. This is safe, because replicas do not automatically follow a restarted
     // leader.
     boolean isSynchronous = replication.commit().isSynchronous();
-    boolean awaitsJournal = !isSynchronous && Math.abs(nowMillis - progressMillis) < STALL_MILLIS;
+    boolean awaitsJournal = !isSynchronous && nowMillis - progressMillis < STALL_MILLIS;
     feeder.order(awaitsJournal ? Feeder.Order.AFTER_JOURNAL : Feeder.Order.AT_ONCE);
 
     long lingerNanos = isBusy && !isSynchronous ? BUSY_LINGER_NANOS : 0;

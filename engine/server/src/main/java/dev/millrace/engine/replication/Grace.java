@@ -23,10 +23,7 @@ record Grace(AbsentReplica replica, Claim claim, long sinceMillis) {
     return new Grace(replica, new Claim(replica.neededOffset(), end), nowMillis);
   }
 
-  /**
-   * Whether the grace period has ended. Also true if the clock has jumped back by a whole period.
-   */
   boolean isOver(long nowMillis, long periodMillis) {
-    return Math.abs(nowMillis - sinceMillis) >= periodMillis;
+    return nowMillis - sinceMillis >= periodMillis;
   }
 }

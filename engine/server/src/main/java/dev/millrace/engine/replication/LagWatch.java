@@ -32,6 +32,7 @@ final class LagWatch {
   /** The lag history of one replica. */
   private static final class Trend {
     final WriteRate growth = new WriteRate();
+    final WriteRate gain = new WriteRate();
     final long attachedMillis;
     Lag.State reported = Lag.State.KEEPING_UP;
 
@@ -67,7 +68,7 @@ final class LagWatch {
   /** Samples each replica's lag and logs state changes. Called ten times a second. */
   void tick(long nowMillis) {
     if (!replication.history().id().equals(timesId)) {
-      restartTimes(nowMillis);
+      restartTimes();
     }
     times.add(replication.offset(), environment.nanoTime());
     if (replication.replicas().isEmpty() && trends.isEmpty()) {
@@ -81,10 +82,11 @@ final class LagWatch {
       // like growth. While its base is being written, the lag is not the replica's doing.
       if (replica.sentOffset() != Long.MAX_VALUE && !replica.state().awaitsBase()) {
         trend.growth.sample(lagBytes(replica), nowMillis);
+        trend.gain.sample(-lagBytes(replica), nowMillis);
       }
       // Do not warn about a replica that has just reconnected: it has had no time to acknowledge
       // anything.
-      if (Math.abs(nowMillis - trend.attachedMillis) >= Lag.CAUGHT_UP_MILLIS) {
+      if (nowMillis - trend.attachedMillis >= Lag.CAUGHT_UP_MILLIS) {
         report(replica, trend, of(replica, nowMillis));
       }
     }
@@ -94,7 +96,8 @@ final class LagWatch {
    * Rebuilds the index of write times after a restart or full sync. Past write times are estimated
    * from when each AOF segment was sealed.
    */
-  private void restartTimes(long nowMillis) {
+  private void restartTimes() {
+    long wallMillis = environment.currentTimeMillis();
     timesId = replication.history().id();
     times.discardFrom(0);
     measuredFrom = replication.offset();
@@ -103,7 +106,7 @@ final class LagWatch {
     if (log != null) {
       for (SegmentInfo segment : log.segments()) {
         if (segment.sealed() && segment.range().end() <= measuredFrom) {
-          long ageMillis = Math.max(1, nowMillis - segment.sealedMillis());
+          long ageMillis = Math.max(1, wallMillis - segment.sealedMillis());
           times.add(segment.range().end(), nowNanos - TimeUnit.MILLISECONDS.toNanos(ageMillis));
         }
       }
@@ -145,6 +148,20 @@ final class LagWatch {
         onDisk != null
             ? onDisk
             : Headroom.within(backlogBytes.getAsLong(), bytes, ResyncPolicy.BACKLOG_SETTING));
+  }
+
+  /** The seconds until the lag is gone at its present decline; -1 if it does not decline. */
+  long catchUpSeconds(Replica replica, long nowMillis) {
+    Trend trend = trends.get(replica);
+    if (trend == null || replica.state() != Replica.State.ONLINE) {
+      return -1;
+    }
+    if (lagMillis(replica) < Lag.CAUGHT_UP_MILLIS) {
+      return 0;
+    }
+    long bytes = lagBytes(replica);
+    double gain = trend.gain.bytesPerSecond(-bytes, nowMillis);
+    return gain > 0 ? (long) Math.ceil(bytes / gain) : -1;
   }
 
   private static void report(Replica replica, Trend trend, Lag lag) {

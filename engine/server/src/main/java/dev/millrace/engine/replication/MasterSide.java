@@ -106,7 +106,10 @@ public final class MasterSide implements AutoCloseable {
         new AbsenceWatch(
             replication,
             new ReplicasOnDisk(
-                new ReplicasFile(config.persistence.logDirectory()), saver, core.clock()),
+                new ReplicasFile(config.persistence.logDirectory()),
+                saver,
+                core.clock(),
+                core.clock()::wallMillis),
             () -> config.mode().hasDataset() && storage.keptLog().isAppendonlyOn(),
             settings.replBacklogSize::value);
   }
@@ -119,12 +122,14 @@ public final class MasterSide implements AutoCloseable {
    */
   public void restore(List<ResyncEntry> resyncs) {
     replication.audit().restore(resyncs);
-    absences.restore(core.clock().refresh());
+    core.clock().refresh();
+    absences.restore(core.clock().getAsLong());
   }
 
   /** Called once the dataset is loaded and replicas can be served. */
   public void loaded() {
-    absences.loaded(core.clock().refresh());
+    core.clock().refresh();
+    absences.loaded(core.clock().getAsLong());
   }
 
   public Replication replication() {

@@ -27,6 +27,7 @@ final class ReplicasOnDisk {
   private final ReplicasFile file;
   private final OffExecutor thread;
   private final LongSupplier clockMillis;
+  private final LongSupplier wallMillis;
   private final StateFileWriter writer;
 
   private boolean wasMaster;
@@ -37,10 +38,12 @@ final class ReplicasOnDisk {
   private long changedMillis;
   private boolean isFailing;
 
-  ReplicasOnDisk(ReplicasFile file, OffExecutor thread, LongSupplier clockMillis) {
+  ReplicasOnDisk(
+      ReplicasFile file, OffExecutor thread, LongSupplier clockMillis, LongSupplier wallMillis) {
     this.file = file;
     this.thread = thread;
     this.clockMillis = clockMillis;
+    this.wallMillis = wallMillis;
     this.writer = new StateFileWriter(this::write, clockMillis, this::report);
   }
 
@@ -49,8 +52,8 @@ final class ReplicasOnDisk {
     try {
       ReplicasFile.Content found = file.read();
       wasMaster = found.wasMaster();
-      absent = found.replicas();
-      return found;
+      absent = shifted(found.replicas(), clockMillis.getAsLong() - wallMillis.getAsLong());
+      return new ReplicasFile.Content(wasMaster, absent);
     } catch (IOException e) {
       LOG.warn(
           "Ignoring {}, so replicas that were absent before this start are not listed: {}",
@@ -74,7 +77,7 @@ final class ReplicasOnDisk {
    * ReplicasFile} immediately. Offset changes trigger at most one rewrite per second.
    */
   void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
-    boolean isProgressDue = Math.abs(clockMillis.getAsLong() - changedMillis) >= PROGRESS_MILLIS;
+    boolean isProgressDue = clockMillis.getAsLong() - changedMillis >= PROGRESS_MILLIS;
     recordState(isMaster, absentNow, connectedNow, isProgressDue);
     writer.writeIfDue();
   }
@@ -125,7 +128,13 @@ final class ReplicasOnDisk {
   private ReplicasFile.Content content() {
     List<AbsentReplica> all = new ArrayList<>(absent);
     connected.forEach(each -> all.add(each.afterCrash(changedMillis)));
-    return new ReplicasFile.Content(wasMaster, all);
+    return new ReplicasFile.Content(
+        wasMaster, shifted(all, wallMillis.getAsLong() - clockMillis.getAsLong()));
+  }
+
+  /** Converts between the monotonic clock and the file's Unix times. */
+  private static List<AbsentReplica> shifted(List<AbsentReplica> replicas, long millis) {
+    return replicas.stream().map(each -> each.withSince(each.sinceMillis() + millis)).toList();
   }
 
   private void write(Consumer<@Nullable String> then) {

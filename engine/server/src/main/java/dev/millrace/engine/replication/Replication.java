@@ -86,7 +86,7 @@ public final class Replication implements Periodic {
             unloadedBases,
             feeds.counters());
     this.waits = new WriteWaits(replicas, keptLog, clients);
-    this.audit = new ResyncAudit(environment::nanoTime, this::recordInLedger);
+    this.audit = new ResyncAudit(environment, this::recordInLedger);
     this.rdbChannels =
         new RdbChannels(
             replicas,
@@ -436,9 +436,8 @@ public final class Replication implements Periodic {
       lastPingMillis = nowMillis;
       return;
     }
-    // Use the elapsed time instead of a deadline, because the PING period may change or the clock
-    // may jump back. Skip PINGs while writes are paused, so that a FAILOVER target can catch up.
-    long silentMillis = Math.abs(nowMillis - lastPingMillis);
+    // Use the elapsed time instead of a deadline, because the PING period may change.
+    long silentMillis = nowMillis - lastPingMillis;
     if (silentMillis >= settings.pingPeriodSeconds() * SECOND_MILLIS
         && !clients.pauses().holdsWrites()) {
       lastPingMillis = nowMillis;

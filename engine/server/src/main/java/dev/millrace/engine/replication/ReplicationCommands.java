@@ -396,7 +396,7 @@ public final class ReplicationCommands implements CommandGroup {
     if (timeout < 0) {
       throw new CommandError("ERR timeout is negative");
     }
-    if (call.serverMillis() + timeout < 0 && !call.repliesAsRedis70()) {
+    if (call.nowMillis() + timeout < 0 && !call.repliesAsRedis70()) {
       throw new CommandError("ERR timeout is out of range");
     }
   }

@@ -91,6 +91,8 @@ final class ReplicationFacts implements ReplicationStatus {
               + lag.headroom().bytes()
               + ",left_seconds="
               + lag.remainingSeconds()
+              + ",catch_up_seconds="
+              + lags.catchUpSeconds(replica, now)
               + compressionFields(replica));
     }
     return lines;

@@ -3,12 +3,12 @@ package dev.millrace.engine.replication;
 import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.aof.resync.ResyncEntry;
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.replication.transfer.BaseFile;
 import java.util.ArrayDeque;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.Consumer;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -74,17 +74,16 @@ public final class ResyncAudit {
   }
 
   private final ArrayDeque<Entry> entries = new ArrayDeque<>();
-  private final LongSupplier nanoClock;
+  private final Environment environment;
   private final Consumer<ResyncEnd> ledger;
 
   /**
    * Starts with no recorded resyncs.
    *
-   * @param nanoClock a clock like {@link System#nanoTime}
    * @param ledger saves the outcome of each resync in the AOF's metadata
    */
-  ResyncAudit(LongSupplier nanoClock, Consumer<ResyncEnd> ledger) {
-    this.nanoClock = nanoClock;
+  ResyncAudit(Environment environment, Consumer<ResyncEnd> ledger) {
+    this.environment = environment;
     this.ledger = ledger;
   }
 
@@ -106,13 +105,14 @@ public final class ResyncAudit {
    *
    * @param target the current end of the stream, which the replica must reach
    */
-  Entry decided(ResyncDecision decision, long target, long nowMillis) {
+  Entry decided(ResyncDecision decision, long target) {
     if (entries.size() == ENTRIES_MAX) {
       entries.remove();
     }
     // Set the lowest bit, so that the start time is never 0. A start time of 0 marks an entry that
     // was restored after a restart.
-    Entry entry = new Entry(nowMillis, decision, nanoClock.getAsLong() | 1, target);
+    Entry entry =
+        new Entry(environment.currentTimeMillis(), decision, environment.nanoTime() | 1, target);
     entries.add(entry);
     return entry;
   }
@@ -150,9 +150,9 @@ public final class ResyncAudit {
 
   private void end(Entry entry, long offset, boolean complete) {
     long stream = entry.start < 0 ? 0 : Math.max(0, offset - entry.start);
-    long micros = (nanoClock.getAsLong() - entry.startedNanos) / 1000;
+    long micros = (environment.nanoTime() - entry.startedNanos) / 1000;
     ResyncEnd end =
-        new ResyncEnd(entry.decision.replica(), entry.baseBytes + stream, micros, complete);
+        new ResyncEnd(entry.decision.link(), entry.baseBytes + stream, micros, complete);
     entry.end = end;
     ledger.accept(end);
   }

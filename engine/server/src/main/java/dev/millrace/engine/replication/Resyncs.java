@@ -155,7 +155,7 @@ final class Resyncs {
       return;
     }
     BaseResumptions.Result answer = resumptions.decide(replica, decision, sources());
-    recordDecision(replica, answer.decision(), psync.nowMillis());
+    recordDecision(replica, answer.decision());
     ReplicaSender sender = master.attach(replica, psync.connection(), psync.nowMillis());
     if (answer.rest() != null) {
       // Resume the interrupted RDB transfer on this connection. A dual-channel sync would gain
@@ -182,7 +182,7 @@ final class Resyncs {
             ? "+CONTINUE " + master.history().id() + "\r\n"
             : "+CONTINUE\r\n");
     if (replica.channel() == null) {
-      recordDecision(replica, decision, psync.nowMillis());
+      recordDecision(replica, decision);
       partialOkCount++;
       replica.state(Replica.State.ONLINE);
       master.acknowledged(replica, start, -1, psync.nowMillis());
@@ -245,7 +245,7 @@ final class Resyncs {
     }
     replica.neverAcknowledges();
     master.replicas().reconnected(replica, null, -1, nowMillis);
-    recordDecision(replica, decide(connection, null, -1), nowMillis);
+    recordDecision(replica, decide(connection, null, -1));
     fullSync(replica, master.attach(replica, connection, nowMillis), false, null);
   }
 
@@ -260,7 +260,7 @@ final class Resyncs {
           resumptions.decide(channel, decide(connection, null, -1), sources());
       rest = answer.rest();
       countUnlessResumed(rest);
-      recordDecision(channel, answer.decision(), nowMillis);
+      recordDecision(channel, answer.decision());
     }
     ReplicaSender sender =
         feeds.senderTo(
@@ -376,9 +376,10 @@ final class Resyncs {
         rest);
   }
 
-  private void recordDecision(Replica replica, ResyncDecision decision, long nowMillis) {
+  private void recordDecision(Replica replica, ResyncDecision unnamed) {
+    ResyncDecision decision = unnamed.named(replica.name());
     LOG.info("{}", decision.explanation());
-    replica.resync(master.audit().decided(decision, stream.offset(), nowMillis));
+    replica.resync(master.audit().decided(decision, stream.offset()));
     master.recordInLedger(decision);
   }
 }

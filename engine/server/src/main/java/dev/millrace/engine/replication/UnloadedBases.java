@@ -119,8 +119,7 @@ final class UnloadedBases {
         grant(holder(replica), offset, nowMillis);
       }
     }
-    // Use the absolute difference, because the clock may have been set back.
-    graces.removeIf(grace -> Math.abs(nowMillis - grace.sinceMillis()) >= graceMillis);
+    graces.removeIf(grace -> nowMillis - grace.sinceMillis() >= graceMillis);
     graces.forEach(grace -> claims.add(grace.claim()));
     claims.removeIf(claim -> bases.stream().noneMatch(base -> base.offset() == claim.offset()));
     return claims;

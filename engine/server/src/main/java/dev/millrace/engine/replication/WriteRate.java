@@ -21,9 +21,6 @@ public final class WriteRate {
 
   /** Samples the value whose growth is measured. Keeps at most one sample per second. */
   public void sample(long offset, long nowMillis) {
-    if (count > 0 && nowMillis < millis[indexAgo(0)]) {
-      restart();
-    }
     if (count == 0 || nowMillis - millis[indexAgo(0)] >= SECOND_MILLIS) {
       count++;
       offsets[indexAgo(0)] = offset;

@@ -29,13 +29,12 @@ final class CertificateWatch implements Periodic {
 
   @Override
   public void tick(long nowMillis) {
-    if (Math.abs(nowMillis - lastDatesMillis) >= DATES_INTERVAL_MILLIS) {
+    if (nowMillis - lastDatesMillis >= DATES_INTERVAL_MILLIS) {
       lastDatesMillis = nowMillis;
       checkDates.run();
     }
     long interval = intervalSeconds.value() * 1000;
-    // Use the absolute difference, because the wall clock can jump back.
-    boolean isDue = interval > 0 && Math.abs(nowMillis - lastCheckMillis) >= interval;
+    boolean isDue = interval > 0 && nowMillis - lastCheckMillis >= interval;
     if (isDue && (checking == null || !checking.isAlive())) {
       lastCheckMillis = nowMillis;
       checking = Thread.ofPlatform().daemon().name("millrace-certificates").start(check);

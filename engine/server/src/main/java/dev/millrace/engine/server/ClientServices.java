@@ -43,7 +43,7 @@ final class ClientServices implements AutoCloseable {
             dataset.clientMemory,
             clients,
             messaging.pubSub(),
-            dataset.clock,
+            dataset.clock::wallMillis,
             client ->
                 ClientDescription.line(
                     client, dataset.clock.getAsLong(), core.commands().version()));

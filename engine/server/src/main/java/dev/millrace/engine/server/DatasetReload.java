@@ -43,7 +43,8 @@ final class DatasetReload {
    * @param merge whether the file's libraries replace existing ones
    */
   void addRdb(boolean merge) throws IOException {
-    loader.loadRdbFile(dataset.clock.refresh(), source -> libraries.load(source, merge));
+    dataset.clock.refresh();
+    loader.loadRdbFile(dataset.clock.wallMillis(), source -> libraries.load(source, merge));
   }
 
   /** Replaces the dataset with the contents of a redis-server AOF. */

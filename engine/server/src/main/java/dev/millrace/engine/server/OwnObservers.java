@@ -22,8 +22,8 @@ record OwnObservers(
     implements CallObserver {
   OwnObservers(Core core, ClientServices clients) {
     this(
-        new Slowlog(core.config(), core.clock(), core.dataset().call),
-        new LatencyMonitor(core.config().server, core.clock()),
+        new Slowlog(core.config(), core.clock()::wallMillis, core.dataset().call),
+        new LatencyMonitor(core.config().server, core.clock()::wallMillis),
         clients.messaging().monitors(),
         clients.tracking(),
         new HotKeys(

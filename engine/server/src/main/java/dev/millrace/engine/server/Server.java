@@ -125,7 +125,7 @@ public final class Server {
     Storage storage = subsystems.storage();
     return new ServerLifecycle(
         core.config(),
-        core.environment()::currentTimeMillis,
+        core.environment()::monotonicMillis,
         core.clients(),
         subsystems.following().replicasAtEnd(),
         storage,

@@ -52,7 +52,7 @@ final class ServerStatistics {
             server.observers().slowlog(),
             config);
     List<InfoSection> sections = new ArrayList<>();
-    sections.add(new ServerInfo(config, facts, core.clock()).section());
+    sections.add(new ServerInfo(config, facts, core.clock()::wallMillis).section());
     sections.add(
         new ClientsInfo(config, facts, core.clients(), clients.tracking(), core.dataset().call)
             .section());

@@ -100,10 +100,11 @@ final class RedisLogImport {
   }
 
   private void write(Path converted, Runnable poll) throws IOException {
+    clock.refresh();
     bases.takeStandalone(
         () -> DiskLogSettings.open(environment, config, converted),
         position.history(),
-        clock.refresh());
+        clock.getAsLong());
     while (bases.isInProgress()) {
       if (!snapshots.run(clock.getAsLong())) {
         environment.parkNanos(POLL_NANOS);

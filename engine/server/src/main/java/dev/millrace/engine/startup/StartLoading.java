@@ -76,7 +76,8 @@ public final class StartLoading implements LoadProgress {
   /** Loads the dataset. On failure it stays unavailable to clients, and {@link #await} throws. */
   public void run() {
     try {
-      long datasetOffset = startup.datasetOffset(config, dataset.clock.refresh());
+      dataset.clock.refresh();
+      long datasetOffset = startup.datasetOffset(config, dataset.clock.wallMillis());
       int database = startup.load(config, dataset, commands, datasetOffset, this);
       if (startup.redisLog() != null) {
         redisLogImport.run(startup.redisLog(), dataset.keyspace.skipped().isEmpty(), this::poll);

@@ -135,7 +135,8 @@ public final class FollowerParts implements AutoCloseable {
                 config.persistence.logDirectory(),
                 requests::submit,
                 () -> nowMillis),
-            () -> nowMillis);
+            () -> nowMillis,
+            millis -> millis);
     position = new ReplicaPosition(condition, delay);
     queue =
         new MasterStreamQueue(

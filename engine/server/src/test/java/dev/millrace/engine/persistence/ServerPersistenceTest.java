@@ -64,7 +64,8 @@ class ServerPersistenceTest {
     snapshots = parts.snapshots;
     bases = parts.bases;
     saves =
-        new RdbSaves(snapshots, () -> file, () -> parts.headers.ofFile(store.stream.offset()), 0);
+        new RdbSaves(
+            snapshots, () -> file, () -> parts.headers.ofFile(store.stream.offset()), 0, () -> 0);
     saveRequests = new SaveRequests(store.config.persistence, dataset.call, snapshots, saves);
     persistence =
         new ServerPersistence(

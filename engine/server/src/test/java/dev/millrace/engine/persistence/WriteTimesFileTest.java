@@ -24,7 +24,7 @@ class WriteTimesFileTest {
     SplittableRandom random = new SplittableRandom(7);
     long[] now = {1_000_000};
     List<TimeMark> marks = new ArrayList<>();
-    WriteBursts bursts = new WriteBursts(() -> now[0], marks::add);
+    WriteBursts bursts = new WriteBursts(() -> now[0], () -> now[0], marks::add);
     TreeMap<Long, Long> model = new TreeMap<>();
     long offset = 0;
     for (int round = 0; round < 2000; round++) {

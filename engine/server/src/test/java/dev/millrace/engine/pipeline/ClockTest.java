@@ -20,8 +20,8 @@ class ClockTest {
             });
     clock.keyspaceLag(wall -> wall - 400);
     wallMillis = 5000;
-    assertThat(clock.refresh()).isEqualTo(5000);
+    clock.refresh();
+    assertThat(clock.wallMillis()).isEqualTo(5000);
     assertThat(clock.forKeyspace().millis()).isEqualTo(400);
-    assertThat(clock.forKeyspace().lagMillis()).isEqualTo(4600);
   }
 }

@@ -50,7 +50,10 @@ class ReplicasOnDiskTest implements OffExecutor {
 
   private ReplicasOnDisk newInstance() {
     return new ReplicasOnDisk(
-        new ReplicasFile(directory.resolve("appendonlydir")), this, () -> nowMillis);
+        new ReplicasFile(directory.resolve("appendonlydir")),
+        this,
+        () -> nowMillis,
+        () -> nowMillis);
   }
 
   private Path file() {

@@ -28,11 +28,4 @@ class WriteRateTest {
     assertThat(after(55, 0)).isEqualTo(1_000);
     assertThat(after(5, 0)).isZero();
   }
-
-  @Test
-  void samplingShouldContinueAfterTheClockJumpsBack() {
-    after(10, 5_000);
-    nowMillis -= 100_000;
-    assertThat(after(3, 100)).isEqualTo(100);
-  }
 }

@@ -29,16 +29,6 @@ class HousekeepingTest {
   }
 
   @Test
-  void shouldKeepRunningPerSecondTasksAfterTheClockJumpsBack() {
-    for (long millis : new long[] {3_600_000, 0, 500, 1000}) {
-      housekeeping.tick(START + millis);
-    }
-    assertThat(done)
-        .filteredOn(each -> each.startsWith("second"))
-        .containsExactly("second3600000", "second0", "second1000");
-  }
-
-  @Test
   void shouldRunNoBackgroundWorkWhileStopped() {
     housekeeping.paused(true);
     housekeeping.tick(START);

@@ -20,7 +20,7 @@ final class Inspector {
 
   Inspector(PartContext server) {
     this.server = server;
-    this.startedMillis = server.clock().getAsLong();
+    this.startedMillis = server.clock().wallMillis();
   }
 
   String ping() {
@@ -47,7 +47,7 @@ final class Inspector {
   /** Takes one sample for {@link History}. */
   InfoReply activity() {
     InfoReply info = InfoReply.parse(run("INFO", "stats", "persistence", "replication").text());
-    info.fields().put(History.TIME_MILLIS, Long.toString(server.clock().getAsLong()));
+    info.fields().put(History.TIME_MILLIS, Long.toString(server.clock().wallMillis()));
     return info;
   }
 

@@ -66,7 +66,7 @@ record PageState(
         "replicas",
         rows(
             info.numbered("slave"),
-            "ip port state offset lag source lag_bytes lag_seconds left_bytes left_seconds plain_bytes sent_bytes"));
+            "ip port state offset lag source lag_bytes lag_seconds left_bytes left_seconds catch_up_seconds plain_bytes sent_bytes"));
     state.put(
         "absent",
         rows(

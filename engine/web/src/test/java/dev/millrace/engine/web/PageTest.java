@@ -53,6 +53,7 @@ class PageTest {
 
       assertThat(browse("--dump-dom", address))
           .contains("master, port " + master.port(), "<circle", "127.0.0.1:" + replica.port())
+          .contains("\"replica\">127.0.0.1:" + replica.port() + "<", "\"catches up in\">caught up<")
           .contains(">10.0.0.7:6379</td>", ">can resume</td>", ">aof-retention-size</td>")
           .contains("<td class=\"number\" data-heading=\"calls\">3,000</td>", " min ago")
           .doesNotContain(">no replica is online<", ">no fsyncs<", ">no samples yet<")
@@ -63,6 +64,23 @@ class PageTest {
       assertThat(browse("--dump-dom", address))
           .contains(">&lt;i&gt;host&lt;/i&gt;:6379</td>")
           .doesNotContain("<i>");
+    }
+  }
+
+  @Test
+  void theHeadingOfAStaleReplicaShouldSaySo() {
+    int http = ServerProcess.freePort();
+    try (ProcessPeer master = LiveServer.startLean();
+        ProcessPeer replica =
+            LiveServer.startLean("--http-port", "" + http, "--replica-max-staleness", "3")) {
+      replica.client().text("REPLICAOF", "127.0.0.1", master.port());
+      await().until(() -> replica.client().text("INFO").contains("link_status:up"));
+      master.client().text("CONFIG", "SET", "requirepass", "unknown to the replica");
+      master.client().text("CLIENT", "KILL", "USER", "default");
+      await().until(() -> replica.infoNumber("replication", "master_data_stale") == 1);
+
+      assertThat(browse("--dump-dom", "http://127.0.0.1:" + http + "/"))
+          .contains(">stale replica of 127.0.0.1:");
     }
   }
 

@@ -44,7 +44,7 @@ record MarkedServer(PartContext server) implements Marks.Node {
 
   @Override
   public long wallMillis() {
-    return server.clock().getAsLong();
+    return server.clock().wallMillis();
   }
 
   @Override

@@ -103,7 +103,7 @@ public final class MarksPart implements ServerPart {
             current.marks().received(mark);
             // The leader may already have this follower's ACK for the timestamp just received. So
             // refresh the cached clock now: the very next read must use the new time.
-            long _ = current.server().clock().refresh();
+            current.server().clock().refresh();
           });
     }
   }
@@ -173,7 +173,7 @@ public final class MarksPart implements ServerPart {
   }
 
   private long lagMillis() {
-    return running().clock().lagMillis(running().server().clock().getAsLong());
+    return running().clock().lagMillis(running().server().clock().wallMillis());
   }
 
   @Override

@@ -159,7 +159,7 @@ public final class HotKeys implements CommandGroup, Periodic {
       throw new CommandError("ERR hotkey tracking session already in progress");
     }
     StartOptions options = StartOptions.of(call, cluster.get());
-    measurement = new Measurement(options, hashing, environment.newRandom(), call.serverMillis());
+    measurement = new Measurement(options, hashing, environment, call.serverMillis());
     call.reply().ok();
   }
 

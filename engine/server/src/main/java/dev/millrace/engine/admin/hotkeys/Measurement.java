@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin.hotkeys;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.info.ProcessFigures;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.KeyFinder;
@@ -33,6 +34,7 @@ final class Measurement {
   private final Cost selected = new Cost();
   private final Cost sampled = new Cost();
   private final Reading start;
+  private final long startUnixMillis;
   private @Nullable Reading end;
 
   // Working state for a multi-key command. It is kept in fields to avoid allocating a capturing
@@ -64,13 +66,15 @@ final class Measurement {
     }
   }
 
-  Measurement(StartOptions options, KeyHashing hashing, SplittableRandom random, long nowMillis) {
+  Measurement(StartOptions options, KeyHashing hashing, Environment environment, long nowMillis) {
+    SplittableRandom random = environment.newRandom();
     this.options = options;
     this.hashing = hashing;
     this.random = random;
     this.byNanos = new HeavyKeys(random);
     this.byBytes = new HeavyKeys(random);
     this.start = new Reading(nowMillis);
+    this.startUnixMillis = environment.currentTimeMillis();
   }
 
   boolean isActive() {
@@ -152,7 +156,7 @@ final class Measurement {
     fields.put("selected-slots", ranges(slots != null ? slots::get : ownSlots));
     costs.forEach((name, cost) -> fields.put(name + "-us", Math.ceilDiv(cost.nanos, 1000)));
     costs.forEach((name, cost) -> fields.put("net-bytes-" + name, cost.bytes));
-    fields.put("collection-start-time-unix-ms", start.millis());
+    fields.put("collection-start-time-unix-ms", startUnixMillis);
     fields.put("collection-duration-ms", last.millis() - start.millis());
     if (options.cpu()) {
       fields.put("total-cpu-time-user-ms", (last.cpu.userMicros() - start.cpu.userMicros()) / 1000);

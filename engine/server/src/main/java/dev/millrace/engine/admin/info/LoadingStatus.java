@@ -6,7 +6,7 @@ package dev.millrace.engine.admin.info;
  *
  * @param blocking whether commands are rejected during the load
  * @param async whether the old dataset is served during the load
- * @param startedMillis start time in Unix milliseconds
+ * @param startedMillis start time on the monotonic clock
  * @param totalBytes size of the RDB, or -1 if unknown
  * @param loadedBytes bytes read so far
  */

@@ -110,12 +110,13 @@ public record PersistenceInfo(
     }
   }
 
-  private static void loading(InfoWriter out, LoadingStatus loading, long nowMillis) {
+  private void loading(InfoWriter out, LoadingStatus loading, long nowMillis) {
     long total = Math.max(0, loading.totalBytes());
     long loaded = loading.loadedBytes();
     double percent = total == 0 ? 0 : 100.0 * loaded / total;
-    long elapsed = (nowMillis - loading.startedMillis()) / 1000;
-    out.field("loading_start_time", loading.startedMillis() / 1000);
+    long elapsedMillis = nowMillis - loading.startedMillis();
+    long elapsed = elapsedMillis / 1000;
+    out.field("loading_start_time", (keyspace.clock().millis() - elapsedMillis) / 1000);
     out.field("loading_total_bytes", total);
     out.field("loading_rdb_used_mem", 0);
     out.field("loading_loaded_bytes", loaded);

@@ -99,7 +99,7 @@ public final class LatencyCommands implements CommandGroup {
     if (event == null) {
       throw new CommandError("ERR No samples available for event '" + name + "'");
     }
-    String drawing = LatencyGraph.draw(name, event, call.serverMillis() / 1000);
+    String drawing = LatencyGraph.draw(name, event, monitor.nowSeconds());
     call.reply().verbatim("txt", drawing.getBytes(StandardCharsets.ISO_8859_1));
   }
 

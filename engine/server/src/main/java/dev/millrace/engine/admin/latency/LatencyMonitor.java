@@ -105,7 +105,7 @@ public final class LatencyMonitor implements CallObserver {
     if (threshold == 0 || millis < threshold) {
       return;
     }
-    events.computeIfAbsent(event, _ -> new Event()).add(clockMillis.getAsLong() / 1000, millis);
+    events.computeIfAbsent(event, _ -> new Event()).add(nowSeconds(), millis);
   }
 
   /** Whether event monitoring is disabled. */
@@ -130,5 +130,9 @@ public final class LatencyMonitor implements CallObserver {
   public void reset() {
     histograms.clear();
     lastHistogram = null;
+  }
+
+  long nowSeconds() {
+    return clockMillis.getAsLong() / 1000;
   }
 }

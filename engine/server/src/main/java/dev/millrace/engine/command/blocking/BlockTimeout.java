@@ -65,7 +65,7 @@ public final class BlockTimeout {
       return 0;
     }
     long until = call.serverMillis() + millis;
-    if (until < 0 && !call.repliesAsRedis70()) {
+    if (call.nowMillis() + millis < 0 && !call.repliesAsRedis70()) {
       throw OUT_OF_RANGE;
     }
     return until < 0 ? Long.MAX_VALUE : until;

@@ -3,6 +3,7 @@ package dev.millrace.engine.following.delay;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongUnaryOperator;
 
 /**
  * Decides how much of the replication stream a delayed replica should apply. Normally that is
@@ -16,7 +17,12 @@ final class ApplySchedule {
 
   private final ReplicationSettings settings;
   private final ArrivalTimes arrivals;
+  private final LongUnaryOperator fromWall;
+  private long untilUnixMillis = NONE;
+
+  /** The time limit on the monotonic clock. It is converted once, so that no jump moves it. */
   private long untilMillis = NONE;
+
   private boolean catchingUp;
 
   /**
@@ -24,9 +30,10 @@ final class ApplySchedule {
    *
    * @param arrivals arrival times of the unapplied part of the replication stream
    */
-  ApplySchedule(ReplicationSettings settings, ArrivalTimes arrivals) {
+  ApplySchedule(ReplicationSettings settings, ArrivalTimes arrivals, LongUnaryOperator fromWall) {
     this.settings = settings;
     this.arrivals = arrivals;
+    this.fromWall = fromWall;
   }
 
   static long delayMillis(ReplicationSettings settings) {
@@ -85,21 +92,23 @@ final class ApplySchedule {
   }
 
   /**
-   * Sets the time limit: commands received after {@code millis} are not applied.
+   * Sets the time limit: commands received after {@code unixMillis} are not applied.
    *
    * @param applied the dataset's current offset
    * @return false if a later command has already been applied
    */
-  boolean untilTime(long millis, long applied, long nowMillis) {
+  boolean untilTime(long unixMillis, long applied, long nowMillis) {
+    long millis = fromWall.applyAsLong(unixMillis);
     if (millis < nowMillis && arrivals.offsetAt(millis) < applied) {
       return false;
     }
+    untilUnixMillis = unixMillis;
     untilMillis = millis;
     return true;
   }
 
   ApplyLimit limit() {
-    return new ApplyLimit(until(), untilMillis);
+    return new ApplyLimit(until(), untilUnixMillis);
   }
 
   /**
@@ -110,7 +119,8 @@ final class ApplySchedule {
     if (saved.offset() < until()) {
       until(saved.offset());
     }
-    untilMillis = saved.millis();
+    untilUnixMillis = saved.millis();
+    untilMillis = fromWall.applyAsLong(saved.millis());
   }
 
   /**
@@ -124,6 +134,7 @@ final class ApplySchedule {
   /** Clears the limits and leaves catch-up mode. */
   void resume() {
     catchingUp = false;
+    untilUnixMillis = NONE;
     untilMillis = NONE;
     settings.replApplyUntil.value(-1);
   }

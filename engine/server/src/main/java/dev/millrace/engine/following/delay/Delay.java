@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.function.LongFunction;
 import java.util.function.LongSupplier;
+import java.util.function.LongUnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -34,6 +35,7 @@ public final class Delay implements AutoCloseable {
   private final LongFunction<LogReread> rereadFrom;
   private final ApplyLimitFile limitFile;
   private final LongSupplier clock;
+  private final LongUnaryOperator fromWall;
 
   private @Nullable DelayedApply delayedApply;
   private @Nullable DelayedApply previous; // closed, but may still be reading the AOF
@@ -43,6 +45,7 @@ public final class Delay implements AutoCloseable {
    *
    * @param applier applies commands, either on arrival or after their delay
    * @param rereadFrom starts reading our AOF at an offset
+   * @param fromWall converts a Unix time to the monotonic {@code clock}
    */
   public Delay(
       Config config,
@@ -51,7 +54,8 @@ public final class Delay implements AutoCloseable {
       StreamIntake intake,
       LongFunction<LogReread> rereadFrom,
       ApplyLimitFile limitFile,
-      LongSupplier clock) {
+      LongSupplier clock,
+      LongUnaryOperator fromWall) {
     this.config = config;
     this.stream = store.stream();
     this.position = store.position();
@@ -60,6 +64,7 @@ public final class Delay implements AutoCloseable {
     this.rereadFrom = rereadFrom;
     this.limitFile = limitFile;
     this.clock = clock;
+    this.fromWall = fromWall;
   }
 
   /** The delayed applier, or null if commands are applied on arrival. */
@@ -148,7 +153,7 @@ public final class Delay implements AutoCloseable {
       int databaseAtEnd, long offset, int database, ArrivalTimes arrivals, ApplyLimit saved) {
     intake.begin(databaseAtEnd);
     applier.rereadFrom(offset, database);
-    ApplySchedule schedule = new ApplySchedule(config.replication, arrivals);
+    ApplySchedule schedule = new ApplySchedule(config.replication, arrivals, fromWall);
     schedule.restore(saved);
     if (schedule.until() < offset) {
       // The dataset is already past the repl-apply-until offset, so the replica would never apply

@@ -1,9 +1,12 @@
 package dev.millrace.engine.following.delay;
 
 import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.pipeline.Clock;
 import java.io.IOException;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,7 +43,7 @@ public final class DelayAtStart {
     long configured = config.replication.replApplyUntil.value();
     long until = configured < 0 ? saved.offset() : Math.min(configured, saved.offset());
     long millis = Math.min(saved.millis(), now - ApplySchedule.delayMillis(config.replication));
-    long found = arrivals(log, now).offsetAt(millis);
+    long found = ArrivalTimes.of(log.notes().times(), log.writtenOffset(), now).offsetAt(millis);
     return found <= until ? found : lastNotAfter(log, until);
   }
 
@@ -52,8 +55,14 @@ public final class DelayAtStart {
         .orElse(-1);
   }
 
-  /** Reads from the AOF's metadata when each part of the AOF was received. */
-  public static ArrivalTimes arrivals(SegmentedLog log, long now) throws IOException {
-    return ArrivalTimes.of(log.notes().times(), log.writtenOffset(), now);
+  /**
+   * Reads from the AOF's metadata when each part of the AOF was received, on the monotonic clock.
+   */
+  public static ArrivalTimes arrivals(SegmentedLog log, Clock clock) throws IOException {
+    List<OffsetTime> known =
+        log.notes().times().stream()
+            .map(one -> new OffsetTime(one.offset(), clock.fromWall(one.millis())))
+            .toList();
+    return ArrivalTimes.of(known, log.writtenOffset(), clock.getAsLong());
   }
 }

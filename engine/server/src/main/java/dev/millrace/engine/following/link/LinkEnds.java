@@ -3,6 +3,6 @@ package dev.millrace.engine.following.link;
 /**
  * The endpoints of a master connection. Immutable and thread-safe.
  *
- * @param sinceMillis when streaming started on this connection, in Unix milliseconds
+ * @param sinceMillis when streaming started on this connection, on the monotonic clock
  */
 public record LinkEnds(String remoteAddress, String localAddress, long sinceMillis) {}

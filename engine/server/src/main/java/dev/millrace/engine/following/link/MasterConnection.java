@@ -102,7 +102,7 @@ public final class MasterConnection implements AutoCloseable {
     return new LinkEnds(
         NetUtil.toSocketAddressString(client.remoteAddress()),
         NetUtil.toSocketAddressString(client.localAddress()),
-        environment.currentTimeMillis());
+        environment.monotonicMillis());
   }
 
   /** Sends one command. */

@@ -388,7 +388,7 @@ public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
    * lost only just now: a replica that is stuck at a command loses each new link immediately.
    */
   private long retryMillis(boolean wasConnected) {
-    long nowMillis = environment.currentTimeMillis();
+    long nowMillis = environment.monotonicMillis();
     boolean isFirst = wasConnected && recentLoss.isOver(nowMillis);
     if (wasConnected) {
       recentLoss.start(nowMillis);

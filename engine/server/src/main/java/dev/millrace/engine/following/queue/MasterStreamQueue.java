@@ -64,7 +64,7 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     // write.
     Runnable apply =
         () -> {
-          applyIfPossible(environment.currentTimeMillis());
+          applyIfPossible(environment.monotonicMillis());
           endWaitIfEmpty();
         };
     this.onReady =

@@ -19,7 +19,7 @@ class ApplyScheduleTest {
 
   private final Config config = new Config();
   private final ApplySchedule schedule =
-      new ApplySchedule(config.replication, ArrivalTimes.of(List.of(), 0, START));
+      new ApplySchedule(config.replication, ArrivalTimes.of(List.of(), 0, START), millis -> millis);
 
   @BeforeEach
   void receive() {

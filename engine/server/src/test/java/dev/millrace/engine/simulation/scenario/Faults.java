@@ -3,7 +3,6 @@ package dev.millrace.engine.simulation.scenario;
 import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.BROKEN_LINK;
-import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
 import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
@@ -435,16 +434,11 @@ final class Faults {
     }
   }
 
-  /**
-   * Makes a server's wall clock jump forwards or backwards. As in Redis, pauses and timeouts use
-   * the wall clock, so a backward jump makes them last longer. Backward jumps are therefore limited
-   * to a few seconds.
-   */
+  /** Makes a server's wall clock jump forwards or backwards, which excuses nothing. */
   private void jumpClock() {
     Member member = victim();
-    Duration jump = draw.oneIn(2) ? draw.millis(100, 3_600_000) : draw.millis(100, 3000).negated();
+    Duration jump = draw.millis(100, 3_600_000).multipliedBy(draw.oneIn(2) ? 1 : -1);
     member.trace("has its clock changed by " + jump);
-    member.events.mark(CLOCK_JUMP);
     member.host.jumpClock(jump);
   }
 }

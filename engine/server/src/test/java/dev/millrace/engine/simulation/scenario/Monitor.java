@@ -4,7 +4,6 @@ import static dev.millrace.engine.simulation.scenario.Event.AOF_ERROR;
 import static dev.millrace.engine.simulation.scenario.Event.BAD_LINK;
 import static dev.millrace.engine.simulation.scenario.Event.BRIEFLY_HUNG_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.BROKEN_LINK;
-import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
@@ -220,8 +219,7 @@ final class Monitor {
                 PAUSE,
                 SHUTDOWN,
                 ROLE_CHANGE,
-                FILE_REMOVED,
-                CLOCK_JUMP)
+                FILE_REMOVED)
             || deployment.members().stream()
                 .anyMatch(any -> any.events.isOngoing(FAILING_DISK) || any.needsRestart())
             || deployment.replicas().stream()

@@ -79,13 +79,11 @@ final class ReplyRules {
             FILE_REMOVED,
             NO_AOF,
             Event.CORRUPTION,
-            Event.CLOCK_JUMP,
             Event.PAUSE);
     if (member.settings.is("appendonly", "yes")
         && checks
             .tally()
-            .shouldRun(
-                Check.AOF_BEFORE_REPLICA, mayBeAhead ? "a fault of the disk or the clock" : "")) {
+            .shouldRun(Check.AOF_BEFORE_REPLICA, mayBeAhead ? "a fault of the disk" : "")) {
       member.require(
           link.sentOffset() <= AofFiles.of(member).writtenOffset(),
           "sends a replica what the AOF does not have");

@@ -1,6 +1,5 @@
 package dev.millrace.engine.simulation.scenario;
 
-import static dev.millrace.engine.simulation.scenario.Event.CLOCK_JUMP;
 import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.DOWN;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
@@ -159,7 +158,6 @@ final class ResyncRules {
                   TIGHT_DISK,
                   FILE_REMOVED,
                   NO_AOF,
-                  CLOCK_JUMP,
                   RECONFIGURATION,
                   ROLE_CHANGE,
                   LOST_TAIL,
