@@ -129,10 +129,15 @@ public final class TimeSearch {
     }
   }
 
-  /** Takes the summary of marks that do not cross the time. */
-  public void skip(int branch, TimeSpan span) {
-    add(branch, span.first());
-    last = new Point(branch, span.last());
+  /** Passes over marks that do not cross the time. */
+  public void skipTo(int branch, TimeMark mark) {
+    last = new Point(branch, mark);
+  }
+
+  /** Whether the time was crossed by what may yet turn out to be a jump ahead. */
+  public boolean crossedInPause() {
+    Interval crossing = runs.getLast().crossing;
+    return crossing != null && crossing.length() > TimeSpan.CORRECTION_MILLIS_MAX;
   }
 
   /**

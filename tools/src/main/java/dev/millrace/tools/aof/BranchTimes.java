@@ -147,16 +147,19 @@ public final class BranchTimes {
       hasBegun |= page.span.first().equals(from);
       boolean isNeeded =
           !hasBegun || page.span.last().offset() > branch.end() || spans(page, page, millis);
+      if (!isNeeded) {
+        search.add(number, page.span.first());
+      }
       // Up to 0.4.0 a bucket called a page dense despite a step back, so read the neighbors too.
       boolean mayStepBack =
           !page.span.dense()
-              || spans(all.get(Math.max(0, i - 1)), page, millis)
+              || (search.crossedInPause() && spans(all.get(Math.max(0, i - 1)), page, millis))
               || spans(page, all.get(Math.min(all.size() - 1, i + 1)), millis)
               || TimeSpan.isStepBack(page.span.first(), page.span.last());
       List<TimeMark> marks =
           isNeeded ? page.source.read() : mayStepBack ? readIfIntact(page) : List.of();
       if (marks.isEmpty() && !isNeeded) {
-        search.skip(number, page.span);
+        search.skipTo(number, page.span.last());
       }
       for (TimeMark mark : within(marks, start, branch.end())) {
         hasBegun |= mark.equals(from);

@@ -48,6 +48,7 @@ final class PluginDataset implements OwnDataset {
   @Override
   public ReplyBuffer execute(int protocol, List<byte[]> arguments) {
     Dataset dataset = past.dataset();
+    // This dataset has no executor that would advance its clock.
     dataset.clock.refresh();
     buffer.clear();
     buffer.add(commands(), arguments.toArray(byte[][]::new));
