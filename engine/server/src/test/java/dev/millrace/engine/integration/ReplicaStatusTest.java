@@ -7,9 +7,11 @@ import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
 import java.util.List;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** What a master tells the status page about a replica. */
+@Tag("slow")
 class ReplicaStatusTest {
   private static RespClient attach(SimulatedServer master) {
     RespClient replica = master.connect();
