@@ -16,14 +16,18 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Saves and loads a series in the RDB format of Redis 8.8.
+ * Saves a series in the RDB format of Redis 8.8, and loads the formats since RedisTimeSeries 1.6.
  *
  * <p>Owned by: the thread that owns the keyspace.
  */
 final class SeriesRdb {
   static final String NAME = "TSDB-TYPE";
   static final int VERSION = 9;
-  static final int VERSION_MIN = 8;
+  static final int VERSION_MIN = 4;
+  private static final int VERSION_WITH_ALIGNMENT = 6;
+  private static final int VERSION_WITHOUT_EMPTY_FLAGS = 7;
+  private static final int VERSION_WITH_IGNORE = 8;
+  private static final int VERSION_WITH_NAN = 9;
   private static final long ID = ModuleRdb.id(NAME, VERSION);
 
   private final SlabAllocator memory;
@@ -121,7 +125,9 @@ final class SeriesRdb {
       Memory.putLong(
           series + Series.SOURCE, Name.create(memory, from.address(), (int) from.bytes()));
     }
-    Series.ignore(series, readUnsigned(from), readDouble(from));
+    if (version >= VERSION_WITH_IGNORE) {
+      Series.ignore(series, readUnsigned(from), readDouble(from));
+    }
     for (long left = 2 * read(from, 0, Integer.MAX_VALUE, "label count"); left > 0; left--) {
       readString(from);
       Memory.putLong(
@@ -140,16 +146,42 @@ final class SeriesRdb {
       long rule = links.allocateAt(end, from.address(), (int) from.bytes());
       end = rule + Rule.NEXT;
       long duration = read(from, 1, Long.MAX_VALUE, "bucket duration");
-      long alignment = read(from, 0, Long.MAX_VALUE, "alignment");
+      long alignment =
+          version < VERSION_WITH_ALIGNMENT ? 0 : read(from, 0, Long.MAX_VALUE, "alignment");
       Aggregator aggregator =
           Aggregator.ALL.get((int) read(from, 1, Aggregator.ALL.size(), "aggregator") - 1);
       Rule.define(rule, aggregator, duration, alignment);
       Rule.openBucket(rule, read(from, Rule.NO_BUCKET, Long.MAX_VALUE, "open bucket"));
-      // Version 8 has no NaNs, so every open bucket has a sample that counts.
+      // Without NaNs, every open bucket has a sample that counts.
       boolean hasSamples =
-          version > VERSION_MIN ? readUnsigned(from) != 0 : Rule.openBucket(rule) != Rule.NO_BUCKET;
+          version >= VERSION_WITH_NAN
+              ? readUnsigned(from) != 0
+              : Rule.openBucket(rule) != Rule.NO_BUCKET;
       state.begin(aggregator).load(hasSamples, from);
+      loadEmptyFlag(version, from);
       state.store(rule);
+    }
+  }
+
+  /** Reads the flag by which early versions mark a rule's state as empty. */
+  private void loadEmptyFlag(int version, ValueSource from) throws IOException {
+    switch (state.aggregator()) {
+      case SUM, COUNT, LAST -> {
+        if (version < VERSION_WITHOUT_EMPTY_FLAGS) {
+          readUnsigned(from);
+        }
+      }
+      case MIN, MAX, RANGE -> {
+        if (version < VERSION_WITH_ALIGNMENT) {
+          readString(from);
+          require(from.bytes() == 1, "rule state");
+          if (Memory.getByte(from.address()) != 0) {
+            // The state holds zeros, which would count as the minimum and the maximum.
+            state.begin(state.aggregator());
+          }
+        }
+      }
+      default -> {}
     }
   }
 
