@@ -170,6 +170,11 @@ public final class RdbReader implements AutoCloseable {
 
   private void readVersion() throws IOException {
     int first = in.readByte("the header");
+    for (Archive archive : Archive.values()) {
+      if (first == archive.magic >> 8 && in.readByte("the header") == (archive.magic & 0xff)) {
+        throw new RdbFormatException("not an RDB file: " + archive.advice(), 0);
+      }
+    }
     String magic =
         first == RdbFormat.VALKEY_MAGIC.charAt(0) ? RdbFormat.VALKEY_MAGIC : RdbFormat.MAGIC;
     for (int i = 0; i < magic.length(); i++) {

@@ -141,6 +141,11 @@ public final class Bases {
     return !all.isEmpty() && all.getFirst().equals(lastAdopted) ? bytesDuringLast : 0;
   }
 
+  /** Whether this is the base that this process wrote last. */
+  public boolean wrote(BaseInfo base) {
+    return base.equals(lastAdopted);
+  }
+
   /** Whether the last base snapshot failed. */
   public boolean lastFailed() {
     return failuresInARow > 0;

@@ -16,11 +16,13 @@ final class RdbHeaders {
   private final Clock clock;
   private final Keyspace keyspace;
   private final DatasetPosition position;
+  private final ForeignDumps dumps;
 
-  RdbHeaders(Clock clock, Keyspace keyspace, DatasetPosition position) {
+  RdbHeaders(Clock clock, Keyspace keyspace, DatasetPosition position, ForeignDumps dumps) {
     this.clock = clock;
     this.keyspace = keyspace;
     this.position = position;
+    this.dumps = dumps;
   }
 
   /** The header of an AOF base at {@code offset}. */
@@ -48,6 +50,7 @@ final class RdbHeaders {
   private RdbHeader header(RdbHeader.@Nullable ReplicationPoint point, boolean isBase) {
     Map<String, String> auxFields = keyspace.skipped().auxFields();
     auxFields.putAll(keyspace.sourceFacts().auxFields());
+    auxFields.putAll(dumps.auxFields());
     return new RdbHeader(
         Release.REDIS, clock.wallMillis() / 1000, keyspace.usedBytes(), point, isBase, auxFields);
   }

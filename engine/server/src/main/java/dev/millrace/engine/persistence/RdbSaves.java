@@ -1,6 +1,6 @@
 package dev.millrace.engine.persistence;
 
-import dev.millrace.aof.files.WholeFile;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.snapshot.RdbHeader;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import dev.millrace.engine.snapshot.SnapshotStore;
@@ -29,6 +29,8 @@ public final class RdbSaves {
   private final Snapshots snapshots;
   private final Supplier<Path> target;
   private final Supplier<RdbHeader> header;
+  private final ForeignDumps dumps;
+  private final Supplier<ReplicationHistory> history;
   private final LongSupplier wallMillis;
   private boolean saving;
   private long failuresInARow;
@@ -49,11 +51,15 @@ public final class RdbSaves {
       Snapshots snapshots,
       Supplier<Path> target,
       Supplier<RdbHeader> header,
+      ForeignDumps dumps,
+      Supplier<ReplicationHistory> history,
       long startMillis,
       LongSupplier wallMillis) {
     this.snapshots = snapshots;
     this.target = target;
     this.header = header;
+    this.dumps = dumps;
+    this.history = history;
     this.wallMillis = wallMillis;
     this.savedAtMillis = startMillis;
     this.lastSaveMillis = wallMillis.getAsLong();
@@ -118,11 +124,12 @@ public final class RdbSaves {
     // includes the RDB file's name.
     Path temporary =
         file.resolveSibling("temp-" + ProcessHandle.current().pid() + "-" + file.getFileName());
+    ReplicationHistory historyNow = history.get();
     snapshots.start(
         SnapshotStore.FILES,
         temporary,
         header.get(),
-        () -> WholeFile.replace(file, temporary),
+        () -> dumps.replace(file, temporary, historyNow),
         outcome -> {
           ended(outcome);
           whenEnded.accept(outcome.result());

@@ -56,6 +56,7 @@ public final class Storage implements StorageAtShutdown {
   private final ReplyGate gate;
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
+  private final ForeignDumps dumps;
 
   /** Whether the AOF had failed before {@link #stop}. Owned by the thread that stops the server. */
   private boolean failedBeforeStop;
@@ -78,7 +79,8 @@ public final class Storage implements StorageAtShutdown {
     DatasetPosition position = store.position();
     DiskLog disk = store.log();
 
-    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
+    dumps = new ForeignDumps(environment, config);
+    RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps);
     snapshots =
         new Snapshots(
             dataset.keyspace,
@@ -91,6 +93,8 @@ public final class Storage implements StorageAtShutdown {
             snapshots,
             config.persistence::rdbFile,
             () -> headers.ofFile(position.offset()),
+            dumps,
+            position::history,
             core.startedMillis(),
             dataset.clock::wallMillis);
     replacedDatasets = new ReplacedDatasets(config, snapshots, position, headers);
@@ -163,6 +167,10 @@ public final class Storage implements StorageAtShutdown {
   /** The AOF directories that this server has locked. Any thread. */
   public LogDirectories directories() {
     return directories;
+  }
+
+  public ForeignDumps dumps() {
+    return dumps;
   }
 
   public Snapshots snapshots() {

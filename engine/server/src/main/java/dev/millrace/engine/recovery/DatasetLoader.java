@@ -190,17 +190,21 @@ public final class DatasetLoader {
    *
    * @param expiredBefore keys that expire before this time are skipped
    * @param onLibrary takes the source of each function library
-   * @return false when the file does not exist
+   * @return the length of the RDB, without any bytes after it; 0 if the file does not exist
    */
-  public boolean loadRdbFile(long expiredBefore, Consumer<byte[]> onLibrary) throws IOException {
+  public long loadRdbFile(long expiredBefore, Consumer<byte[]> onLibrary) throws IOException {
     Path file = config.persistence.rdbFile();
     if (!Files.exists(file)) {
-      return false;
+      return 0;
     }
     long started = environment.nanoTime();
 
-    KeyspaceLoader loaded =
-        load(file, expiredBefore, onLibrary, progress, UnaryOperator.identity()).loader();
+    LoadedRdb rdb = load(file, expiredBefore, onLibrary, progress, UnaryOperator.identity());
+    KeyspaceLoader loaded = rdb.loader();
+    if (Files.size(file) > rdb.bytes()) {
+      LOG.warn(
+          "Ignoring {} bytes after the end of the RDB in {}", Files.size(file) - rdb.bytes(), file);
+    }
     dataset.keyspace.skipped().logTotals();
     if (loaded.hasSkipped()) {
       OriginalRdb.keep(file);
@@ -210,7 +214,7 @@ public final class DatasetLoader {
         loaded.keysLoaded(),
         file,
         (environment.nanoTime() - started) / 1_000_000);
-    return true;
+    return rdb.bytes();
   }
 
   /** Loads a file's RDB preamble. Expired keys are kept, because later commands may use them. */

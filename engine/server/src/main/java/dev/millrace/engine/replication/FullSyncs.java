@@ -4,6 +4,7 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.retention.Pin;
+import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DiskLog;
@@ -23,9 +24,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Chooses a base snapshot for each replica that needs a full sync. The newest snapshot is reused if
- * there were no writes since it was taken. A snapshot in progress is shared if there were only a
- * few writes since it began. Otherwise a new snapshot is taken. The replica gets the later writes
- * from the replication stream.
+ * this process took it and there were no writes since. A snapshot in progress is shared if there
+ * were only a few writes since it began. Otherwise a new snapshot is taken. The replica gets the
+ * later writes from the replication stream.
  *
  * <p>A large base is sent while it is being written, to each replica that accepts an unknown
  * length.
@@ -108,6 +109,7 @@ public final class FullSyncs implements Slice {
   private final BaseRequests requests;
   private final BooleanSupplier mayTakeBase;
   private final GrowingRule growingRule;
+  private final SkippedData skipped;
   private final List<Pending> queue = new ArrayList<>();
 
   /** The replicas that have joined the running snapshot, and are not being sent it yet. */
@@ -135,7 +137,8 @@ public final class FullSyncs implements Slice {
       LogKeeper keeper,
       BaseRequests requests,
       BooleanSupplier mayTakeBase,
-      GrowingRule growingRule) {
+      GrowingRule growingRule,
+      SkippedData skipped) {
     this.bases = bases;
     this.inMemory = inMemory;
     this.snapshots = snapshots;
@@ -145,6 +148,7 @@ public final class FullSyncs implements Slice {
     this.requests = requests;
     this.mayTakeBase = mayTakeBase;
     this.growingRule = growingRule;
+    this.skipped = skipped;
   }
 
   /**
@@ -173,6 +177,11 @@ public final class FullSyncs implements Slice {
     }
   }
 
+  /** Whether this server is a replica that has skipped data which its master has. */
+  boolean lacksSkippedData() {
+    return stream.isFollowing() && skipped.isAllowed() && !skipped.isEmpty();
+  }
+
   /** Whether a base snapshot may be taken now. */
   boolean mayTakeBase() {
     return mayTakeBase.getAsBoolean();
@@ -197,6 +206,10 @@ public final class FullSyncs implements Slice {
    *     lacks; otherwise null
    */
   void request(Waiter waiter, @Nullable BaseFile rest) {
+    if (stream.isFollowing() && (skipped.isAllowed() || !skipped.isEmpty())) {
+      LOG.warn(
+          "This full sync lacks whatever this replica has skipped, so far: {}", skipped.lines());
+    }
     if (rest == null) {
       queue.add(new Pending(waiter, stream.changesEnd()));
     } else if (rest.growing() != null) {
@@ -297,7 +310,9 @@ public final class FullSyncs implements Slice {
       return false;
     }
     BaseInfo newest = all.get(0);
-    if (!evenIfOld && newest.offset() < stream.changesEnd() && mayTakeBase.getAsBoolean()) {
+    // Any other base may be a copy of a foreign file, in a version that the replica cannot read.
+    boolean isReusable = bases.wrote(newest) && newest.offset() >= stream.changesEnd();
+    if (!evenIfOld && !isReusable && mayTakeBase.getAsBoolean()) {
       return false;
     }
     int database = bases.databaseAt(newest.offset());

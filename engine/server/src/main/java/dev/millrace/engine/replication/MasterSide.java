@@ -85,7 +85,8 @@ public final class MasterSide implements AutoCloseable {
             // A replica loads a smaller RDB in another way, for which it needs the length.
             (bytes, readers) ->
                 Loading.isVisibleToClients(config, bytes)
-                    && transfers.hasRoomForGrowingBase(readers));
+                    && transfers.hasRoomForGrowingBase(readers),
+            core.dataset().keyspace.skipped());
     replication =
         new Replication(
             store.stream(),

@@ -28,6 +28,8 @@ import org.slf4j.LoggerFactory;
  */
 final class Resyncs {
   private static final Logger LOG = LoggerFactory.getLogger(Resyncs.class);
+  private static final String INCOMPLETE =
+      "Can't serve a full sync, because skip-unsupported-types has left out data. Sync from the master first";
 
   /**
    * A PSYNC request. {@code requestedId} is the requested replication ID or "?", and {@code start}
@@ -147,6 +149,12 @@ final class Resyncs {
     Replica replica = psync.replica();
     if (!psync.requestedId().equals("?")) {
       partialErrorCount++;
+    }
+    if (fullSyncs.lacksSkippedData() && replica.isServer() && !replica.has(Capability.MILLRACE)) {
+      // Only Millrace reports what a base lacks. After any other error code, Redis would try SYNC.
+      LOG.warn("Refusing replica {}: {}", replica.remoteAddress(), INCOMPLETE);
+      replica.client().reply().error("NOMASTERLINK " + INCOMPLETE);
+      return;
     }
     if (usesValkeyDualChannel(replica)) {
       // Do not record the resync yet. It is recorded when the replica requests the RDB over its

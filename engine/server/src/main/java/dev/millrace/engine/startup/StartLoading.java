@@ -9,6 +9,7 @@ import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.Following;
+import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.LoadProgress;
 import java.io.IOException;
@@ -33,6 +34,7 @@ public final class StartLoading implements LoadProgress {
   private final CommandTable commands;
   private final Startup startup;
   private final RedisLogImport redisLogImport;
+  private final ForeignDumps dumps;
   private final RoleAtStart role;
   private final Loading loading;
   private final PausedExpiry pausedExpiry;
@@ -66,6 +68,7 @@ public final class StartLoading implements LoadProgress {
     this.commands = core.commands();
     this.startup = startup;
     this.redisLogImport = new RedisLogImport(config, dataset.clock, storage);
+    this.dumps = storage.dumps();
     this.role = new RoleAtStart(following);
     this.loading = core.loading();
     this.pausedExpiry = pausedExpiry;
@@ -78,6 +81,7 @@ public final class StartLoading implements LoadProgress {
     try {
       dataset.clock.refresh();
       long datasetOffset = startup.datasetOffset(config, dataset.clock.wallMillis());
+      startup.checkRdbFile(config, dumps);
       int database = startup.load(config, dataset, commands, datasetOffset, this);
       if (startup.redisLog() != null) {
         redisLogImport.run(startup.redisLog(), dataset.keyspace.skipped().isEmpty(), this::poll);

@@ -21,12 +21,14 @@ import dev.millrace.engine.following.Following;
 import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.persistence.ChannelCopy;
 import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.LogDirectories;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.recovery.DatasetLoader;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.RedisLog;
+import dev.millrace.engine.snapshot.Archive;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -157,6 +159,27 @@ public record Startup(
     return new Startup(null, redisLog, ReplicationHistory.startingWith(id), 0, 0, List.of());
   }
 
+  /** Warns of a dump that {@link #load} is not going to read. */
+  void checkRdbFile(Config config, ForeignDumps dumps) throws IOException {
+    Path file = config.persistence.rdbFile();
+    if (!config.mode().hasDataset()) {
+      return;
+    }
+    if (redisLog != null || (log != null && !isEmpty(log))) {
+      dumps.warnIfForeign(
+          log == null || log.bases().isEmpty() ? null : log.bases().getFirst().path(), history);
+    } else if (Files.exists(file)) {
+      dumps.own(file);
+    } else {
+      for (Archive archive : Archive.values()) {
+        Path compressed = file.resolveSibling(file.getFileName() + archive.suffix());
+        if (Files.exists(compressed)) {
+          LOG.warn("{} was not loaded, because {}", compressed, archive.advice());
+        }
+      }
+    }
+  }
+
   /**
    * Loads the dataset.
    *
@@ -186,8 +209,9 @@ public record Startup(
     }
     // Load expired keys too, so that this server expires them normally and writes a DEL for each.
     // The AOF needs those DELs, because this RDB file becomes its base snapshot.
-    if (loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary)) {
-      keepAsBase(from, config.persistence.rdbFile(), progress);
+    long rdbBytes = loader.loadRdbFile(KeyspaceLoader.KEEP_EXPIRED, dataset::loadLibrary);
+    if (rdbBytes > 0) {
+      keepAsBase(from, config.persistence.rdbFile(), rdbBytes, progress);
     }
     return database;
   }
@@ -263,25 +287,31 @@ public record Startup(
    * Copies the RDB file into the AOF as its first base. This must precede any write, because only
    * the AOF is read after a crash.
    */
-  private static void keepAsBase(SegmentedLog log, Path file, LoadProgress progress)
+  private static void keepAsBase(SegmentedLog log, Path file, long rdbBytes, LoadProgress progress)
       throws IOException {
     try (BaseDraft draft = log.drafts().newBase(0, 0);
         FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
         // Decompress the RDB if needed, because stock Redis must be able to read an AOF's base
         // snapshot.
         EnvelopeReader plain =
-            new EnvelopeReader(new ProgressChannel(channel, progress), Envelope.RDB)) {
+            new EnvelopeReader(new ProgressChannel(channel, rdbBytes, progress), Envelope.RDB)) {
       ChannelCopy.drain(plain, draft);
       draft.adopt();
     }
   }
 
-  /** A channel that reports its read progress. */
-  private record ProgressChannel(FileChannel from, LoadProgress progress)
+  /** Reads a file up to {@code end}, and reports its progress. */
+  private record ProgressChannel(FileChannel from, long end, LoadProgress progress)
       implements ReadableByteChannel {
     @Override
     public int read(ByteBuffer buffer) throws IOException {
-      int n = from.read(buffer);
+      long left = end - from.position();
+      if (left == 0) {
+        return -1;
+      }
+      int limit = buffer.limit();
+      int n = from.read(buffer.limit((int) Math.min(limit, buffer.position() + left)));
+      buffer.limit(limit);
       progress.read(from.position());
       return n;
     }

@@ -65,7 +65,13 @@ class ServerPersistenceTest {
     bases = parts.bases;
     saves =
         new RdbSaves(
-            snapshots, () -> file, () -> parts.headers.ofFile(store.stream.offset()), 0, () -> 0);
+            snapshots,
+            () -> file,
+            () -> parts.headers.ofFile(store.stream.offset()),
+            parts.dumps,
+            parts.position::history,
+            0,
+            () -> 0);
     saveRequests = new SaveRequests(store.config.persistence, dataset.call, snapshots, saves);
     persistence =
         new ServerPersistence(

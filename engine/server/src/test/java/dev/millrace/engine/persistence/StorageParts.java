@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Loading;
@@ -17,16 +18,18 @@ final class StorageParts {
   final RequestRing ring = new RequestRing(Environment.SYSTEM, 16);
   final Loading loading = new Loading();
   final ReplicaCondition condition = new ReplicaCondition(loading, new DataAge(() -> 0, () -> 10));
+  final ForeignDumps dumps = new ForeignDumps(Environment.SYSTEM, new Config());
   final RdbHeaders headers;
+  final DatasetPosition position;
   final Snapshots snapshots;
   final Bases bases;
   final BaseRequests requests;
 
   StorageParts(StreamOnDisk store, Dataset dataset, LongSupplier clockMillis) {
     Environment system = Environment.SYSTEM;
-    DatasetPosition position = new DatasetPosition(system, store.stream, condition);
+    position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
-    headers = new RdbHeaders(dataset.clock, dataset.keyspace, position);
+    headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps);
     snapshots =
         new Snapshots(
             dataset.keyspace,

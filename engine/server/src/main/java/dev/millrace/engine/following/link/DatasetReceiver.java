@@ -82,6 +82,9 @@ final class DatasetReceiver {
     bytes = -1;
     String header = from.line();
     onRead.run();
+    if (header.startsWith("-")) {
+      throw MasterRefusal.of("the master refuses replication: ", header);
+    }
     LOG.info("Full resync from master: {}:{}", point.id(), point.offset());
     BaseResumer resumer = follower.resumer();
     BasePart start = BasePart.announcedBy(header, point.offset(), offered);

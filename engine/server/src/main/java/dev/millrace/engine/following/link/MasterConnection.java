@@ -138,7 +138,7 @@ public final class MasterConnection implements AutoCloseable {
     send(command);
     String reply = line();
     if (!reply.startsWith("+")) {
-      throw new IOException("Unable to AUTH to MASTER: " + reply);
+      throw MasterRefusal.of("Unable to AUTH to MASTER: ", reply);
     }
   }
 

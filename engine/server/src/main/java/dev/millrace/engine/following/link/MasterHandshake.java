@@ -90,6 +90,9 @@ final class MasterHandshake {
 
   static void sendOptional(MasterConnection connection, String... args) throws IOException {
     String reply = connection.request(args);
+    if (reply.startsWith("-NOAUTH")) {
+      throw MasterRefusal.of("the master refuses replication: ", reply);
+    }
     if (reply.startsWith("-")) {
       LOG.info("the master does not understand {}: {}", String.join(" ", args), reply);
     }
