@@ -15,10 +15,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.HdrHistogram.Histogram;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The steps of the replication demo. A stock replica syncs with a master, and then disconnects. The
  * master takes far more writes than its backlog holds, and then the replica reconnects.
+ *
+ * <p>With a relay, the master is a stock server, and the replica follows a Millrace replica of it.
  *
  * <p>To simulate a network failure, the demo pauses the replica with SIGSTOP and makes the master
  * drop the connection. When the replica resumes, it notices the dead connection and requests a
@@ -133,21 +136,32 @@ final class Demo {
   }
 
   private boolean steps() throws IOException, InterruptedException {
-    ServerProcess master = startMaster();
-    try (RespConnection toMaster = connect(master)) {
+    ServerProcess stock = program.isBehindRelay() ? startStockMaster() : null;
+    // The server that the replica follows.
+    ServerProcess source = startMillrace(stock);
+    ServerProcess master = stock == null ? source : stock;
+    try (RespConnection toMaster = connect(master);
+        RespConnection toSource = connect(source)) {
+      if (stock != null) {
+        awaitCaughtUp(toMaster, toSource, System.nanoTime() + TIMEOUT_NANOS);
+      }
       load(toMaster);
-      ServerProcess replica = startReplica(master);
+      ServerProcess replica = startReplica(source);
       try (RespConnection toReplica = connect(replica)) {
         awaitInitialSync(toMaster, toReplica);
-        Counters before = Counters.of(toMaster);
-        long disconnectOffset = disconnect(replica, toMaster, toReplica);
+        Counters before = Counters.of(toSource);
+        long disconnectOffset = disconnect(replica, toSource, toReplica);
         Outage outage = missWrites(toMaster, disconnectOffset);
-        Outcome outcome = reconnect(master, replica, toMaster, toReplica, outage, before);
-        boolean passed = outcome.print(screen);
+        Outcome outcome = reconnect(master, replica, toMaster, toSource, toReplica, outage, before);
+        boolean passed = outcome.print(screen, program.source());
         if (kept) {
           screen.println("");
           screen.println(
-              format(ROOT, "Inspect the AOF:  ./millrace aof inspect %s/master", directory.path()));
+              format(
+                  ROOT,
+                  "Inspect the AOF:  ./millrace aof inspect %s/%s",
+                  directory.path(),
+                  program.source()));
         }
         return passed;
       }
@@ -158,85 +172,100 @@ final class Demo {
     return new RespConnection(server.port(), REPLY_MILLIS_MAX);
   }
 
-  private ServerProcess startMaster() throws IOException, InterruptedException {
+  private ServerProcess startStockMaster() throws IOException, InterruptedException {
+    int port = ServerProcess.freePort();
+    screen.println(format(ROOT, "0. Start redis-server as the master on port %d.", port));
+    List<String> directives = directives("master", port, null);
+    directives.addAll(
+        List.of(
+            "--repl-diskless-sync-delay", "0",
+            // The demo writes at full speed, on the relay's cores.
+            "--client-output-buffer-limit", "replica 0 0 0"));
+    return start("master", port, program.command(processors.ofMaster(), directives));
+  }
+
+  private ServerProcess startMillrace(@Nullable ServerProcess master)
+      throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
     long retention =
         Math.max(RETENTION_BYTES_MIN, 2 * (sizes.datasetBytes() + sizes.missedBytes()));
     screen.println(
         format(
             ROOT,
-            "1. Start a Millrace master on port %d: repl-backlog-size %d MB, aof-segment-size %d MB,"
+            "1. Start a Millrace %s on port %d: repl-backlog-size %d MB, aof-segment-size %d MB,"
                 + " repl-transfer-max-rate %s.",
+            program.source(),
             port,
             BACKLOG_BYTES >> 20,
             sizes.segmentBytes() >> 20,
             sizes.transferBytesPerSecond() == 0
                 ? "0 (none)"
                 : (sizes.transferBytesPerSecond() >> 20) + " MB"));
-    ServerProcess master =
-        directory.start(
-            "the master",
-            port,
-            MillraceProgram.of(
-                processors.ofMaster(),
-                List.of(
-                    "--port",
-                    Integer.toString(port),
-                    "--bind",
-                    "127.0.0.1",
-                    "--dir",
-                    directory.subdirectory("master").toString(),
-                    "--save",
-                    "",
-                    "--appendonly",
-                    "yes",
-                    "--repl-backlog-size",
-                    Long.toString(BACKLOG_BYTES),
-                    "--aof-segment-size",
-                    Long.toString(sizes.segmentBytes()),
-                    "--aof-retention-size",
-                    Long.toString(retention),
-                    "--repl-transfer-max-rate",
-                    Long.toString(sizes.transferBytesPerSecond()),
-                    "--repl-compression",
-                    program.compresses() ? "zstd" : "no",
-                    "--auto-aof-rewrite-percentage",
-                    "0",
-                    "--enable-debug-command",
-                    "yes")));
-    servers.add(master);
-    master.awaitReady();
-    return master;
+    List<String> directives = directives(program.source(), port, master);
+    directives.addAll(
+        List.of(
+            "--appendonly",
+            "yes",
+            "--replica-priority",
+            "0",
+            "--aof-segment-size",
+            Long.toString(sizes.segmentBytes()),
+            "--aof-retention-size",
+            Long.toString(retention),
+            "--repl-transfer-max-rate",
+            Long.toString(sizes.transferBytesPerSecond()),
+            "--repl-compression",
+            program.compresses() ? "zstd" : "no",
+            "--auto-aof-rewrite-percentage",
+            "0"));
+    return start(program.source(), port, MillraceProgram.of(processors.ofMaster(), directives));
   }
 
-  private ServerProcess startReplica(ServerProcess master)
+  private ServerProcess startReplica(ServerProcess source)
       throws IOException, InterruptedException {
     int port = ServerProcess.freePort();
-    screen.println(format(ROOT, "3. Start %s as its replica on port %d.", program.name(), port));
-    ServerProcess replica =
-        directory.start(
-            "the replica",
-            port,
-            program.command(
-                processors.ofReplica(),
-                List.of(
-                    "--port",
-                    Integer.toString(port),
-                    "--bind",
-                    "127.0.0.1",
-                    "--dir",
-                    directory.subdirectory("replica").toString(),
-                    "--save",
-                    "",
-                    "--appendonly",
-                    "no",
-                    "--replicaof",
-                    "127.0.0.1 " + master.port(),
-                    "--enable-debug-command",
-                    "yes")));
-    servers.add(replica);
-    replica.awaitReady();
-    return replica;
+    screen.println(
+        format(
+            ROOT,
+            "3. Start %s as the %s's replica on port %d.",
+            program.name(),
+            program.source(),
+            port));
+    List<String> directives = directives("replica", port, source);
+    directives.addAll(List.of("--appendonly", "no"));
+    return start("replica", port, program.command(processors.ofReplica(), directives));
+  }
+
+  /** The directives that all servers have in common. */
+  private List<String> directives(String role, int port, @Nullable ServerProcess master)
+      throws IOException {
+    List<String> all =
+        new ArrayList<>(
+            List.of(
+                "--port",
+                Integer.toString(port),
+                "--bind",
+                "127.0.0.1",
+                "--dir",
+                directory.subdirectory(role).toString(),
+                "--save",
+                "",
+                "--repl-backlog-size",
+                Long.toString(BACKLOG_BYTES),
+                "--enable-debug-command",
+                "yes"));
+    if (master != null) {
+      all.addAll(List.of("--replicaof", "127.0.0.1 " + master.port()));
+    }
+    return all;
+  }
+
+  private ServerProcess start(String role, int port, List<String> command)
+      throws IOException, InterruptedException {
+    ServerProcess server = directory.start("the " + role, port, command);
+    servers.add(server);
+    server.awaitReady();
+    return server;
   }
 
   private void load(RespConnection toMaster) throws IOException {
@@ -340,6 +369,7 @@ final class Demo {
       ServerProcess master,
       ServerProcess replica,
       RespConnection toMaster,
+      RespConnection toSource,
       RespConnection toReplica,
       Outage outage,
       Counters before)
@@ -365,21 +395,21 @@ final class Demo {
       while (System.nanoTime() < baselineEnd) {
         // Poll INFO during the baseline too, so that both latency measurements include the polling
         // overhead.
-        toMaster.info("replication");
+        toSource.info("replication");
         TimeUnit.MILLISECONDS.sleep(WATCH_MILLIS);
       }
       load.recordInto(unmeasured);
       long returned = System.nanoTime();
       replica.resume();
-      long linked = awaitLink(toMaster);
+      long linked = awaitLink(toSource);
       load.recordInto(busy);
-      long caughtUpOffset = watch(toMaster, toReplica, outage.offset(), linked);
+      long caughtUpOffset = watch(toSource, toReplica, outage.offset(), linked);
       load.recordInto(unmeasured);
       timing = new Timing(returned, linked, System.nanoTime(), caughtUpOffset - outage.offset());
     }
     screen.println("6. Stop the client and compare master and replica.");
     awaitCaughtUp(toMaster, toReplica, System.nanoTime() + TIMEOUT_NANOS);
-    Counters after = Counters.of(toMaster);
+    Counters after = Counters.of(toSource);
     String masterDigest = toMaster.call("DEBUG", "DIGEST");
     String replicaDigest = toReplica.call("DEBUG", "DIGEST");
     return new Outcome(outage, timing, before, after, baseline, busy, masterDigest, replicaDigest);

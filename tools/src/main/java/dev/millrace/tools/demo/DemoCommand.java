@@ -77,6 +77,12 @@ public final class DemoCommand implements Callable<Integer> {
           "Compress the link with zstd. The replica is then a Millrace, and the values are JSON.")
   private boolean compress;
 
+  @Option(
+      names = "--relay",
+      description =
+          "Run master and replica on a stock redis-server (from the PATH, or --redis-server), with Millrace as a relay between them.")
+  private boolean relay;
+
   @Mixin private DemoDirectoryOptions place = new DemoDirectoryOptions();
 
   @Option(
@@ -104,9 +110,13 @@ public final class DemoCommand implements Callable<Integer> {
     if (transferMegabytes < 0 && spec != null) {
       throw new ParameterException(spec.commandLine(), "--transfer-rate-mb must be at least 0");
     }
+    if (relay && redisServer == null) {
+      redisServer = Path.of("redis-server");
+    }
     if (compress && redisServer != null && spec != null) {
       throw new ParameterException(
-          spec.commandLine(), "--compress and --redis-server exclude each other");
+          spec.commandLine(),
+          "--compress and " + (relay ? "--relay" : "--redis-server") + " exclude each other");
     }
 
     Demo.Sizes sizes =
@@ -118,7 +128,8 @@ public final class DemoCommand implements Callable<Integer> {
             baselineSeconds,
             transferMegabytes * (1L << 20));
     ReplicaProgram program =
-        new ReplicaProgram(redisServer == null ? null : StockRedis.at(redisServer), compress);
+        new ReplicaProgram(
+            redisServer == null ? null : StockRedis.at(redisServer), compress, relay);
     try (DemoDirectory directory = place.open(sizes.diskBytes())) {
       Screen screen = new Screen(out, terminal);
       boolean passed =

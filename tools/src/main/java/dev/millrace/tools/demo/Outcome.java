@@ -24,7 +24,7 @@ record Outcome(
     String masterDigest,
     String replicaDigest) {
   /** Prints the results; returns true if the demo passed. */
-  boolean print(Screen screen) {
+  boolean print(Screen screen, String source) {
     long logBytes = after.logBytes() - before.logBytes();
     long backlogBytes = after.backlogBytes() - before.backlogBytes();
     long fullSyncs = after.fullSyncs() - before.fullSyncs();
@@ -86,7 +86,7 @@ record Outcome(
             replicaDigest,
             equal ? "equal" : "DIFFERENT"));
     screen.println("");
-    screen.println("The master's resync decision (INFO replication, last_resync):");
+    screen.println("The " + source + "'s resync decision (INFO replication, last_resync):");
     screen.println(format(ROOT, "   %s", after.lastResync()));
     screen.println("");
     boolean passed = fullSyncs == 0 && partialSyncs == 1 && logBytes > 0 && equal;

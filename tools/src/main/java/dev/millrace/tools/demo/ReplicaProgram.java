@@ -9,8 +9,14 @@ import org.jspecify.annotations.Nullable;
  *
  * @param redis the stock server; null for Millrace
  * @param compresses whether the link uses zstd, which needs Millrace
+ * @param isBehindRelay whether the master is the stock server too, with Millrace between them
  */
-record ReplicaProgram(@Nullable StockRedis redis, boolean compresses) {
+record ReplicaProgram(@Nullable StockRedis redis, boolean compresses, boolean isBehindRelay) {
+  /** The role of the Millrace server that the replica follows. */
+  String source() {
+    return isBehindRelay ? "relay" : "master";
+  }
+
   /** A description for the demo's output. */
   String title() {
     if (compresses) {

@@ -144,4 +144,14 @@ class DemoCommandTest {
     assertThat(tooBig.status()).isEqualTo(1);
     assertThat(tooBig.err()).contains("MB free, but the demo needs");
   }
+
+  @Test
+  void aStockReplicaOfAStockMasterShouldCatchUpFromARelay(@TempDir Path parent) {
+    String relay = "demo --relay --dataset-mb 3 --missed-mb 6 --calm-seconds 1 --dir ";
+    CommandLineRun run = CommandLineRun.of((Object[]) (relay + parent).split(" ", -1));
+
+    assertThat(run.status()).as(run.out() + run.err()).isZero();
+    assertThat(run.out()).contains("redis-server as the master", "redis-server as the relay's");
+    assertThat(number(run, "bytes from the AOF")).isGreaterThan(5_000_000);
+  }
 }
