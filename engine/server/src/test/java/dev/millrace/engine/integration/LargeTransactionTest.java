@@ -8,6 +8,7 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.LiveServer;
+import java.io.UncheckedIOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -39,7 +40,12 @@ class LargeTransactionTest {
         LiveServer replica = LiveServer.startWithResidentHeap(48, options)) {
       replica.follow(master.port());
       Followers.awaitLink(replica);
-      master.client().call(script);
+      master.client().send(script);
+      // The script may take longer than the client's read timeout.
+      await()
+          .atMost(Duration.ofMinutes(3))
+          .ignoreException(UncheckedIOException.class)
+          .until(() -> master.client().read() == null);
       await()
           .atMost(Duration.ofMinutes(3))
           .pollInSameThread()
