@@ -1,5 +1,6 @@
 package dev.millrace.tools.check;
 
+import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.server.ServerTables;
@@ -122,7 +123,7 @@ final class Sizing {
   }
 
   static void memory(long dataBytes, String origin, Report report) {
-    long processBytes = dataBytes + dataBytes / 4 + GB;
+    long processBytes = MemoryAdvice.processBytes(dataBytes);
     report.figure("data_bytes", dataBytes);
     report.figure("memory_bytes", processBytes);
     report.add(

@@ -30,7 +30,7 @@ class SizingTest {
             "2.0 MB/s",
             "aof-retention-size 12gb",
             "volume of 32 GB",
-            "plan 6.0 GB",
+            "plan 6.2 GB",
             "\"write_rate_estimated\":false");
   }
 
