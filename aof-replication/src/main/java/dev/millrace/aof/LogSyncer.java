@@ -203,6 +203,10 @@ final class LogSyncer {
     if (rolled) {
       steps.add(log.store()::syncDirectory);
     }
+    if (cycle.stop) {
+      // A gap before the record of a clean stop counts as corruption, not as a power failure.
+      steps.add(log.ledger()::syncUnlessDiskFull);
+    }
     steps.add(() -> cycle.records.forEach(record -> log.ledger().append(record.apply(end))));
     if (rolled || cycle.stop) {
       steps.add(log.ledger()::syncUnlessDiskFull);

@@ -2,6 +2,7 @@ package dev.millrace.engine.startup;
 
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.ledger.CorruptLedgerException;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.repair.LogInspector;
 import dev.millrace.backlog.Environment;
@@ -159,6 +160,9 @@ final class LeftoverLog {
           .map(record -> ((LedgerRecord.HistoryChanged) record).history())
           .limit(1)
           .toList();
+    } catch (CorruptLedgerException e) {
+      LOG.error("The ledger is corrupt, so a newer RDB file takes precedence: {}", e.getMessage());
+      return List.of();
     } catch (IOException e) {
       LOG.debug("the ledger cannot be read", e);
       return List.of();
