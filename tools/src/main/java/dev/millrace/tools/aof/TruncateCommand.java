@@ -7,7 +7,6 @@ import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.tools.store.DirectoryOwner;
 import java.io.IOException;
 import java.io.PrintWriter;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.DateTimeException;
 import java.time.Duration;
@@ -84,10 +83,15 @@ final class TruncateCommand implements Callable<Integer> {
       throw new IOException(
           "process " + user.getAsLong() + " has " + log.path() + " open: stop the server first");
     }
-    becomeOwner(log.path());
     // Take the directory lock too. The check above uses /proc, so it misses the processes of other
     // users and other containers.
     String owner = "process " + ProcessHandle.current().pid() + " (millrace aof truncate)";
+    if (DirectoryOwner.isRootsAlone(log.path().resolveSibling("."))) {
+      // The AOF's owner could not test the lock there.
+      DirectoryLock.take(Environment.SYSTEM, log.path(), owner, Duration.ZERO).close();
+    }
+    String name = String.valueOf(log.path().getFileName());
+    DirectoryOwner.becomeForAof(log.path(), List.of(name, name + ".lock")::contains);
     try (DirectoryLock _ =
         DirectoryLock.take(Environment.SYSTEM, log.path(), owner, Duration.ZERO)) {
       long end = log.end();
@@ -103,18 +107,6 @@ final class TruncateCommand implements Callable<Integer> {
           "--time must be a time such as \"2026-01-31 18:30:00\" or Unix time in seconds,"
               + " not "
               + text);
-    }
-  }
-
-  /** The lock file is beside the AOF, and root may have restored the AOF for the service. */
-  private static void becomeOwner(Path aof) throws IOException {
-    Path data = Objects.requireNonNullElse(aof.getParent(), aof);
-    String name = String.valueOf(aof.getFileName());
-    Object user = Files.getAttribute(aof, "unix:uid");
-    if (user.equals(0) || user.equals(Files.getAttribute(data, "unix:uid"))) {
-      DirectoryOwner.become(data, List.of(name, name + ".lock")::contains);
-    } else {
-      DirectoryOwner.become(aof, _ -> true);
     }
   }
 

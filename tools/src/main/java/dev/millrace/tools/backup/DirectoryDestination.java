@@ -40,7 +40,10 @@ final class DirectoryDestination implements Destination {
           path
               + " holds the files of an AOF or a backup. To continue a backup, name the directory above it");
     }
-    DirectoryOwner.become(path, name -> ENTRIES.stream().anyMatch(name::startsWith));
+    if (!DirectoryOwner.isRootsAlone(path)) {
+      DirectoryOwner.becomeForAof(
+          path.resolve(Branch.DIRECTORY), name -> ENTRIES.stream().anyMatch(name::startsWith));
+    }
     return new DirectoryDestination(path);
   }
 

@@ -25,6 +25,7 @@ import java.util.function.Predicate;
  */
 public final class DirectoryOwner {
   private static final int ROOT = 0;
+  private static final int WRITABLE_BY_OTHERS = 0b000_010_010;
   private static final int O_PATH = 0x200000;
   private static final int O_NOFOLLOW =
       "aarch64".equals(System.getProperty("os.arch")) ? 0x8000 : 0x20000;
@@ -72,6 +73,26 @@ public final class DirectoryOwner {
           });
       owner.switchUser();
     }
+  }
+
+  /**
+   * As {@link #become} for the directory that holds an AOF. If the AOF belongs to a third user, as
+   * in a shared volume, that user counts.
+   */
+  public static void becomeForAof(Path aof, Predicate<String> isOurs) throws IOException {
+    Path data = aof.toAbsolutePath().resolveSibling(".");
+    int user = number(attributesOfOwner(aof.toAbsolutePath()), "uid");
+    if (user == ROOT || user == number(attributesOfOwner(data), "uid")) {
+      become(data, isOurs);
+    } else {
+      become(aof, _ -> true);
+    }
+  }
+
+  /** Whether only root can create files in a directory. */
+  public static boolean isRootsAlone(Path directory) throws IOException {
+    Map<String, Object> found = attributesOfOwner(directory.toAbsolutePath());
+    return number(found, "uid") == ROOT && (number(found, "mode") & WRITABLE_BY_OTHERS) == 0;
   }
 
   /** Stops at a link of another user than the operator, because that user chose its target. */
