@@ -45,7 +45,8 @@
     <!-- A link to the JDK 25, made by config/link-jdk. -->
     <millrace.jdk>${maven.multiModuleProjectDirectory}/target/jdk</millrace.jdk>
     <millrace.compiler.fork>true</millrace.compiler.fork>
-    <!-- Per module; Maven builds three modules at once (.mvn/maven.config). -->
+    <!-- Test JVMs per module, in the quick tier and for the slow tier's servers. Maven builds three modules at once (.mvn/maven.config). -->
+    <millrace.quick.forks>1</millrace.quick.forks>
     <millrace.test.forks>2</millrace.test.forks>
     <!-- The module that this one waits for in the long tier: see the profile "long". -->
     <millrace.previous.module>millrace</millrace.previous.module>
@@ -403,7 +404,6 @@
         <executions>
           <execution>
             <id>jdk</id>
-            <inherited>false</inherited>
             <phase>validate</phase>
             <goals>
               <goal>exec</goal>
@@ -411,7 +411,7 @@
             <configuration>
               <executable>bash</executable>
               <arguments>
-                <argument>config/link-jdk</argument>
+                <argument>${maven.multiModuleProjectDirectory}/config/link-jdk</argument>
                 <argument>${millrace.jdk}</argument>
                 <argument>${java.home}</argument>
               </arguments>
@@ -536,7 +536,6 @@
             </systemPropertyVariables>
             <trimStackTrace>false</trimStackTrace>
             <redirectTestOutputToFile>true</redirectTestOutputToFile>
-            <forkCount>2</forkCount>
             <!-- The slowest test classes come late in the alphabet; starting them first lets them finish with the others. -->
             <runOrder>reversealphabetical</runOrder>
           </configuration>
@@ -547,6 +546,7 @@
               <configuration>
                 <groups>${millrace.tags}</groups>
                 <excludedGroups>server | long</excludedGroups>
+                <forkCount>${millrace.quick.forks}</forkCount>
               </configuration>
             </execution>
             <execution>
@@ -558,7 +558,6 @@
               </goals>
               <configuration>
                 <groups>(server | long) &amp; (${millrace.tags})</groups>
-                <forkCount>${millrace.test.forks}</forkCount>
               </configuration>
             </execution>
           </executions>
@@ -643,6 +642,28 @@
         <millrace.tags>!long &amp; !(${millrace.quick.tags})</millrace.tags>
         <millrace.tier>slow</millrace.tier>
       </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <configuration>
+                  <forkCount>2</forkCount>
+                </configuration>
+              </execution>
+              <execution>
+                <id>integration-test</id>
+                <configuration>
+                  <forkCount>${millrace.test.forks}</forkCount>
+                </configuration>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
     </profile>
     <profile>
       <!-- The long tier: the tests tagged "long" and no others, one at a time, because some assert on timing. -->
@@ -660,12 +681,6 @@
               <execution>
                 <id>default-test</id>
                 <phase>none</phase>
-              </execution>
-              <execution>
-                <id>integration-test</id>
-                <configuration>
-                  <forkCount>1</forkCount>
-                </configuration>
               </execution>
             </executions>
           </plugin>

@@ -16,6 +16,7 @@
   <properties>
     <!-- This module builds alone: earlier modules are done and later ones wait for it. With three test JVMs, its tests spend 25 % of the time waiting for disk I/O and each other. -->
     <millrace.test.forks>4</millrace.test.forks>
+    <millrace.quick.forks>2</millrace.quick.forks>
   </properties>
 
   <dependencies>

@@ -68,6 +68,7 @@ class MillraceTest {
   }
 
   @Test
+  @Tag("quick")
   void shouldServeJedisAndLettuce(Millrace server) {
     try (Jedis jedis = connect(server);
         RedisClient lettuce = RedisClient.create(server.uri().toString())) {
