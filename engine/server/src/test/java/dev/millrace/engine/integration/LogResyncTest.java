@@ -3,6 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RealRedis;
@@ -219,6 +220,6 @@ class LogResyncTest {
 
   private static long residentBytes(LiveServer server) throws IOException {
     String[] pages = Files.readString(Path.of("/proc/" + server.processId() + "/statm")).split(" ");
-    return Long.parseLong(pages[1]) * 4096;
+    return Long.parseLong(pages[1]) * Pages.PAGE_BYTES;
   }
 }

@@ -3,6 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.backlog.SystemCall;
+import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
 import java.io.IOException;
@@ -51,7 +52,7 @@ class MemoryRefusedTest {
 
   private static long addressSpaceBytes(long process) throws IOException {
     String pages = Files.readString(Path.of("/proc/" + process + "/statm")).split(" ")[0];
-    return Long.parseLong(pages) * 4096;
+    return Long.parseLong(pages) * Pages.PAGE_BYTES;
   }
 
   private static void limitAddressSpace(long process, long bytes) {

@@ -3,6 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Program;
 import dev.millrace.engine.testing.RealRedis;
@@ -111,7 +112,7 @@ class YearOfUseTest {
     try (Stream<String> mappings = Files.lines(process.resolve("maps"))) {
       return new Footprint(
           day,
-          pages * 4096,
+          pages * Pages.PAGE_BYTES,
           mappings.count(),
           filesIn(process.resolve("fd")),
           filesIn(process.resolve("task")),

@@ -4,6 +4,7 @@ import static dev.millrace.engine.protocol.Decoded.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Pages;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -226,13 +227,14 @@ class RequestDecoderTest {
       in.append(bytes("*1\r\n$4\r\nPING\r\n"), 0, 14);
       decoder.decode(in, 1024);
       in.clear();
-      assertThat(in.retainedBytes()).isEqualTo(2 * 4096);
+      assertThat(in.retainedBytes()).isEqualTo(2 * Pages.PAGE_BYTES);
       in.append(new byte[5000], 0, 5000);
       in.clear();
-      assertThat(in.retainedBytes()).isEqualTo(3 * 4096);
+      assertThat(in.retainedBytes()).isEqualTo(Pages.roundUp(5000) + Pages.PAGE_BYTES);
       in.append(new byte[1_000_000], 0, 1_000_000);
       in.clear();
-      assertThat(in.retainedBytes()).isEqualTo(RequestBuffer.INITIAL_BYTES + 4096);
+      assertThat(in.retainedBytes())
+          .isEqualTo(Pages.roundUp(RequestBuffer.INITIAL_BYTES) + Pages.PAGE_BYTES);
       assertThat(in.capacity()).isEqualTo(RequestBuffer.INITIAL_BYTES);
     }
   }
