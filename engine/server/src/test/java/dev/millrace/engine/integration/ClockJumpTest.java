@@ -58,8 +58,9 @@ class ClockJumpTest {
     SimulatedServer master =
         SimulatedServer.start("repl-timeout 10", "appendonly yes", "min-replicas-to-write 1");
     var _ = silentReplicaOf(master);
+    sleepMillis(3000);
     jump(master, hours);
-    sleepMillis(7000);
+    sleepMillis(4000);
     assertThat(master.client().text("SET", "k", "v")).isEqualTo("OK");
     sleepMillis(6000);
     assertThat(master.infoNumber("replication", "connected_slaves")).isZero();
