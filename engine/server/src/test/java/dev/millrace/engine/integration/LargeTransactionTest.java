@@ -25,7 +25,7 @@ class LargeTransactionTest {
   @Test
   @Tag("long")
   void aReplicaAndAStartShouldApplyMoreCommandsThanTheHeapCouldIndex() {
-    replicateAndRestart("EVAL", "for i = 1, 600000 do redis.call('INCR', 'n') end", 0);
+    replicateAndRestart("EVAL", "for i = 1, 1100000 do redis.call('INCR', 'n') end", 0);
   }
 
   @Test
