@@ -330,24 +330,32 @@ public final class RestoreCommand implements Callable<Integer> {
       throws IOException {
     List<RestoredKeys> shards =
         points.stream().map(_ -> new RestoredKeys(out, choice, keepExpired, sender)).toList();
-    for (RestoredKeys.Turn turn : RestoredKeys.Turn.values()) {
-      for (int i = 0; i < points.size(); i++) {
-        RestorePoint point = points.get(i);
-        RestoredKeys shard = shards.get(i);
-        keys.forEach(
-            i,
-            key -> {
-              if (point.wasAlive(key)) {
-                shard.offer(key, turn);
-              }
-            });
-        shard.flush();
-      }
+    // A slot migration can part a rule's keys, so all shards take the first turn together. A dry
+    // run lists each shard's keys above its totals.
+    for (int i = 0; sender != null && i < points.size(); i++) {
+      offer(points.get(i), keys, i, shards.get(i), RestoredKeys.Turn.OTHER_KEYS);
     }
     for (int i = 0; i < points.size(); i++) {
+      if (sender == null) {
+        offer(points.get(i), keys, i, shards.get(i), RestoredKeys.Turn.OTHER_KEYS);
+      }
+      offer(points.get(i), keys, i, shards.get(i), RestoredKeys.Turn.RULE_SOURCES);
       shards.get(i).printTotals("as of " + points.get(i).describe());
     }
     return shards.stream().mapToLong(RestoredKeys::count).sum();
+  }
+
+  private static void offer(
+      RestorePoint point, OwnedKeys keys, int index, RestoredKeys shard, RestoredKeys.Turn turn)
+      throws IOException {
+    keys.forEach(
+        index,
+        key -> {
+          if (point.wasAlive(key)) {
+            shard.offer(key, turn);
+          }
+        });
+    shard.flush();
   }
 
   private void importFile(Path file, CommandLine line) throws IOException {
