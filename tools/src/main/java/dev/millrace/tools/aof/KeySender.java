@@ -8,6 +8,7 @@ import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
 import dev.millrace.tools.resp.SlotRange;
 import java.io.IOException;
+import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -108,7 +109,14 @@ final class KeySender implements AutoCloseable {
       if (asking) {
         server.write(ascii("ASKING"));
       }
-      write(item, server.requests());
+      try {
+        write(item, server.requests());
+      } catch (SocketException e) {
+        throw new IOException(
+            "%s closed the connection at the key '%s'. If the value is large, raise proto-max-bulk-len and client-query-buffer-limit there"
+                .formatted(address, KeyText.of(item.name)),
+            e);
+      }
     }
     server.flush();
     Map<List<String>, List<Item>> redirected = new LinkedHashMap<>();

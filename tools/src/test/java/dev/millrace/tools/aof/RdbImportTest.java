@@ -23,6 +23,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AfterEach;
@@ -143,6 +144,15 @@ class RdbImportTest {
     assertThat(restore(file, target, "--to=now").status()).isEqualTo(2);
     assertThat(restore(file, target, "--keys=l*", "--prefix=old:").status()).isZero();
     assertThat(target.client().wire("KEYS", "*")).isEqualTo("*1\r\n$8\r\nold:list\r\n");
+  }
+
+  @Test
+  void aValueAboveTheLimitOfTheTargetShouldBeNamed() {
+    byte[] value = new byte[40 << 20];
+    new SplittableRandom(1).nextBytes(value);
+    source.client().call("SET", "large", value);
+    send(target, "CONFIG SET proto-max-bulk-len 1mb");
+    assertThat(restore(saved(), target).err()).contains("the key 'large'");
   }
 
   @Test
