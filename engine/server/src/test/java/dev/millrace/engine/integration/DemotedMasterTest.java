@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
+import java.time.Duration;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -20,11 +21,14 @@ class DemotedMasterTest {
   void aReplicaThatHasJustReceivedItsBaseShouldGetTheLastWrite(String aof, String compression) {
     SimulatedServer master =
         SimulatedServer.start("appendonly " + aof, "repl-compression " + compression);
-    SimulatedServer replica = SimulatedServer.start("repl-compression " + compression);
+    // After a compressed base on the same connection, the stream waits for the delayed ACK.
+    SimulatedServer replica =
+        SimulatedServer.start("repl-rdb-channel no", "repl-compression " + compression);
+    master.routeTo(replica).delay(Duration.ofMillis(50));
     master.client().text("SET", "order", "open");
     replica.client().text("REPLICAOF", master.host.address(), master.port());
     while (!master.client().text("INFO", "replication").contains("state=online")) {
-      sleepMillis(0);
+      sleepMillis(1);
     }
 
     master.client().text("SET", "order", "paid");
