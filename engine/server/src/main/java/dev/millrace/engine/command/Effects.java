@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Effects implements AutoCloseable {
   private static final int SCORE_TEXT_AT = 64;
+  private static final int ELEMENT_BYTES_PER_COMMAND = 4 << 20;
   private static final int SCRATCH_BYTES = 64 * 1024;
   private static final int SCRATCH_BYTES_KEPT = 1024 * 1024;
 
@@ -115,6 +116,11 @@ public final class Effects implements AutoCloseable {
     for (int i = 1; i < request.argc(); i++) {
       argument(request.address(i), request.length(i));
     }
+  }
+
+  /** How many stored elements to put into one command, since no reader takes more than 2 GB. */
+  public static int elementsPerCommand(int longestBytes, int countMax) {
+    return Math.clamp(ELEMENT_BYTES_PER_COMMAND / Math.max(1, longestBytes), 1, countMax);
   }
 
   /**

@@ -399,8 +399,16 @@ public final class SortCommands implements CommandGroup {
     int length = call.length(storeArgument);
     call.effect(2).argument(DEL).argument(key, length);
     lists.seek(list, 0, cursor);
-    for (long left = elements; left > 0; left -= ELEMENTS_PER_EFFECT) {
-      int count = (int) Math.min(left, ELEMENTS_PER_EFFECT);
+    int longest = 0;
+    for (long left = elements; left > 0; left--) {
+      cursor.read(element);
+      longest = Math.max(longest, element.isInteger() ? 0 : element.length());
+      cursor.move(true);
+    }
+    int step = Effects.elementsPerCommand(longest, ELEMENTS_PER_EFFECT);
+    lists.seek(list, 0, cursor);
+    for (long left = elements; left > 0; left -= step) {
+      int count = (int) Math.min(left, step);
       Effects push = call.effect(2 + count).argument(RPUSH).argument(key, length);
       for (int i = 0; i < count; i++) {
         cursor.read(element);

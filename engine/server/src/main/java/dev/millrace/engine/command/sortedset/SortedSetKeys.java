@@ -171,9 +171,14 @@ public final class SortedSetKeys {
     if (call.database().findForWrite(key, length, call.keyHash(argument)) != 0) {
       call.effect(2).argument("DEL").argument(key, length);
     }
+    int longest = 0;
+    for (boolean on = members.at(0, cursor); on; on = cursor.next()) {
+      longest = Math.max(longest, cursor.member().length());
+    }
+    int step = Effects.elementsPerCommand(longest, MEMBERS_PER_EFFECT);
     long left = members.size();
     for (boolean on = members.at(0, cursor); on; ) {
-      int count = (int) Math.min(left, MEMBERS_PER_EFFECT);
+      int count = (int) Math.min(left, step);
       Effects effect = call.effect(2 + 2 * count).argument("ZADD").argument(key, length);
       for (int i = 0; i < count; i++, on = cursor.next()) {
         Element member = cursor.member();
