@@ -21,6 +21,11 @@ import java.nio.file.StandardOpenOption;
 public final class WholeFile {
   private WholeFile() {}
 
+  /** Reads a small file, which counts as empty if it is missing. */
+  public static byte[] readIfExists(Path file) throws IOException {
+    return Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+  }
+
   /** Returns the file's absolute parent directory. */
   public static Path directoryOf(Path file) {
     Path parent = file.toAbsolutePath().getParent();

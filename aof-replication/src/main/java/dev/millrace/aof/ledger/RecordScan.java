@@ -1,5 +1,6 @@
 package dev.millrace.aof.ledger;
 
+import dev.millrace.aof.files.WholeFile;
 import dev.millrace.aof.integrity.Proof;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -25,7 +26,7 @@ final class RecordScan {
 
   /** Throws if a record before a valid one is unreadable, unless a power failure explains that. */
   static void requireNoGap(Path file) throws IOException {
-    byte[] content = Files.exists(file) ? Files.readAllBytes(file) : new byte[0];
+    byte[] content = WholeFile.readIfExists(file);
     ByteBuffer headers = ByteBuffer.wrap(content).order(ByteOrder.LITTLE_ENDIAN);
     int intactEnd = 0;
     int at = 0;

@@ -11,11 +11,11 @@ class LargeResultsTest {
   void l7_aStoredResultShouldBePropagatedInCommandsOfBoundedSize(String request, String effect) {
     try (CommandRunner runner = new CommandRunner(1)) {
       for (int i = 0; i < 3; i++) {
-        runner.runOk("ZADD", "z", "1", i + "m".repeat(1_500_000));
+        assertThat(runner.wire("ZADD", "z", "1", i + "m".repeat(1_500_000))).isEqualTo(":1\r\n");
       }
       runner.takeStream();
 
-      runner.runOk((Object[]) request.split(" "));
+      assertThat(runner.wire((Object[]) request.split(" "))).isEqualTo(":3\r\n");
 
       assertThat(runner.takeStream().stream().filter(each -> each.contains(effect)).count()).isEqualTo(2);
     }
