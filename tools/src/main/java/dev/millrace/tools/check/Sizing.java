@@ -1,8 +1,8 @@
 package dev.millrace.tools.check;
 
-import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.server.ServerTables;
 import dev.millrace.tools.resp.InfoText;
 import java.io.IOException;

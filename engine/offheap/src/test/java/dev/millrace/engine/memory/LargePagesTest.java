@@ -56,7 +56,8 @@ class LargePagesTest {
             LauncherDiscoveryRequestBuilder.request()
                 .selectors(selectPackage(LargePagesTest.class.getPackageName()))
                 .filters(
-                    excludeClassNamePatterns(".*(LargePages|RealText|Decimal|Longs|SlotHashing)Test"),
+                    excludeClassNamePatterns(
+                        ".*(LargePages|RealText|Decimal|Longs|SlotHashing)Test"),
                     TagFilter.excludeTags("long"))
                 .build(),
             results);

@@ -11,6 +11,7 @@ import dev.millrace.engine.persistence.DiskLog;
 import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.replication.transfer.BaseFile;
@@ -124,7 +125,7 @@ public final class FullSyncs implements Slice {
   private Source source = Source.NEW_BASE;
 
   /**
-   * Serves full syncs from the base snapshots of {@code log}.
+   * Serves full syncs from the base snapshots of {@code store}.
    *
    * @param mayTakeBase whether the dataset may be snapshotted now
    */
@@ -132,8 +133,7 @@ public final class FullSyncs implements Slice {
       Bases bases,
       MemorySyncs inMemory,
       Snapshots snapshots,
-      DiskLog log,
-      ReplicationStream stream,
+      StreamStore store,
       LogKeeper keeper,
       BaseRequests requests,
       BooleanSupplier mayTakeBase,
@@ -142,8 +142,8 @@ public final class FullSyncs implements Slice {
     this.bases = bases;
     this.inMemory = inMemory;
     this.snapshots = snapshots;
-    this.log = log;
-    this.stream = stream;
+    this.log = store.log();
+    this.stream = store.stream();
     this.keeper = keeper;
     this.requests = requests;
     this.mayTakeBase = mayTakeBase;

@@ -17,7 +17,8 @@ class LargeResultsTest {
 
       assertThat(runner.wire((Object[]) request.split(" "))).isEqualTo(":3\r\n");
 
-      assertThat(runner.takeStream().stream().filter(each -> each.contains(effect)).count()).isEqualTo(2);
+      assertThat(runner.takeStream().stream().filter(each -> each.contains(effect)).count())
+          .isEqualTo(2);
     }
   }
 }
