@@ -1,5 +1,6 @@
 package dev.millrace.engine.changes;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.replication.Replica;
 import dev.millrace.engine.replication.Replication;
@@ -108,7 +109,7 @@ final class GroupReplication {
     hasReplicas = isReplicating();
     // Do not append during a pause, because a failover waits for the offset to stop advancing.
     if (!hasReplicas
-        || server.clients().pauses().isPaused(server.machine().environment().monotonicMillis())
+        || server.clients().pauses().isPaused(Environment.SYSTEM.monotonicMillis())
         || !server.replication().ping(payload)) {
       due = true;
     }

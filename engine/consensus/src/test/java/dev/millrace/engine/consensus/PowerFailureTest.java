@@ -38,7 +38,7 @@ import org.junit.jupiter.api.extension.ExtendWith;
 class PowerFailureTest {
   private static final int CUTS = 4;
   private static final int KEYS = 200;
-  private static final Duration TIMEOUT = Duration.ofSeconds(120);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** Keeps segment rolls, rewrites, compression and retention busy. */
   private static final String SMALL_FILES =
