@@ -32,6 +32,8 @@ final class LoopVolume implements AutoCloseable {
 
   /** Use in a {@link NetworkNamespace}, whose mounts end with it. */
   LoopVolume(String fileSystem) throws IOException {
+    // In memory, so that an fsync does not wait for the host's disk.
+    shell("mount -t tmpfs tmpfs .");
     shell("truncate -s 2G image; mkfs." + fileSystem + " -q image; mkdir volume");
     shell("mount -o loop image volume");
   }
@@ -70,6 +72,6 @@ final class LoopVolume implements AutoCloseable {
 
   @Override
   public void close() {
-    shell("umount --lazy volume");
+    shell("umount --lazy volume $PWD");
   }
 }

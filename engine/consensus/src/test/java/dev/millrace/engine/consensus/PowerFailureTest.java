@@ -113,8 +113,12 @@ class PowerFailureTest {
     for (int cut = 0; cut < CUTS; cut++) {
       int port = awaitMaster().port();
       long goal = acknowledged.get() + random.nextInt(300, 900);
-      CompletableFuture<Void> writer = CompletableFuture.runAsync(() -> writeUntilKilled(port));
-      await().atMost(TIMEOUT).until(() -> acknowledged.get() >= goal);
+      CompletableFuture<String> writer =
+          CompletableFuture.supplyAsync(() -> writeUntilKilled(port));
+      await().atMost(TIMEOUT).until(() -> acknowledged.get() >= goal || writer.isDone());
+      assertThat(writer)
+          .as(() -> nodes.stream().map(LiveServer::log).toList().toString())
+          .isNotDone();
       nodes.forEach(LiveServer::kill);
       voters.forEach(VoterProcess::kill);
       volume.cutPower(cut % 2 == 0 ? Metadata.LOST : Metadata.KEPT);
@@ -151,19 +155,21 @@ class PowerFailureTest {
     }
   }
 
-  private void writeUntilKilled(int port) {
+  /** Returns why the last write failed, which may or may not have been stored. */
+  private String writeUntilKilled(int port) {
     try (RespClient client = RespClient.connect(port)) {
       for (long n = acknowledged.get() + 1; ; n++) {
         client.call("MULTI");
         client.call("SET", n % KEYS, value(n));
         client.call("INCR", "count");
-        if (!(client.call("EXEC") instanceof List<?>)) {
-          return;
+        Object reply = client.call("EXEC");
+        if (!(reply instanceof List<?>)) {
+          return RespClient.render(reply);
         }
         acknowledged.set(n);
       }
     } catch (UncheckedIOException killed) {
-      // The last write may or may not have been stored.
+      return killed.toString();
     }
   }
 
