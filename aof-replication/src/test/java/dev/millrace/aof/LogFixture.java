@@ -30,24 +30,26 @@ final class LogFixture {
   LogFixture(MemoryStore store, MemoryLedger ledger, LogOptions options) throws IOException {
     this.store = store;
     this.ledger = ledger;
+    this.log = open(store, ledger, withMonotonicClock(options, () -> millis), () -> millis);
+    this.writer = new DirectWriter(log);
+  }
+
+  static LogOptions withMonotonicClock(LogOptions options, LongSupplier clock) {
     Environment environment =
         new SystemEnvironment() {
           @Override
           public long monotonicMillis() {
-            return millis;
+            return clock.getAsLong();
           }
         };
-    LogOptions timed =
-        new LogOptions(
-            options.name(),
-            options.segmentBytes(),
-            options.retentionBytes(),
-            options.retentionMillis(),
-            options.fsync(),
-            options.basesKept(),
-            environment);
-    this.log = open(store, ledger, timed, () -> millis);
-    this.writer = new DirectWriter(log);
+    return new LogOptions(
+        options.name(),
+        options.segmentBytes(),
+        options.retentionBytes(),
+        options.retentionMillis(),
+        options.fsync(),
+        options.basesKept(),
+        environment);
   }
 
   static LogFixture fresh() {

@@ -33,7 +33,11 @@ class MemoryFileStoreTest {
         ReplicationHistory.startingWith(ReplicationId.random(new SplittableRandom(1)));
     SegmentedLog log =
         LogForReplicas.startInMemory(
-            LogFixture.OPTIONS, new RespScanner(), () -> millis, 0, history);
+            LogFixture.withMonotonicClock(LogFixture.OPTIONS, () -> millis),
+            new RespScanner(),
+            () -> millis,
+            0,
+            history);
     DirectWriter writer = new DirectWriter(log);
     writer.write(ByteBuffer.wrap(stream.add(TestStream.select(0))));
     writer.roll(0);

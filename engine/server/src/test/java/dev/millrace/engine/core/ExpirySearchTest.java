@@ -28,7 +28,7 @@ class ExpirySearchTest {
 
   @BeforeEach
   void fill() {
-    fixture.fill(KEYS, nowMillis - 1);
+    fixture.fill(KEYS, fixture.dataset.clock.wallMillis() - 1);
   }
 
   @AfterEach
