@@ -1,8 +1,8 @@
 package dev.millrace.engine.persistence;
 
 /**
- * The states in the life cycle of the AOF. {@link LogKeeper} holds the current state, and
- * ARCHITECTURE.md lists the transitions.
+ * The states in the life cycle of the AOF. {@link LogKeeper} holds the current state, and the
+ * package documentation lists the transitions.
  */
 public enum LogState {
   /** There is no AOF. */
