@@ -2,6 +2,7 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.ledger.LedgerRecord;
+import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.repair.LogInspector.Finding;
 import dev.millrace.aof.zstd.UndecodableException;
 import dev.millrace.engine.snapshot.RdbFormatException;
@@ -14,7 +15,6 @@ import java.nio.file.StandardOpenOption;
 import java.util.List;
 import java.util.Optional;
 import java.util.zip.CRC32C;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Verifies a base snapshot against the length and checksum in the ledger. If the ledger has no
@@ -28,14 +28,7 @@ final class BaseCheck {
 
   /** The problem found in the base; empty if it is intact. */
   static Optional<Finding> of(BaseInfo base, List<LedgerRecord> records) throws IOException {
-    LedgerRecord.@Nullable BaseAdopted recorded = null;
-    for (LedgerRecord record : records) {
-      if (record instanceof LedgerRecord.BaseAdopted adopted && adopted.offset() == base.offset()) {
-        recorded = adopted;
-      } else if (record instanceof LedgerRecord.Restarted) {
-        recorded = null;
-      }
-    }
+    LedgerRecord.BaseAdopted recorded = LedgerState.of(records).base(base.offset());
     try (FileChannel file = FileChannel.open(base.path(), StandardOpenOption.READ)) {
       if (recorded == null) {
         return checkAsRdb(base, file);
