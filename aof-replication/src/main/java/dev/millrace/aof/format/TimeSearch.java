@@ -73,7 +73,7 @@ public final class TimeSearch {
       return pauses.stream()
           .filter(pause ->
               pause.from.millis() < step.from.millis() && step.to.millis() < pause.to.millis())
-          .filter(pause -> pause.mismatch(step) <= step.length() / MATCH_DIVISOR)
+          .filter(pause -> isUndoneBy(pause.length(), step.length()))
           .min(Comparator.comparingLong(pause -> pause.mismatch(step)))
           .orElse(null);
     }
@@ -100,6 +100,11 @@ public final class TimeSearch {
   public TimeSearch(long millis) {
     this.millis = millis;
     runs.add(new Run());
+  }
+
+  /** Whether a step back has about the length of a pause, which may then have been a jump ahead. */
+  public static boolean isUndoneBy(long pauseMillis, long stepMillis) {
+    return Math.abs(pauseMillis - stepMillis) <= stepMillis / MATCH_DIVISOR;
   }
 
   /** Takes the next mark in the order of recording. A backup may have several branches. */

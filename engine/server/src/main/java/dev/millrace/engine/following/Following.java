@@ -317,7 +317,11 @@ public final class Following implements AutoCloseable {
         log.stockBarrier().flagIfSelectMissing();
       }
       storage.store().stream().databaseAtEnd(offset < log.writtenOffset() ? -1 : database);
-      delay.beginAt(offset, database, DelayAtStart.arrivals(log, core.clock()), saved);
+      delay.beginAt(
+          offset,
+          database,
+          DelayAtStart.arrivals(log, core.clock()),
+          saved.atStart(log.notes().times(), offset, core.clock().wallMillis()));
     } else {
       storage.store().stream().databaseAtEnd(database);
     }

@@ -1,7 +1,10 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.format.OffsetTime;
+import dev.millrace.aof.format.TimeSearch;
+import dev.millrace.aof.format.TimeSpan;
 import dev.millrace.engine.core.TimeIndex;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
@@ -27,7 +30,7 @@ public final class ArrivalTimes {
   public static ArrivalTimes of(List<OffsetTime> known, long end, long now) {
     ArrivalTimes times = new ArrivalTimes();
     long latest = Long.MIN_VALUE;
-    for (OffsetTime one : known) {
+    for (OffsetTime one : withoutJumpsAhead(known)) {
       // A time in the future is from a wrong clock. The next one dates those bytes too.
       if (one.millis() <= now) {
         latest = Math.max(latest, one.millis());
@@ -36,6 +39,27 @@ public final class ArrivalTimes {
     }
     times.add(end, now);
     return times;
+  }
+
+  /** Drops the times between a jump ahead and a step back of about the same length. */
+  private static List<OffsetTime> withoutJumpsAhead(List<OffsetTime> known) {
+    List<OffsetTime> kept = new ArrayList<>();
+    for (OffsetTime one : known) {
+      long step = kept.isEmpty() ? 0 : kept.getLast().millis() - one.millis();
+      if (step > TimeSpan.CORRECTION_MILLIS_MAX) {
+        int first = kept.size() - 1;
+        while (first > 0 && kept.get(first - 1).millis() > one.millis()) {
+          first--;
+        }
+        if (first > 0
+            && TimeSearch.isUndoneBy(
+                kept.get(first).millis() - kept.get(first - 1).millis(), step)) {
+          kept.subList(first, kept.size()).clear();
+        }
+      }
+      kept.add(one);
+    }
+    return kept;
   }
 
   /**

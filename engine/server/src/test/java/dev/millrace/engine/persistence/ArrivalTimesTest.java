@@ -50,6 +50,21 @@ class ArrivalTimesTest {
     assertThat(times.offsetAt(9000)).isEqualTo(25);
   }
 
+  @Test
+  void aClockThatWasAheadForAMomentShouldNotMisdateLaterWrites() {
+    List<OffsetTime> stored =
+        List.of(
+            new OffsetTime(10, 1000),
+            new OffsetTime(20, 7_202_000),
+            new OffsetTime(30, 3000),
+            new OffsetTime(40, 4000));
+
+    ArrivalTimes times = ArrivalTimes.of(stored, 40, 9_000_000);
+
+    assertThat(times.offsetAt(3500)).isEqualTo(30);
+    assertThat(times.timeOf(20)).isEqualTo(3000);
+  }
+
   private static long offsetReceivedBy(List<OffsetTime> all, long time) {
     long found = -1;
     for (OffsetTime one : all) {

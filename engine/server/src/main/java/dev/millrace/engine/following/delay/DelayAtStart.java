@@ -39,7 +39,8 @@ public final class DelayAtStart {
     if (!isEnabled(config) || !config.replication.replicaof.value().isSet()) {
       return log.writtenOffset();
     }
-    ApplyLimit saved = ApplyLimitFile.read(config.persistence.logDirectory());
+    ApplyLimit saved =
+        ApplyLimitFile.read(config.persistence.logDirectory()).atStart(log.notes().times(), 0, now);
     long configured = config.replication.replApplyUntil.value();
     long until = configured < 0 ? saved.offset() : Math.min(configured, saved.offset());
     long millis = Math.min(saved.millis(), now - ApplySchedule.delayMillis(config.replication));

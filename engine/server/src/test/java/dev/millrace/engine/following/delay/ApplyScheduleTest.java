@@ -2,6 +2,7 @@ package dev.millrace.engine.following.delay;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.format.OffsetTime;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.persistence.ArrivalTimes;
 import java.util.List;
@@ -85,6 +86,22 @@ class ApplyScheduleTest {
     assertThat(schedule.untilTime(START + 3_500, 400, ALL_RECEIVED)).isFalse();
     schedule.catchUp();
     assertThat(due(10_000)).as("as if nothing had been said").isEqualTo(END);
+  }
+
+  @Test
+  void aStopTimeShouldHoldAfterARestartWithAClockThatIsBehind() {
+    long now = START - 7_200_000;
+    List<OffsetTime> stored =
+        List.of(
+            new OffsetTime(300, START + 3000),
+            new OffsetTime(900, ALL_RECEIVED),
+            new OffsetTime(END, now));
+    ApplySchedule restarted =
+        new ApplySchedule(config.replication, ArrivalTimes.of(stored, END, now), millis -> millis);
+
+    restarted.restore(new ApplyLimit(Long.MAX_VALUE, START + 3500).atStart(stored, 0, now));
+
+    assertThat(restarted.dueOffset(END, now + 100_000)).isEqualTo(300);
   }
 
   @Test
