@@ -9,7 +9,7 @@ import java.util.List;
 /**
  * Takes a point-in-time snapshot of all databases while commands continue to modify them. The walk
  * scans the hash buckets and emits each entry to an {@link EntryWriter}. If a command is about to
- * change a bucket that has not been scanned yet, that bucket is emitted first. Each entry is
+ * change an entry that has not been scanned yet, that entry is emitted first. Each entry is
  * therefore emitted exactly once, as it was when the snapshot began.
  *
  * <p>Entries keep their original database numbers, regardless of later SWAPDBs. If a database is

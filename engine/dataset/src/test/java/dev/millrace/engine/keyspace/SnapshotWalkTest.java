@@ -70,6 +70,19 @@ class SnapshotWalkTest {
   }
 
   @Test
+  void aWriteShouldLeaveMostOtherKeysOfItsBucketToTheScan() {
+    fill(20_000);
+    SnapshotWalk walk = startSnapshot();
+
+    for (int i = 0; i < 200; i++) {
+      fixture.set(i % DATABASES, "key" + i, "changed");
+    }
+
+    assertThat(walk.emittedEntries()).isBetween(200L, 300L);
+    finish(walk);
+  }
+
+  @Test
   void shouldEmitEverythingOnceWhenNothingChanges() {
     fill(2000);
     SnapshotWalk walk = startSnapshot();

@@ -9,15 +9,16 @@ import dev.millrace.engine.memory.SlabAllocator;
  * links to a child bucket, forming a chain.
  *
  * <pre>
- *   0        4         8        16                           64
- *   | version | chained | slot 1 | slot 2 | ...... | slot 7 |
+ *   0         4         6       8        16                         64
+ *   | version | chained | saved | slot 1 | slot 2 | ...... | slot 7 |
  *
  *   slot:  bits 63..48 fingerprint | bits 47..0 address of the entry;  0 = empty
  *   chained = 1: slot 7 is the address of a child bucket instead
  * </pre>
  *
- * When a snapshot has saved a chain's entries, it writes its version number into the chain's first
- * bucket. Child buckets do not use the version field.
+ * The top four bits of the fingerprints divide a chain's entries into 16 groups. The chain's first
+ * bucket has a bit for each group that the snapshot with this version number has saved. Child
+ * buckets do not use those two fields.
  *
  * <p>Every bucket of a chain is full except the last. A child bucket holds at least two entries,
  * because a single entry would fit in slot 7 of the parent. Removals during a scan may leave holes,
@@ -29,21 +30,31 @@ final class Bucket {
   static final int SLOTS = 7;
   static final int FINGERPRINT_SHIFT = 48;
   static final long ADDRESS_MASK = (1L << FINGERPRINT_SHIFT) - 1;
+  static final int ALL_GROUPS = 0xffff;
+
+  private static final int GROUP_SHIFT = 60;
   private static final int CHAINED = 4;
+  private static final int SAVED = 6;
   private static final int CHILD = SLOTS * 8;
 
   private Bucket() {}
 
-  static int version(long head) {
-    return Memory.getInt(head);
+  /** The bit of the group to which a slot's content, or a fingerprint, belongs. */
+  static int group(long fingerprint) {
+    return 1 << (int) (fingerprint >>> GROUP_SHIFT);
   }
 
-  static void version(long head, int version) {
+  static int savedGroups(long head, int version) {
+    return Memory.getInt(head) == version ? Memory.getShort(head + SAVED) & ALL_GROUPS : 0;
+  }
+
+  static void savedGroups(long head, int version, int groups) {
     Memory.putInt(head, version);
+    Memory.putShort(head + SAVED, (short) groups);
   }
 
   static boolean isChained(long bucket) {
-    return Memory.getInt(bucket + CHAINED) != 0;
+    return Memory.getShort(bucket + CHAINED) != 0;
   }
 
   static long child(long bucket) {
@@ -79,7 +90,7 @@ final class Bucket {
    * the CPU cannot predict which slot matches.
    */
   private static long likelyIn(long bucket, long fingerprint) {
-    long unlessChild = Memory.getInt(bucket + CHAINED) - 1L;
+    long unlessChild = Memory.getShort(bucket + CHAINED) - 1L;
     long least = rank(slot(bucket, SLOTS) & unlessChild, fingerprint);
     for (int i = 1; i < SLOTS; i++) {
       least = Math.min(least, rank(slot(bucket, i), fingerprint));
@@ -101,6 +112,10 @@ final class Bucket {
   }
 
   static void visit(long head, EntryVisitor visitor) {
+    visit(head, ALL_GROUPS, visitor);
+  }
+
+  static void visit(long head, int groups, EntryVisitor visitor) {
     long bucket = head;
     while (true) {
       boolean chained = isChained(bucket);
@@ -109,7 +124,7 @@ final class Bucket {
       long child = chained ? child(bucket) : 0;
       for (int i = 1; i <= (chained ? SLOTS - 1 : SLOTS); i++) {
         long slot = slot(bucket, i);
-        if (slot != 0) {
+        if ((group(slot) & groups) != 0 && slot != 0) {
           visitor.visit(slot & ADDRESS_MASK);
         }
       }
@@ -148,7 +163,7 @@ final class Bucket {
       end += (int) (-entry >>> 63);
     }
     // The last slot of a chained bucket holds no entry.
-    return end - Memory.getInt(bucket + CHAINED);
+    return end - Memory.getShort(bucket + CHAINED);
   }
 
   static int count(long head) {
@@ -243,7 +258,7 @@ final class Bucket {
         Memory.putLong(child + 8, slot(bucket, SLOTS));
         Memory.putLong(child + 16, content);
         Memory.putLong(bucket + CHILD, child);
-        Memory.putInt(bucket + CHAINED, 1);
+        Memory.putShort(bucket + CHAINED, (short) 1);
         return true;
       }
       bucket = child(bucket);
@@ -280,7 +295,7 @@ final class Bucket {
         Memory.putLong(filler, 0);
       } else if (left <= 1) {
         Memory.putLong(parent + CHILD, content);
-        Memory.putInt(parent + CHAINED, 0);
+        Memory.putShort(parent + CHAINED, (short) 0);
         memory.free(last);
         freed++;
       } else {
@@ -336,7 +351,7 @@ final class Bucket {
       bucket = next;
     }
     Memory.putLong(head + CHILD, 0);
-    Memory.putInt(head + CHAINED, 0);
+    Memory.putShort(head + CHAINED, (short) 0);
     return freed;
   }
 }

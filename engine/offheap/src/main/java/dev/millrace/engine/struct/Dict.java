@@ -110,7 +110,7 @@ public final class Dict extends DictTables implements AutoCloseable {
     DictTable table = tableOf(hash);
     long head = table.bucket(hash);
     if (walk != null) {
-      walk.before(head);
+      walk.before(head, table.fingerprint(hash));
     }
     childBuckets += Bucket.add(memory, head, table.fingerprint(hash) | entry) ? 1 : 0;
     size++;
@@ -152,7 +152,7 @@ public final class Dict extends DictTables implements AutoCloseable {
   private void removeSlot(long slot, long hash) {
     long head = tableOf(hash).bucket(hash);
     if (walk != null) {
-      walk.before(head);
+      walk.before(head, tableOf(hash).fingerprint(hash));
     }
     size--;
     if (visits > 0) {
@@ -178,7 +178,7 @@ public final class Dict extends DictTables implements AutoCloseable {
       throw new IllegalStateException("the entry to replace is not in the dict");
     }
     if (walk != null) {
-      walk.before(head);
+      walk.before(head, table.fingerprint(hash));
     }
     Memory.putLong(slot, table.fingerprint(hash) | newEntry);
   }
@@ -257,7 +257,8 @@ public final class Dict extends DictTables implements AutoCloseable {
    */
   public void aboutToChange(long hash) {
     if (walk != null) {
-      walk.before(tableOf(hash).bucket(hash));
+      DictTable table = tableOf(hash);
+      walk.before(table.bucket(hash), table.fingerprint(hash));
     }
   }
 
@@ -404,7 +405,7 @@ public final class Dict extends DictTables implements AutoCloseable {
    * Starts a point-in-time snapshot, which passes every current entry to the visitor exactly once.
    * Call {@link Walk#advance} to make progress. The visitor must not use the dict.
    *
-   * <p>If a bucket is about to change before the snapshot has reached it, the bucket is visited
+   * <p>If an entry is about to change before the snapshot has reached it, the entry is visited
    * immediately. That can happen in {@link #insert}, {@link #remove}, {@link #replace} and {@link
    * #aboutToChange}.
    *

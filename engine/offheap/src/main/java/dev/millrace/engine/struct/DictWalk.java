@@ -7,9 +7,9 @@ import java.util.function.Consumer;
  * An incremental point-in-time snapshot of a dict that continues to be modified. The snapshot emits
  * each entry once, by passing it to a visitor.
  *
- * <p>After emitting a bucket's entries, the snapshot writes its own version number into the bucket
- * to mark it as done. The dict must call {@link #before} whenever a bucket is about to change, so
- * that the original entries are emitted first.
+ * <p>The snapshot marks in each {@link Bucket} what it has emitted. The dict must call {@link
+ * #before} whenever an entry is about to be added, changed or removed, so that the original is
+ * emitted first.
  *
  * <p>A rehash counts as a change to both the source bucket and the target bucket. A table created
  * during the snapshot therefore holds only new or already emitted entries, and the snapshot can
@@ -62,9 +62,22 @@ final class DictWalk implements Walk {
    * visitor has already received them.
    */
   void before(long head) {
-    if (Bucket.version(head) != version) {
-      Bucket.visit(head, emit);
-      Bucket.version(head, version);
+    save(head, Bucket.ALL_GROUPS);
+  }
+
+  /**
+   * Call before one entry changes. The bucket's other entries are mostly left to the scan: they are
+   * not in the CPU cache, and a client is waiting.
+   */
+  void before(long head, long fingerprint) {
+    save(head, Bucket.group(fingerprint));
+  }
+
+  private void save(long head, int groups) {
+    int saved = Bucket.savedGroups(head, version);
+    if ((groups & ~saved) != 0) {
+      Bucket.visit(head, groups & ~saved, emit);
+      Bucket.savedGroups(head, version, saved | groups);
     }
   }
 
@@ -120,7 +133,7 @@ final class DictWalk implements Walk {
     int buckets = (int) Math.min(PREFETCHED_BUCKETS, table.mask + 1 - index);
     for (int i = 0; i < buckets; i++) {
       long head = table.bucketAt(index + i);
-      if (Bucket.version(head) != version) {
+      if (Bucket.savedGroups(head, version) != Bucket.ALL_GROUPS) {
         count = Bucket.collect(head, ahead, count);
         if (Bucket.isChained(head)) {
           count = Bucket.collect(Bucket.child(head), ahead, count);
