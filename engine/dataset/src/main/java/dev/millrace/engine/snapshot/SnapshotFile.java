@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Writes one snapshot file, without forking. A dedicated thread takes raw entries from a {@link
  * SnapshotChannel} and encodes them as RDB.
  *
- * <p>The file is fsynced every 4 MiB, because a large writeback would stall the AOF's fsync. At the
+ * <p>The file is fsynced as it grows, because a large writeback would stall the AOF's fsync. At the
  * end:
  *
  * <ol>
@@ -37,10 +37,10 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by: its snapshot thread, after {@link #start}.
  */
 public final class SnapshotFile {
-  // Lower priority than the threads that serve clients, but not low enough to starve.
-  private static final int NICE = 10;
+  // Only a little lower than the threads that serve clients. This thread has to keep up with
+  // writers, and a garbage collection stops them all until it gets a core.
+  private static final int NICE = 3;
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFile.class);
-  private static final long FSYNC_EVERY_BYTES = 4 << 20;
 
   /**
    * Snapshot settings.
@@ -324,7 +324,7 @@ public final class SnapshotFile {
     public int write(ByteBuffer bytes) throws IOException {
       int written = target.write(bytes);
       unsynced += written;
-      if (unsynced >= FSYNC_EVERY_BYTES) {
+      if (unsynced >= target.unsyncedBytesMax()) {
         target.force();
         unsynced = 0;
       }

@@ -16,6 +16,11 @@ public interface SnapshotStore {
   interface Target extends WritableByteChannel {
     /** Fsyncs all written data. */
     void force() throws IOException;
+
+    /** How much may be written between two fsyncs. */
+    default long unsyncedBytesMax() {
+      return 4 << 20;
+    }
   }
 
   /** Creates or truncates the file. */

@@ -1,6 +1,7 @@
 package dev.millrace.engine.memory;
 
 import dev.millrace.backlog.Environment;
+import dev.millrace.backlog.SystemCall;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -44,6 +45,7 @@ final class PreparedPages {
    * mapping's address in {@link #state}.
    */
   private static final class Mapping {
+    private static final SystemCall MEMSET = SystemCall.returningLong("memset");
     private static final long IN_PROGRESS = 0;
     private static final long CANCELLED = 1;
 
@@ -88,10 +90,12 @@ final class PreparedPages {
 
     private void touch(long address, long from) {
       long to = Math.min(bytes, from + TASK_BYTES);
-      // Fault the pages in by writing to each one. madvise could do that too, but would block the
-      // allocator's mmap calls while it runs.
-      for (long at = from; at < to && state.get() == IN_PROGRESS; at += Pages.PAGE_BYTES) {
-        Memory.rawPutLong(address + at, 0);
+      // Fault the pages in by writing to them. madvise could do that too, but would block the
+      // allocator's mmap calls while it runs. A fault in Java code would hold up a garbage
+      // collection,
+      // and so all threads, for as long as this low-priority thread waits for a core.
+      for (long at = from; at < to && state.get() == IN_PROGRESS; at += Pages.HUGE_PAGE_BYTES) {
+        long _ = MEMSET.call(address + at, 0, Math.min(Pages.HUGE_PAGE_BYTES, to - at));
       }
       if (to < bytes && state.get() == IN_PROGRESS) {
         THREAD.execute(() -> touch(address, to));

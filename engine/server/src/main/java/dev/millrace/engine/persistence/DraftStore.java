@@ -26,6 +26,12 @@ public final class DraftStore implements SnapshotStore {
     void adopt(BaseDraft draft) throws IOException;
   }
 
+  /**
+   * A draft starts its own writeback, so fsyncs can be rare. In a write peak, each one waits behind
+   * the segments.
+   */
+  private static final long UNSYNCED_BYTES_MAX = 32 << 20;
+
   private final Opener opener;
   private @Nullable BaseDraft draft;
 
@@ -47,6 +53,11 @@ public final class DraftStore implements SnapshotStore {
       @Override
       public void force() throws IOException {
         opened.fsync();
+      }
+
+      @Override
+      public long unsyncedBytesMax() {
+        return UNSYNCED_BYTES_MAX;
       }
 
       @Override
