@@ -98,7 +98,8 @@ final class FeederPacing implements Periodic {
     // If replies wait for the replicas and there is no journal to wait for, the executor feeds
     // them.
     boolean repliesWait = replyOrder.hasRecipients() && !store.stream().isFollowing();
-    pace.napNanos(journalFeeds ? IDLE_LINGER_NANOS : lingerNanos);
+    long feederNanos = repliesWait && !isSynchronous ? BUSY_LINGER_NANOS : lingerNanos;
+    pace.napNanos(journalFeeds ? IDLE_LINGER_NANOS : feederNanos);
     store.limitLinger(!journalFeeds ? IDLE_LINGER_NANOS : repliesWait ? 0 : lingerNanos);
     if (!journalFeeds) {
       // Replicas may now get data that is not in the AOF yet, for example because the disk has
