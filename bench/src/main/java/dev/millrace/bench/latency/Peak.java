@@ -74,6 +74,11 @@ final class Peak extends LatencyCommand {
 
   private static final Traffic TRAFFIC =
       new Traffic(Form.SET, CONNECTIONS, 1, 500, Traffic.Security.PLAIN);
+
+  /** With the default size, Millrace would postpone its rewrites. */
+  private static final List<String> SETTINGS =
+      List.of("--appendonly", "yes", "--auto-aof-rewrite-min-size", "63mb");
+
   private static final int REQUEST_BYTES =
       PlainClient.command("SET", "key:000000000000", "x".repeat(TRAFFIC.valueBytes())).length();
 
@@ -126,9 +131,7 @@ final class Peak extends LatencyCommand {
   private Result measure(Contender contender, LoadGenerator generator)
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
-      Entrant entrant =
-          startEntrant(
-              contender, List.of("--appendonly", "yes"), generator, TRAFFIC, keys, resources);
+      Entrant entrant = startEntrant(contender, SETTINGS, generator, TRAFFIC, keys, resources);
       String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
       entrant.server().attachReplica(replica, machine.serverPrefix());
       entrant.server().awaitReplicas();
@@ -160,7 +163,8 @@ final class Peak extends LatencyCommand {
 
             - An open loop with Poisson arrivals on %d connections: %,d SETs per second for %s s, \
             %,d keys, incompressible %d-byte values.
-            - One server after the other, with `appendonly yes` and otherwise its default settings%s.
+            - One server after the other, with `appendonly yes`, `auto-aof-rewrite-min-size 63mb` \
+            and otherwise its default settings%s.
             - Each peak begins with a new base. The server starts all rewrites and snapshots during \
             the peak by itself; one that is running at the end counts in full.
             - A peer's replica is the peer's own program; the others' is `%s`. It has no persistence.

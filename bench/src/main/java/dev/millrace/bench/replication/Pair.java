@@ -6,7 +6,6 @@ import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
-import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
@@ -28,13 +27,13 @@ final class Pair implements Closeable {
   private static final int FILL_PIPELINE = 256;
 
   private final Resources resources = new Resources();
-  private final List<String> directives = new ArrayList<>(Durability.EVERYSEC.directives());
+  private final List<String> directives = new ArrayList<>();
   private final MeasuredServer master;
   private final PlainClient client;
 
-  Pair(Contender contender, List<String> more) throws IOException, InterruptedException {
+  Pair(Contender contender, List<String> settings) throws IOException, InterruptedException {
     directives.addAll(Contest.directive("repl-diskless-sync-delay", "0"));
-    directives.addAll(more);
+    directives.addAll(settings);
     master = start(contender);
     ClusterNodes.assignSlots(master);
     client = new PlainClient(master.port());

@@ -4,8 +4,10 @@ import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.Durability;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -50,15 +52,20 @@ final class Pairs {
     for (Contender contender : lineup.all()) {
       progress.println("measuring " + contender.title());
       table.contender(contender.title());
-      try (Pair pair =
-          new Pair(contender, lineup.runsPeer(contender) ? peerDirectives : List.of())) {
+      List<String> settings = new ArrayList<>(Durability.EVERYSEC.directives());
+      settings.addAll(lineup.runsPeer(contender) ? peerDirectives : List.of());
+      try (Pair pair = new Pair(contender, settings)) {
         measurement.measure(pair, table);
       }
     }
     out.append(table.markdown(heading)).flush();
   }
 
-  private Lineup lineup() throws IOException {
+  Progress progress() {
+    return progress;
+  }
+
+  Lineup lineup() throws IOException {
     try {
       return options.lineup(millrace, List.of("millrace", "redis8", "valkey9"), progress::println);
     } catch (IllegalArgumentException e) {

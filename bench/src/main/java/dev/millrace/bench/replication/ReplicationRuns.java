@@ -29,6 +29,7 @@ public final class ReplicationRuns {
   static CommandLine commandLine(Contender millrace, PrintStream out) {
     return new CommandLine(new ReplicationRuns())
         .addSubcommand(new Apply(millrace, out))
+        .addSubcommand(new SustainedPeak(millrace, out))
         .addSubcommand(new Race(millrace, out))
         .addSubcommand(new Delay(millrace, out))
         .addSubcommand(new NewReplica(millrace, out))

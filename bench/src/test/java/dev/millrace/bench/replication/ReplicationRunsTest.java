@@ -9,6 +9,7 @@ import java.io.PrintStream;
 import java.io.PrintWriter;
 import java.io.StringWriter;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.DoubleSummaryStatistics;
@@ -18,6 +19,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Execution;
 import org.junit.jupiter.api.parallel.ExecutionMode;
 import picocli.CommandLine;
@@ -36,6 +38,24 @@ class ReplicationRunsTest {
   private static final String SHORT_PEAK =
       "slow-volume --seconds 2.5 --kills 1 --warm-seconds 0.5 --rate 2000 --keys 500"
           + " --connections 4";
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void aSustainedPeakShouldLastUntilARewriteAndChartEveryServer(@TempDir Path directory) {
+    Path chart = directory.resolve("peak.svg");
+
+    Map<String, Map<String, String>> table =
+        run(
+            "sustained --keys 1000 --seconds 1 --rewrites 1 --rounds 1 --warmup-seconds 0 --chart "
+                + chart
+                + PAIRS);
+
+    Map<String, String> millrace = column(table, MILLRACE);
+    assertThat(table.keySet()).hasSize(3).anyMatch(title -> title.endsWith("rare rewrites"));
+    assertThat(number(millrace, "rewrites")).isPositive();
+    assertThat(number(millrace, "ratio: writes/s")).isPositive();
+    assertThat(chart).content().contains(MILLRACE, REDIS, "<polyline");
+  }
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)

@@ -1,4 +1,4 @@
-package dev.millrace.bench.latency;
+package dev.millrace.bench.comparison;
 
 import java.util.ArrayList;
 import java.util.List;
@@ -8,9 +8,9 @@ import java.util.stream.IntStream;
  * The vertical axis of a chart. The ticks are round numbers, and all values lie between the first
  * and last tick.
  */
-record Axis(Scale scale, List<Double> ticks) {
+public record Axis(Scale scale, List<Double> ticks) {
   /** How values map to heights. */
-  enum Scale {
+  public enum Scale {
     LINEAR,
     LOGARITHMIC
   }
@@ -19,7 +19,7 @@ record Axis(Scale scale, List<Double> ticks) {
   private static final int LOGARITHMIC_TICKS_MAX = 11;
 
   /** A linear axis that starts at zero. */
-  static Axis linear(double largest) {
+  public static Axis linear(double largest) {
     double step =
         roundNumbers(1, 2, 5).stream()
             .filter(each -> each * INTERVALS_MAX >= largest)
@@ -31,7 +31,7 @@ record Axis(Scale scale, List<Double> ticks) {
   }
 
   /** Creates a logarithmic axis. All values must be at least 1. */
-  static Axis logarithmic(double smallest, double largest) {
+  public static Axis logarithmic(double smallest, double largest) {
     List<Double> fine = enclosing(roundNumbers(1, 2, 5), smallest, largest);
     return new Axis(
         Scale.LOGARITHMIC,
@@ -64,7 +64,7 @@ record Axis(Scale scale, List<Double> ticks) {
    * Returns the relative position of a value on the axis, from 0 at the first tick to 1 at the
    * last.
    */
-  double height(double value) {
+  public double height(double value) {
     double bottom = scaled(ticks.getFirst());
     return (scaled(value) - bottom) / (scaled(ticks.getLast()) - bottom);
   }

@@ -1,4 +1,4 @@
-package dev.millrace.bench.latency;
+package dev.millrace.bench.comparison;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.within;

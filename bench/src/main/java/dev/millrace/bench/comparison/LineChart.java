@@ -1,0 +1,97 @@
+package dev.millrace.bench.comparison;
+
+import static dev.millrace.bench.comparison.Markdown.format;
+
+import java.util.List;
+
+/**
+ * The elements of a chart with a line for each server. Plain SVG 1.1 without a background, in
+ * colors that are legible on light and dark pages.
+ */
+public final class LineChart {
+
+  public static final int WIDTH = 860;
+  public static final int MARGIN = 10;
+  public static final int LINE_HEIGHT = 16;
+
+  private static final int LEGEND_COLUMNS = 4;
+  private static final int LEGEND_LINE_WIDTH = 32;
+  private static final String GRAY = "#7d8590";
+  private static final List<String> COLORS =
+      List.of("#1f9e63", "#3d8be0", "#e0563f", "#a673d9", "#c28f12", "#d95fa6");
+
+  /** Dash patterns keep the lines distinguishable without color. */
+  private static final List<String> DASHES = List.of("none", "9 3", "2 3", "8 3 2 3");
+
+  private final StringBuilder svg = new StringBuilder();
+
+  /** Draws the legend at the top, and returns its height. */
+  public int legend(List<String> contenders) {
+    for (int i = 0; i < contenders.size(); i++) {
+      int x = MARGIN + i % LEGEND_COLUMNS * WIDTH / LEGEND_COLUMNS;
+      int y = MARGIN + 4 + i / LEGEND_COLUMNS * (LINE_HEIGHT + 4);
+      polyline(i, format("%d,%d %d,%d", x, y, x + LEGEND_LINE_WIDTH, y));
+      bold(x + LEGEND_LINE_WIDTH + 8, y + 5, color(i), contenders.get(i));
+    }
+    return MARGIN + Math.ceilDiv(contenders.size(), LEGEND_COLUMNS) * (LINE_HEIGHT + 4);
+  }
+
+  /** Draws a titled panel, whose content has its own origin. */
+  public void panel(int left, int top, String title, Runnable content) {
+    svg.append(format("<g transform=\"translate(%d %d)\">\n", left, top));
+    bold(MARGIN, LINE_HEIGHT + 4, GRAY, title);
+    content.run();
+    svg.append("</g>\n");
+  }
+
+  public void gridLine(int left, double y, int width, String label) {
+    svg.append(
+        format(
+            "<path d=\"M%d %.1fh%d\" stroke=\"%s\" stroke-opacity=\"0.3\"/>\n",
+            left, y, width, GRAY));
+    text(left - 6, y + 4, "end", label);
+  }
+
+  public void dot(int contender, double x, double y) {
+    svg.append(
+        format(
+            "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n", x, y, color(contender)));
+  }
+
+  public void polyline(int contender, String vertices) {
+    svg.append(
+        format(
+            "<polyline points=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"2.2\" stroke-dasharray=\"%s\"/>\n",
+            vertices, color(contender), DASHES.get(contender % DASHES.size())));
+  }
+
+  public void text(double x, double y, String anchor, String text) {
+    if (!text.isEmpty()) {
+      svg.append(
+          format(
+              "<text x=\"%.1f\" y=\"%.1f\" text-anchor=\"%s\">%s</text>\n",
+              x, y, anchor, Reports.escaped(text)));
+    }
+  }
+
+  /** Adds a caption below {@code bottom}, and returns the document. */
+  public String finish(String title, int bottom, String caption) {
+    text(WIDTH / 2.0, bottom + MARGIN, "middle", caption);
+    return format(
+        "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\""
+            + " viewBox=\"0 0 %1$d %2$d\" font-family=\"sans-serif\" font-size=\"12\" fill=\"%s\">\n"
+            + "<title>%s</title>\n%s</svg>\n",
+        WIDTH, bottom + LINE_HEIGHT + MARGIN, GRAY, title, svg);
+  }
+
+  private void bold(int x, int y, String color, String text) {
+    svg.append(
+        format(
+            "<text x=\"%d\" y=\"%d\" font-size=\"14\" font-weight=\"bold\" fill=\"%s\">%s</text>\n",
+            x, y, color, Reports.escaped(text)));
+  }
+
+  private static String color(int contender) {
+    return COLORS.get(contender % COLORS.size());
+  }
+}
