@@ -386,7 +386,9 @@ final class HeldSegments {
             written,
             neededFrom,
             freeBytes - spareBytes,
-            options,
+            RestoreBases.needsOldest(segments, bases.all(), written, options)
+                ? options.withRetention(Long.MAX_VALUE, options.retentionMillis())
+                : options,
             nowMillis);
   }
 

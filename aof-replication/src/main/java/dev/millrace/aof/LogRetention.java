@@ -39,6 +39,25 @@ public final class LogRetention {
     return segments.retentionBytes(log.writtenOffset(), log.options());
   }
 
+  /**
+   * Whether a new base of this size can be late, without the free-space limit deleting anything.
+   */
+  public boolean hasAmpleRoom(long baseBytes) {
+    return roomBytes() / 2 > baseBytes + 2 * autoBytes();
+  }
+
+  /** The size of {@code aof-retention-size auto}, whether or not that is in force. */
+  public long autoBytes() {
+    return Retention.autoSize(bases.all());
+  }
+
+  /**
+   * How far two bases may be apart at this write rate, without shortening the restorable period.
+   */
+  public long baseIntervalBytesMax(long bytesPerSecond) {
+    return RestoreBases.intervalBytesMax(bases.all(), log.options(), bytesPerSecond);
+  }
+
   /** The retention limit that caused the last segment deletion; initially the size limit. */
   public RetentionLimit lastLimit() {
     return segments.lastLimit();

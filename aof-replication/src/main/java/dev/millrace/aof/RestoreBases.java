@@ -34,6 +34,41 @@ final class RestoreBases {
   }
 
   /**
+   * Returns how far apart bases may be written. Only the automatic size stretches to the previous
+   * base ({@link #needsOldest}). Under other limits, they must be as close as those that are kept.
+   */
+  static long intervalBytesMax(List<BaseInfo> bases, LogOptions options, long bytesPerSecond) {
+    double explicitBytes =
+        Math.min(
+            options.isRetentionAuto() ? Double.MAX_VALUE : (double) options.retentionBytes(),
+            options.retentionMillis() / 1000.0 * bytesPerSecond);
+    // A base at offset 0 is usually empty, and then says nothing about the automatic size.
+    return bases.isEmpty() || bases.getFirst().offset() == 0
+        ? 0
+        : Math.min(Retention.autoSize(bases), (long) (explicitBytes / COUNT_MAX));
+  }
+
+  /**
+   * Whether the oldest base and its segments outlast the automatic retention size, up to twice that
+   * size. After a rewrite that has waited, the next base is too new to take its place.
+   *
+   * @param bases newest first
+   */
+  static boolean needsOldest(
+      Segment[] segments, List<BaseInfo> bases, long written, LogOptions options) {
+    if (!options.isRetentionAuto()
+        || bases.size() < 2
+        || bases.getLast().offset() != segments[0].start()) {
+      return false;
+    }
+    long size = Retention.autoSize(bases);
+    BaseInfo next = bases.get(bases.size() - 2);
+    long count = Math.clamp(size / AUTO_SIZE_DIVISOR / Math.max(1, next.bytes()), 2, COUNT_MAX);
+    return Retention.storedBytes(segments, next.offset(), written) < size - size / count
+        && Retention.storedBytes(segments, segments[0].start(), written) <= 2 * size;
+  }
+
+  /**
    * Returns the bases to delete.
    *
    * @param spare the bases that replication does not need, oldest first

@@ -84,9 +84,11 @@ final class Retention {
 
   /** The retention size in bytes: configured, or derived from the size of the newest base. */
   static long sizeLimit(List<BaseInfo> bases, LogOptions options) {
-    return options.isRetentionAuto()
-        ? Math.max(AUTO_BYTES_MIN, AUTO_BASES * newestBytes(bases))
-        : options.retentionBytes();
+    return options.isRetentionAuto() ? autoSize(bases) : options.retentionBytes();
+  }
+
+  static long autoSize(List<BaseInfo> bases) {
+    return Math.max(AUTO_BYTES_MIN, AUTO_BASES * newestBytes(bases));
   }
 
   /**

@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.ledger.LedgerState;
 import dev.millrace.aof.retention.RetentionLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.nio.file.Path;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -98,6 +100,26 @@ class RestoreBasesTest {
       assertThat(heldBytes + (log.bases().size() - 1L) * baseBytes)
           .isLessThanOrEqualTo(RETENTION_BYTES * 11L / 10);
     }
+  }
+
+  private static boolean needsBaseAtZero(long nextMega, long writtenMega, LogOptions options) {
+    List<BaseInfo> bases =
+        List.of(
+            new BaseInfo(nextMega << 20, Path.of("next"), 100),
+            new BaseInfo(0, Path.of("old"), 100));
+    Segment[] segments = {new Segment(new SegmentName(0))};
+    return RestoreBases.needsOldest(segments, bases, writtenMega << 20, options);
+  }
+
+  @Test
+  void l7_theAutomaticSizeShouldStretchOnlyUntilAPostponedBaseIsOldEnough() {
+    LogOptions auto = OPTIONS.withRetention(LogOptions.AUTO_RETENTION, Long.MAX_VALUE);
+
+    assertThat(needsBaseAtZero(1000, 1890, auto)).isTrue();
+    assertThat(needsBaseAtZero(1000, 1900, auto)).isFalse();
+    assertThat(needsBaseAtZero(1400, 1500, auto)).isTrue();
+    assertThat(needsBaseAtZero(5000, 5001, auto)).isFalse();
+    assertThat(needsBaseAtZero(1000, 1890, OPTIONS)).isFalse();
   }
 
   @Test

@@ -18,13 +18,15 @@ record DueSnapshots(
     DueSaves saves,
     StreamStore store,
     Bases bases,
-    BaseRequests requests)
+    BaseRequests requests,
+    WritePeak peak)
     implements Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(DueSnapshots.class);
 
   @Override
   public void tick(long nowMillis) {
+    peak.sample(store.position().offset(), nowMillis);
     if (snapshots.isRunning()
         || saves.retry(nowMillis)
         || (!settings.appendonly.value() && saves.start(nowMillis))) {
@@ -38,6 +40,24 @@ record DueSnapshots(
     }
   }
 
+  /**
+   * Whether a rewrite may wait for the end of a write peak. Retention keeps the segments anyway, so
+   * it would only shorten the next restart.
+   */
+  private boolean mayWait(SegmentedLog log, long bytesSinceBase) {
+    long rate = peak.bytesPerSecond();
+    // The next check is a second from now.
+    return rate > 0
+        && hasDefaultRule()
+        && log.retention().hasAmpleRoom(snapshots.datasetBytes())
+        && bytesSinceBase + rate < log.retention().baseIntervalBytesMax(rate);
+  }
+
+  private boolean hasDefaultRule() {
+    return settings.autoAofRewritePercentage.isDefault()
+        && settings.autoAofRewriteMinSize.isDefault();
+  }
+
   private boolean hasGrown(SegmentedLog log) {
     long baseBytes = store.log().baseBytes();
     long total = store.log().bytesToRead(store.position().offset());
@@ -45,7 +65,12 @@ record DueSnapshots(
         new BaseRule(
             settings.autoAofRewritePercentage.value(), settings.autoAofRewriteMinSize.value());
     long duringBytes = bases.bytesDuringNewest(log);
+    if (hasDefaultRule()) {
+      // A rewrite that has given way to a peak must not postpone the next beyond this size.
+      duringBytes = Math.min(duringBytes, (log.retention().autoBytes() - baseBytes) / 2);
+    }
     if (log.isInMemory()
+        || mayWait(log, total - baseBytes)
         || !rule.isDue(
             baseBytes, duringBytes, total, snapshots.datasetBytes(), log.retention().roomBytes())) {
       return false;

@@ -32,6 +32,7 @@ final class SaveRequests {
   private final RdbSaves saves;
   private final Deque<Request> queued = new ArrayDeque<>();
   private long count;
+  private @Nullable Request running;
 
   /** The number of FLUSHALL commands since startup that require a save. */
   private long flushes;
@@ -106,7 +107,12 @@ final class SaveRequests {
       return false;
     }
     count++;
-    Consumer<Result> ended = result -> next.ended().accept(result == Result.DONE);
+    running = next;
+    Consumer<Result> ended =
+        result -> {
+          running = null;
+          next.ended().accept(result == Result.DONE);
+        };
     switch (next.kind()) {
       case FOREGROUND -> saves.startInForeground(call.changesTotal(), nowMillis, ended);
       case BACKGROUND -> saves.start(call.changesTotal(), nowMillis, ended);
@@ -131,6 +137,13 @@ final class SaveRequests {
     }
     long flush = ++flushes;
     return () -> flushesEnded < flush;
+  }
+
+  /** Whether a client or another save is waiting for the running snapshot. */
+  boolean isAwaited() {
+    return !queued.isEmpty()
+        || isSavingFlush()
+        || (running != null && running.kind() == Kind.FOREGROUND);
   }
 
   /** Whether client writes must be rejected because the last save failed. */

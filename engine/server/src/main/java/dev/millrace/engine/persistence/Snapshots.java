@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The executor's side of a snapshot: fixes the snapshot point, scans the dataset, and passes the
- * entries to the snapshot thread. The scan takes one step per executor loop iteration. One snapshot
- * runs at a time.
+ * entries to the snapshot thread. The scan takes at most one step per round. One snapshot runs at a
+ * time.
  *
  * <p>The executor never waits (law L6): a step ends after {@value #SLICE_NANOS} ns, and does
  * nothing while the snapshot thread's queue is full. That thread wakes the executor when there is
@@ -54,6 +54,8 @@ public final class Snapshots implements Slice {
   private final AtomicLong chunksWritten = new AtomicLong();
   private long lastStartPauseNanos;
   private Supplier<List<byte[]>> libraries = List::of;
+  private BooleanSupplier isAwaited = () -> true;
+  private Share share = Share.STEP;
 
   /**
    * Takes snapshots of the keyspace.
@@ -225,6 +227,16 @@ public final class Snapshots implements Slice {
     emittedByWalk = 0;
   }
 
+  /** Sets the condition under which the scan does not give way to commands. */
+  void awaitedIf(BooleanSupplier condition) {
+    isAwaited = condition;
+  }
+
+  @Override
+  public Share share() {
+    return walk == null ? Share.STEP : share;
+  }
+
   @Override
   public boolean run(long nowMillis) {
     SnapshotWalk activeWalk = walk;
@@ -240,6 +252,7 @@ public final class Snapshots implements Slice {
     if (!output.hasRoom()) {
       return false;
     }
+    share = isAwaited.getAsBoolean() ? Share.STEP : Share.SPARE;
     if (entryWriter.isWritingValues()) {
       entryWriter.advance(environment::nanoTime, SLICE_NANOS);
       return true;

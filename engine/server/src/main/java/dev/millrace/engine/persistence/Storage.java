@@ -1,6 +1,7 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.JournalState;
+import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.admin.BackgroundThread;
@@ -57,6 +58,7 @@ public final class Storage implements StorageAtShutdown {
   private final WriteTimes writeTimes;
   private final ReplacedDatasets replacedDatasets;
   private final ForeignDumps dumps;
+  private final WritePeak peak = new WritePeak();
 
   /** Whether the AOF had failed before {@link #stop}. Owned by the thread that stops the server. */
   private boolean failedBeforeStop;
@@ -314,9 +316,27 @@ public final class Storage implements StorageAtShutdown {
   /**
    * Returns two background jobs for the executor. One advances the running snapshot. The other
    * advances the creation or replacement of an AOF.
+   *
+   * @param replicasWait whether a full sync is waiting for a snapshot
    */
-  public List<Slice> runningWork() {
+  public List<Slice> runningWork(BooleanSupplier replicasWait) {
+    snapshots.awaitedIf(() -> replicasWait.getAsBoolean() || !isSnapshotRoutine());
     return List.of(snapshots, baseRequests);
+  }
+
+  /** Whether the running snapshot is a rewrite or a background save that nothing depends on. */
+  private boolean isSnapshotRoutine() {
+    SegmentedLog log = store.log().log();
+    return (bases.isInProgress() || saveRequests.saves().isSaving())
+        && !saveRequests.isAwaited()
+        && !baseRequests.isStartingForRestart()
+        && !baseRequests.isBaseQueued()
+        && !core.shutdown().isInProgress()
+        && !keeper.state().isChanging()
+        && (log == null
+            || (keeper.state() == LogState.RUNNING
+                && !repair.isNeeded()
+                && log.retention().hasAmpleRoom(snapshots.datasetBytes())));
   }
 
   /**
@@ -334,6 +354,11 @@ public final class Storage implements StorageAtShutdown {
   /** Holds replies until their writes are on disk, where that is configured. */
   public ReplyGate replyGate() {
     return gate;
+  }
+
+  /** Whether writes are heavy. Any thread. */
+  public boolean isInWritePeak() {
+    return peak.bytesPerSecond() > 0;
   }
 
   /** How well the disk keeps up with the AOF. */
@@ -361,7 +386,7 @@ public final class Storage implements StorageAtShutdown {
     PersistenceSettings settings = core.config().persistence;
     DueSaves saves =
         new DueSaves(settings.save::value, saveRequests.saves(), core.dataset().call::changesTotal);
-    Periodic due = new DueSnapshots(settings, snapshots, saves, store, bases, baseRequests);
+    Periodic due = new DueSnapshots(settings, snapshots, saves, store, bases, baseRequests, peak);
     return nowMillis -> {
       if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
         repair.tick(nowMillis);

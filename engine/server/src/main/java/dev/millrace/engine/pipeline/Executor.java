@@ -84,7 +84,7 @@ public final class Executor implements Runnable {
   private boolean moreWork;
 
   private Ticks ticks = new Ticks(List.of(), () -> false);
-  private Slices slices = new Slices(List.of());
+  private Slices slices = new Slices(List.of(), () -> 0);
   private Runnable roundEnd = () -> {};
   private volatile boolean stopped;
 
@@ -126,7 +126,7 @@ public final class Executor implements Runnable {
   public void setJobs(Ticks periodic, List<Slice> everyRound, Runnable roundEnd) {
     this.roundEnd = roundEnd;
     this.ticks = periodic;
-    this.slices = new Slices(everyRound);
+    this.slices = new Slices(everyRound, environment::nanoTime);
   }
 
   /** Stops the executor loop after the current iteration. Any thread. */
@@ -163,6 +163,7 @@ public final class Executor implements Runnable {
     long now = environment.nanoTime();
     clock.refresh();
     ring.runControl();
+    slices.workedSince(now);
     gate.release();
     if (room) {
       applyBackPressure(now);
@@ -211,7 +212,7 @@ public final class Executor implements Runnable {
   private long nextWake(long now, boolean room) {
     long nextTick = gate.order().nextCheck(ticks.dueNanos());
     if (slicePauseNanos >= 0) {
-      return now + slicePauseNanos;
+      return now + Math.min(slicePauseNanos, FINE_TICK_NANOS);
     }
     if (!room || pauses.forDisk() != Held.NOTHING) {
       return Math.min(nextTick, now + FINE_TICK_NANOS);

@@ -14,6 +14,16 @@ public interface Slice {
    */
   boolean run(long nowMillis);
 
+  /** How a task that has work ready shares the executor with commands. */
+  enum Share {
+    /** Clients wait for it for as long as their last commands took. */
+    EQUAL,
+    /** One step per round. */
+    STEP,
+    /** One step per round, but only a small part of the time while the server is busy. */
+    SPARE
+  }
+
   /**
    * Whether an otherwise idle executor may pause briefly between steps, to let other threads run.
    * Urgent work returns false.
@@ -22,8 +32,7 @@ public interface Slice {
     return true;
   }
 
-  /** Whether clients wait, while this has work ready, for as long as their last commands took. */
-  default boolean sharesEqually() {
-    return false;
+  default Share share() {
+    return Share.STEP;
   }
 }

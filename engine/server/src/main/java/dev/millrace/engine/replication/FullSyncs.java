@@ -182,6 +182,11 @@ public final class FullSyncs implements Slice {
     return stream.isFollowing() && skipped.isAllowed() && !skipped.isEmpty();
   }
 
+  /** Whether a replica needs the running base, or the snapshot after it. */
+  public boolean awaitsSnapshot() {
+    return !queue.isEmpty() || !unsent.isEmpty() || growingReaders > 0;
+  }
+
   /** Whether a base snapshot may be taken now. */
   boolean mayTakeBase() {
     return mayTakeBase.getAsBoolean();

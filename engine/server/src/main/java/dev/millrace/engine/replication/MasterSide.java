@@ -16,7 +16,6 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.pipeline.ReplyOrder;
-import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pubsub.MessageRoute;
 import dev.millrace.engine.replication.transfer.TransferThreads;
 import java.util.List;
@@ -148,7 +147,7 @@ public final class MasterSide implements AutoCloseable {
   }
 
   /** The job that finds a base snapshot for each replica that is waiting for a full sync. */
-  public Slice fullSyncs() {
+  public FullSyncs fullSyncs() {
     return fullSyncs;
   }
 

@@ -143,7 +143,7 @@ final class Rounds {
     Keyspace keyspace = server.core().dataset().keyspace;
     List<Slice> slices = new ArrayList<>();
     slices.add(following.applyTask());
-    slices.addAll(server.storage().runningWork());
+    slices.addAll(server.storage().runningWork(server.master().fullSyncs()::awaitsSnapshot));
     // Waiting full syncs have priority over queued saves.
     slices.add(server.master().fullSyncs());
     slices.add(server.storage().waitingWork());

@@ -175,6 +175,10 @@ public final class Server {
     return link;
   }
 
+  boolean isInWritePeak() {
+    return subsystems.storage().isInWritePeak();
+  }
+
   boolean isCurrentReplica() {
     return subsystems.following().isCurrent();
   }

@@ -71,23 +71,34 @@ final class WarmUp {
    */
   private static final int SPARE_DESCRIPTORS_MIN = 512;
 
-  private static final long MINUTES_MAX = 5;
+  private static final long MINUTES_MAX = 15;
 
+  /** Decides whether the next round runs, and may delay it. */
+  private interface Gate {
+    boolean pass() throws InterruptedException;
+  }
+
+  private final WarmUpPace pace;
   private final Config config;
   private final CurrentLink link;
   private final BooleanSupplier isCurrent;
   private final CountDownLatch loaded = new CountDownLatch(1);
   private final Semaphore roleChanges = new Semaphore(0);
 
-  private WarmUp(Config config, CurrentLink link, BooleanSupplier isCurrent) {
-    this.isCurrent = isCurrent;
+  /** An interrupted warm-up continues from here. */
+  private int roundsDone;
+
+  private WarmUp(Config config, Server server) {
     this.config = config;
-    this.link = link;
+    this.isCurrent = server::isCurrentReplica;
+    this.link = server.link();
+    // A peak that waits for the disk leaves the cores partly idle.
+    this.pace = new WarmUpPace(() -> server.isInWritePeak() ? 1 : WarmUpPace.systemLoad());
   }
 
   /** Starts the warm-up thread, if enabled. Call before the server starts. */
   static WarmUp begin(Config config, Server server) {
-    WarmUp warmUp = new WarmUp(config, server.link(), server::isCurrentReplica);
+    WarmUp warmUp = new WarmUp(config, server);
     if (config.mode().hasDataset() && config.server.warmUp.value()) {
       server.onRoleChange(warmUp.roleChanges::release);
       Thread.ofPlatform().daemon().name("warm-up").start(warmUp::run);
@@ -108,7 +119,7 @@ final class WarmUp {
       }
       do {
         awaitSettledReplica();
-      } while (!runWorkload(() -> link.isSet() && isCurrent.getAsBoolean()));
+      } while (!runWorkload(this::awaitSpareTime));
       LOG.info("The request path is warmed up for a promotion");
     } catch (ExecutionException e) {
       LOG.info(
@@ -116,6 +127,12 @@ final class WarmUp {
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
+  }
+
+  private boolean awaitSpareTime() throws InterruptedException {
+    long millis = pace.pauseMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+    boolean _ = roleChanges.tryAcquire(millis, TimeUnit.MILLISECONDS);
+    return link.isSet() && isCurrent.getAsBoolean();
   }
 
   private void awaitSettledReplica() throws InterruptedException {
@@ -129,13 +146,12 @@ final class WarmUp {
     } while (!wasCurrent || !isCurrent.getAsBoolean());
   }
 
-  /** Runs the warm-up workload. Returns false if {@code shouldContinue} stopped it early. */
-  private boolean runWorkload(BooleanSupplier shouldContinue)
-      throws InterruptedException, ExecutionException {
+  /** Runs the warm-up workload. Returns false if the gate stopped it early. */
+  private boolean runWorkload(Gate gate) throws InterruptedException, ExecutionException {
     FutureTask<Boolean> workload =
         new FutureTask<>(() ->
-            runTemporaryServer(FIRST_SERVER_ROUNDS, shouldContinue)
-                && runTemporaryServer(ROUNDS, shouldContinue));
+            (roundsDone >= FIRST_SERVER_ROUNDS || runTemporaryServer(FIRST_SERVER_ROUNDS, gate))
+                && runTemporaryServer(FIRST_SERVER_ROUNDS + ROUNDS, gate));
     OwnProcess.silentThread("warm-up-load", workload).start();
     try {
       return workload.get(MINUTES_MAX, TimeUnit.MINUTES);
@@ -145,7 +161,7 @@ final class WarmUp {
     }
   }
 
-  private boolean runTemporaryServer(int rounds, BooleanSupplier shouldContinue)
+  private boolean runTemporaryServer(int untilRound, Gate gate)
       throws IOException, InterruptedException, ConfigFileException {
     if (Descriptors.spare() < SPARE_DESCRIPTORS_MIN) {
       throw new IOException("too few file descriptors are left");
@@ -164,8 +180,8 @@ final class WarmUp {
         temporary.start();
         clients.connect(socket);
         delete(socket, directory);
-        for (int round = 0; round < rounds; round++) {
-          if (!shouldContinue.getAsBoolean()) {
+        for (; roundsDone < untilRound; roundsDone++) {
+          if (!gate.pass()) {
             return false;
           }
           clients.sendRound();

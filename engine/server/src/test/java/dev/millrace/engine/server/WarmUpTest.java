@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 @Tag("server")
-@Timeout(300)
+@Timeout(540)
 class WarmUpTest {
   @Test
   void warmUpRequestsCauseNoErrors(@TempDir Path directory) throws IOException {
@@ -46,7 +46,7 @@ class WarmUpTest {
       long connections = replica.infoNumber("stats", "total_connections_received");
 
       await()
-          .atMost(Duration.ofMinutes(4))
+          .atMost(Duration.ofMinutes(8))
           .until(() -> replica.log().contains("warmed up for a promotion"));
 
       assertThat(replica.client().text("INFO", "keyspace")).contains("keys=1,");

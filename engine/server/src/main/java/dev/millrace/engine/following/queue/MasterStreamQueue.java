@@ -130,8 +130,8 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
 
   /** One short step per round would let slow reads hold the replica back without limit. */
   @Override
-  public boolean sharesEqually() {
-    return true;
+  public Share share() {
+    return Share.EQUAL;
   }
 
   private void applyIfPossible(long nowMillis) {

@@ -1,0 +1,77 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import dev.millrace.engine.testing.LiveServer;
+import java.io.IOException;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Tests automatic rewrites in a write peak. It needs 7 GB of free disk space. */
+@Tag("server")
+@Tag("long")
+class PostponedRewriteTest {
+
+  private static final long MEGA = 1 << 20;
+  private static final String VALUE = "v".repeat((int) MEGA);
+
+  private static LiveServer withBase(String name, String value) throws IOException {
+    LiveServer server = LiveServer.start("--appendonly", "yes", "--" + name, value);
+    server.client().text("SET", "k", "v");
+    server.client().text("BGREWRITEAOF");
+    awaitRewrites(server, 1);
+    return server;
+  }
+
+  private static long rewrites(LiveServer server) {
+    return server.infoNumber("persistence", "aof_rewrites");
+  }
+
+  private static void awaitRewrites(LiveServer server, int count) {
+    await()
+        .until(() ->
+            rewrites(server) == count
+                && server.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+  }
+
+  private static void write(LiveServer server, int megabytes) throws InterruptedException {
+    for (int i = 0; i < megabytes; i++) {
+      server.client().text("SET", "k", VALUE);
+      Thread.sleep(15);
+    }
+  }
+
+  @Test
+  void aRewriteShouldWaitForAGigabyteOrTheEndOfThePeakAndKeepThePastRestorable() throws Exception {
+    try (LiveServer server = withBase("auto-aof-rewrite-min-size", "64mb")) {
+      write(server, 800);
+      assertThat(rewrites(server)).isEqualTo(1);
+      write(server, 250);
+      assertThat(rewrites(server)).isEqualTo(2);
+      write(server, 150);
+
+      awaitRewrites(server, 3);
+
+      assertThat(server.infoNumber("everything", "log_oldest_restorable_offset"))
+          .isBetween(0L, MEGA);
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "auto-aof-rewrite-min-size, 63mb",
+    "auto-aof-rewrite-percentage, 101",
+    "aof-retention-size, 256mb",
+    "aof-retention-time, 5"
+  })
+  void aRewriteShouldNotWaitUnderOtherSettings(String name, String value) throws Exception {
+    try (LiveServer server = withBase(name, value)) {
+      write(server, 200);
+
+      assertThat(rewrites(server)).isGreaterThan(1);
+    }
+  }
+}

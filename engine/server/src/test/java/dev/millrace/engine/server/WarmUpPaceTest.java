@@ -1,0 +1,29 @@
+package dev.millrace.engine.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import org.junit.jupiter.api.Test;
+
+class WarmUpPaceTest {
+
+  private static long millisFor(int rounds, double load) {
+    WarmUpPace pace = new WarmUpPace(() -> load);
+    long now = 0;
+    for (int round = 0; round < rounds; round++) {
+      now += pace.pauseMillis(now);
+    }
+    return now;
+  }
+
+  @Test
+  void shouldNotPauseIfTheMachineIsIdleOrItsLoadUnknown() {
+    assertThat(millisFor(1700, 0.3)).isZero();
+    assertThat(millisFor(1700, -1)).isZero();
+  }
+
+  @Test
+  void shouldWaitOutAPeakButEndUnderAFullLoadThatLasts() {
+    assertThat(millisFor(50, 1)).isGreaterThan(90_000);
+    assertThat(millisFor(1700, 1)).isLessThan(300_000);
+  }
+}
