@@ -42,8 +42,7 @@ class PaceTest {
     waiter.start();
     await().until(() -> waiter.getState() == Thread.State.TIMED_WAITING);
     assertThat(waiting.sleepers()).isZero();
-    ring.publish(ring.next());
-    ring.publish(ring.next());
+    ring.publish(0, ring.next(2));
     // Wait until the consumer thread blocks. Before that, it sleeps for the batching delay, takes
     // both events, and sleeps once more without finding a new event.
     await().until(() -> waiting.sleepers() == 1);
