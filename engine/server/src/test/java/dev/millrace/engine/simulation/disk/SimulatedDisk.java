@@ -61,6 +61,13 @@ public final class SimulatedDisk {
     return copy;
   }
 
+  /** Replaces all files with those of a {@link #snapshot}. No process may be running. */
+  public void restore(SimulatedDisk snapshot) {
+    List.copyOf(root.entries().keySet()).forEach(root::unlink);
+    copy(snapshot.root, root);
+    recount();
+  }
+
   private static void copy(Directory from, Directory to) {
     from.entries()
         .forEach((name, inode) -> {
@@ -68,6 +75,7 @@ public final class SimulatedDisk {
             case RegularFile file -> {
               RegularFile same = new RegularFile();
               same.write(0, file.content(), file.modifiedMillis());
+              same.beginSync().complete();
               to.link(name, same);
             }
             case Directory directory -> {
@@ -77,6 +85,7 @@ public final class SimulatedDisk {
             }
           }
         });
+    to.sync();
   }
 
   public long freeBytes() {

@@ -25,6 +25,20 @@ class SimulatedDiskTest {
   private final Path file = disk.mount().getPath("/file");
 
   @Test
+  void aRestoredVolumeHasTheFilesOfItsSnapshotAlsoAfterAPowerFailure() throws IOException {
+    Files.writeString(file, "old");
+    SimulatedDisk snapshot = disk.snapshot();
+    Files.writeString(file, "new");
+    Files.writeString(file.resolveSibling("later"), "new");
+
+    disk.restore(snapshot);
+    disk.cutPower(new SplittableRandom(1));
+
+    assertThat(disk.list("/")).containsOnlyKeys("file");
+    assertThat(Files.readString(file)).isEqualTo("old");
+  }
+
+  @Test
   void openingAnAofDirectoryMakesItDurableWhoeverHasCreatedIt() throws IOException {
     for (int seed = 0; seed < 20; seed++) {
       Path directory = file.resolveSibling("aof" + seed);

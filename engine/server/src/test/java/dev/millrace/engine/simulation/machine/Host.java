@@ -35,6 +35,9 @@ public final class Host {
   private final long uptimeNanos;
   private final Map<Integer, Long> connectNanos = new HashMap<>();
   private long clockErrorMicros;
+  private double drift;
+  private long driftSinceNanos;
+  private long earlierDriftNanos;
   private int connections;
   private int connectionsAtStart;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
@@ -118,16 +121,32 @@ public final class Host {
     clockErrorMicros += by.toNanos() / 1000;
   }
 
+  /** From now on, both clocks gain {@code share} of the true time, or lose it if it is negative. */
+  public void driftClock(double share) {
+    earlierDriftNanos = elapsedNanos() - world.nanos();
+    driftSinceNanos = world.nanos();
+    drift = share;
+  }
+
+  private long elapsedNanos() {
+    return world.nanos() + earlierDriftNanos + (long) ((world.nanos() - driftSinceNanos) * drift);
+  }
+
+  /** Returns the true length of a wait that this host's clock measures as {@code nanos}. */
+  long trueNanos(long nanos) {
+    return drift == 0 ? nanos : (long) Math.ceil(nanos / (1 + drift));
+  }
+
   public long currentTimeMillis() {
     return currentTimeMicros() / 1000;
   }
 
   long currentTimeMicros() {
-    return START_MICROS + clockErrorMicros + world.nanos() / 1000;
+    return START_MICROS + clockErrorMicros + elapsedNanos() / 1000;
   }
 
   long nanoTime() {
-    return uptimeNanos + world.nanos();
+    return uptimeNanos + elapsedNanos();
   }
 
   /** Returns the sockets of the most recently started server, or null if no server was started. */

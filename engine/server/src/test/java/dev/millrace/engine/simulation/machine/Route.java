@@ -17,6 +17,7 @@ public final class Route {
   private long bytesPerSecond = Long.MAX_VALUE;
   private int bufferBytes = 256 << 10;
   private boolean stalled;
+  private @Nullable Host heldSender;
   private boolean removed;
   private @Nullable BaseBreak baseBreak;
 
@@ -53,6 +54,12 @@ public final class Route {
     stalled = true;
   }
 
+  /** A one-way partition: holds what {@code sender} sends, and all new connections. */
+  public void stallFrom(Host sender) {
+    stalled |= heldSender != null && heldSender != sender;
+    heldSender = sender;
+  }
+
   /** As {@link #stall}, but new connections fail at once with "No route to host". */
   public void remove() {
     stall();
@@ -62,6 +69,7 @@ public final class Route {
   public void resume() {
     removed = false;
     stalled = false;
+    heldSender = null;
     resumed.raise();
     List.copyOf(sockets).forEach(SimulatedSocket::deliver);
   }
@@ -88,8 +96,13 @@ public final class Route {
     return removed;
   }
 
+  /** Whether traffic is held in at least one direction. */
   public boolean isStalled() {
-    return stalled;
+    return stalled || heldSender != null;
+  }
+
+  boolean holds(Host sender) {
+    return stalled || heldSender == sender;
   }
 
   long delayNanos() {

@@ -87,7 +87,7 @@ final class SimulatedEnvironment implements Environment {
         newThread(
                 "timer",
                 () -> {
-                  scheduler.sleep(nanos);
+                  scheduler.sleep(host.trueNanos(nanos));
                   target.execute(task);
                 })
             .start();
@@ -112,7 +112,7 @@ final class SimulatedEnvironment implements Environment {
   @Override
   public void parkNanos(long nanos) {
     Thread thread = Thread.currentThread();
-    Scheduler.Timer timer = scheduler.after(nanos, () -> LockSupport.unpark(thread));
+    Scheduler.Timer timer = scheduler.after(host.trueNanos(nanos), () -> LockSupport.unpark(thread));
     LockSupport.park();
     timer.cancel();
   }
@@ -171,7 +171,7 @@ final class SimulatedEnvironment implements Environment {
     AtomicBoolean timedOut = new AtomicBoolean();
     Scheduler.Timer timer =
         scheduler.after(
-            nanos,
+            host.trueNanos(nanos),
             () -> {
               if (!thread.isInterrupted()) {
                 timedOut.set(true);

@@ -109,8 +109,8 @@ final class SimulatedNetwork implements Network {
     if (other == null || port == null) {
       throw new ConnectException("Connection refused");
     }
-    SimulatedSocket near = new SimulatedSocket(world.scheduler, route, host.ephemeralPort());
-    SimulatedSocket far = new SimulatedSocket(world.scheduler, route, address);
+    SimulatedSocket near = new SimulatedSocket(world.scheduler, route, host, host.ephemeralPort());
+    SimulatedSocket far = new SimulatedSocket(world.scheduler, route, to, address);
     near.join(far);
     far.tap(to.tapFor(far));
     sockets.add(near);

@@ -27,6 +27,7 @@ public final class SimulatedSocket {
 
   private final Scheduler scheduler;
   private final Route route;
+  private final Host host;
   private final InetSocketAddress local;
   private final ArrayDeque<Packet> inFlight = new ArrayDeque<>();
   private final ArrayDeque<ByteBuffer> arrived = new ArrayDeque<>();
@@ -39,9 +40,10 @@ public final class SimulatedSocket {
   /** The number of bytes written to this socket that the peer has not read yet. */
   private int unreadBytes;
 
-  SimulatedSocket(Scheduler scheduler, Route route, InetSocketAddress local) {
+  SimulatedSocket(Scheduler scheduler, Route route, Host host, InetSocketAddress local) {
     this.scheduler = scheduler;
     this.route = route;
+    this.host = host;
     this.local = local;
     this.signal = new Signal(scheduler);
     route.sockets.add(this);
@@ -203,7 +205,7 @@ public final class SimulatedSocket {
   /** Hands the packets that are due to the peer, in order. */
   void deliver() {
     SimulatedSocket to = peer();
-    while (!route.isStalled()
+    while (!route.holds(host)
         && !inFlight.isEmpty()
         && inFlight.getFirst().dueNanos <= scheduler.nanos()) {
       ByteBuffer bytes = inFlight.removeFirst().bytes;

@@ -51,6 +51,34 @@ class WorldTest {
   }
 
   @Test
+  @Simulated
+  void aFastClockExpiresKeysEarly() {
+    SimulatedServer server = SimulatedServer.start();
+    server.client().text("SET", "key", "v", "EX", 30);
+    server.host.driftClock(0.5);
+
+    sleepMillis(19_000);
+    assertThat(keys(server)).isEqualTo(1);
+    sleepMillis(2_000);
+    assertThat(keys(server)).isZero();
+  }
+
+  @Test
+  @Simulated
+  void aOneWayPartitionDeliversWritesButNoAcknowledgements() {
+    SimulatedServer master = SimulatedServer.start();
+    SimulatedServer replica = SimulatedServer.start();
+    replica.follow(master);
+    sleepMillis(2_000);
+    World.current().route(master.host, replica.host).stallFrom(replica.host);
+
+    master.client().text("SET", "key", "v");
+
+    assertThat(master.client().call("WAIT", 1, 2_000)).isEqualTo(0L);
+    assertThat(keys(replica)).isEqualTo(1);
+  }
+
+  @Test
   void theSameSeedShouldProduceTheSameTrace() {
     Trace first = World.run(1, WorldTest::replicate);
     Trace again = World.run(1, WorldTest::replicate);
