@@ -112,7 +112,8 @@ final class SimulatedEnvironment implements Environment {
   @Override
   public void parkNanos(long nanos) {
     Thread thread = Thread.currentThread();
-    Scheduler.Timer timer = scheduler.after(host.trueNanos(nanos), () -> LockSupport.unpark(thread));
+    Scheduler.Timer timer =
+        scheduler.after(host.trueNanos(nanos), () -> LockSupport.unpark(thread));
     LockSupport.park();
     timer.cancel();
   }

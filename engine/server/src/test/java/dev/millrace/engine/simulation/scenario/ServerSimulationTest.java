@@ -8,8 +8,14 @@ import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
 
 /**
  * Runs the production code of a master and its replicas in a simulation with random faults. The
@@ -27,21 +33,63 @@ class ServerSimulationTest {
     return String.valueOf(failure.getMessage()).lines().findFirst().orElseThrow();
   }
 
-  @Test
+  /** Each seed is a test, so that a mutation run tries only the seeds that reach a mutant. */
+  @Nested
   @Tag("slow")
-  void invariantsShouldHoldUnderRandomFaults() {
-    Tally tally = new Tally();
-    // Do not require coverage of defragmentation, because few runs allocate enough memory to
-    // trigger it.
-    Map<Coverage.Mechanism, Integer> runs = runAll(0, DEFAULT_SEEDS, tally);
-    assertThat(runs.keySet())
-        .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));
-    assertThat(runs.get(Coverage.Mechanism.FALL_FROM_BACKLOG)).isGreaterThan(DEFAULT_SEEDS / 10);
-    assertThat(runs.get(Coverage.Mechanism.RESUMED_BASE)).isGreaterThan(DEFAULT_SEEDS / 10);
-    for (Tally.Check check : EnumSet.complementOf(EnumSet.of(Tally.Check.RESTORE))) {
-      assertThat(tally.timesRun(check))
-          .as("how often %s has judged", check)
-          .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, tally.timesSkipped(check) / 20));
+  @TestInstance(TestInstance.Lifecycle.PER_CLASS)
+  class DefaultSeeds {
+    private final Runs runs = new Runs();
+
+    static LongStream seeds() {
+      return LongStream.range(0, Integer.getInteger("millrace.defaultSeeds", DEFAULT_SEEDS));
+    }
+
+    @ParameterizedTest(name = "seed {0}")
+    @MethodSource("seeds")
+    void invariantsShouldHoldUnderRandomFaults(long seed) {
+      runs.add(seed);
+    }
+
+    @AfterAll
+    void togetherTheyReachEveryMechanismAndCheck() {
+      System.out.println(runs);
+      if (runs.count < DEFAULT_SEEDS) {
+        return;
+      }
+      // Few runs allocate enough memory to trigger defragmentation.
+      assertThat(runs.reached.keySet())
+          .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));
+      assertThat(runs.reached.get(Coverage.Mechanism.FALL_FROM_BACKLOG))
+          .isGreaterThan(DEFAULT_SEEDS / 10);
+      assertThat(runs.reached.get(Coverage.Mechanism.RESUMED_BASE))
+          .isGreaterThan(DEFAULT_SEEDS / 10);
+      for (Tally.Check check : EnumSet.complementOf(EnumSet.of(Tally.Check.RESTORE))) {
+        assertThat(runs.tally.timesRun(check))
+            .as("how often %s has judged", check)
+            .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, runs.tally.timesSkipped(check) / 20));
+      }
+    }
+  }
+
+  /** What the seeds so far have reached and judged. */
+  private static final class Runs {
+    final Map<Coverage.Mechanism, Integer> reached = new EnumMap<>(Coverage.Mechanism.class);
+    final Tally tally = new Tally();
+    int count;
+
+    void add(long seed) {
+      Coverage coverage = new Coverage(tally);
+      count++;
+      try {
+        run(seed, coverage);
+      } finally {
+        coverage.reached().forEach(mechanism -> reached.merge(mechanism, 1, Integer::sum));
+      }
+    }
+
+    @Override
+    public String toString() {
+      return "Of " + count + " runs, so many reached each mechanism: " + reached + "\n" + tally;
     }
   }
 
@@ -51,8 +99,8 @@ class ServerSimulationTest {
     long first = Long.getLong("millrace.seed", DEFAULT_SEEDS);
     runAll(
         first,
-        Integer.getInteger("millrace.seeds", System.getProperty("millrace.seed") == null ? 600 : 1),
-        new Tally());
+        Integer.getInteger(
+            "millrace.seeds", System.getProperty("millrace.seed") == null ? 600 : 1));
   }
 
   @Test
@@ -62,28 +110,24 @@ class ServerSimulationTest {
     }
   }
 
-  private static Map<Coverage.Mechanism, Integer> runAll(long first, int count, Tally tally) {
-    Map<Coverage.Mechanism, Integer> runs = new EnumMap<>(Coverage.Mechanism.class);
+  private static void runAll(long first, int count) {
+    Runs runs = new Runs();
     List<AssertionError> failures = new ArrayList<>();
     for (long seed = first; seed < first + count; seed++) {
-      Coverage coverage = new Coverage(tally);
       try {
-        run(seed, coverage);
+        runs.add(seed);
       } catch (AssertionError failure) {
         failure.printStackTrace(System.out);
         failures.add(failure);
       }
-      coverage.reached().forEach(mechanism -> runs.merge(mechanism, 1, Integer::sum));
       if ((seed + 1 - first) % SEEDS_PER_REPORT == 0) {
         System.out.println("Up to seed " + seed + ", " + failures.size() + " have failed");
       }
     }
-    System.out.println("Of " + count + " runs, so many reached each mechanism: " + runs);
-    System.out.println(tally);
+    System.out.println(runs);
     if (!failures.isEmpty()) {
       throw new AssertionError(
           failures.size() + " seeds failed; the first is the cause", failures.getFirst());
     }
-    return runs;
   }
 }
