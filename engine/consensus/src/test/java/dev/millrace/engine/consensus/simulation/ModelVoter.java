@@ -11,6 +11,7 @@ import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
 import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
 import java.util.List;
 import java.util.Objects;
@@ -24,12 +25,16 @@ import org.jspecify.annotations.Nullable;
  */
 final class ModelVoter implements ServerPart {
   private final Register register = new Register();
+  private final World world;
+  private final Promises promises;
   private final Draw draw;
   private final String address;
   private @Nullable Group earlier;
 
-  ModelVoter(Draw draw, String address) {
-    this.draw = draw;
+  ModelVoter(World world, Promises promises, String address) {
+    this.world = world;
+    this.promises = promises;
+    draw = new Draw(world.random().split());
     this.address = address;
   }
 
@@ -73,9 +78,29 @@ final class ModelVoter implements ServerPart {
         earlier = current;
         Proposal proposal =
             Proposal.of(IntStream.range(2, call.argc()).mapToObj(call::text).toList());
-        reply(call, register.decide(Objects.requireNonNull(proposal)).tokens());
+        reply(call, decide(Objects.requireNonNull(proposal)).tokens());
       }
     }
+  }
+
+  private Answer decide(Proposal proposal) {
+    Group before = group();
+    Answer answer = register.decide(proposal);
+    Group after = group();
+    try {
+      if (after != null && (before == null || before.version() != after.version())) {
+        promises.decided(after);
+      }
+    } catch (AssertionError broken) {
+      // The voter's executor would catch it.
+      var _ =
+          world.spawn(
+              "violation",
+              () -> {
+                throw broken;
+              });
+    }
+    return answer;
   }
 
   private static void reply(Call call, List<String> tokens) {

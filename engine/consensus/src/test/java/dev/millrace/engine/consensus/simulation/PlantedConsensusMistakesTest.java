@@ -25,11 +25,16 @@ class PlantedConsensusMistakesTest {
         "the leader counts", "group.Roster", "afterStop", code -> code.aload(0).areturn()),
     NO_FOLLOWER_IS_SLOW(
         "the slow", "member.FollowerPace", "isSlow", code -> code.iconst_0().ireturn()),
+    THE_FOLLOWERS_FSYNC_IS_SKIPPED(
+        "at a reply",
+        "ServerHost$ReplicaFollower",
+        "durable",
+        code -> code.loadConstant(Long.MAX_VALUE).lreturn()),
     READERS_STAY("an idle reader", "LeaderClients", "updateReads", code -> code.return_()),
     A_LEADER_IGNORES_ITS_HUNG_DISK(
         "is dismissed", "member.DiskWatch", "isBad", code -> code.iconst_0().ireturn()),
     A_FOLLOWERS_READ_DOES_NOT_WAIT(
-        "not linearizable", "member.FollowerReads", "ticketFor", code -> code.lconst_0().lreturn());
+        "at a reply", "member.FollowerReads", "ticketFor", code -> code.lconst_0().lreturn());
 
     private final String failure;
     private final Mutation mutation;

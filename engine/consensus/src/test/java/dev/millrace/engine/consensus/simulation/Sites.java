@@ -7,8 +7,9 @@ import dev.millrace.engine.consensus.voter.VoterPart;
 import dev.millrace.engine.simulation.machine.Host;
 import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Service;
+import dev.millrace.engine.simulation.machine.SimulatedSocket;
+import dev.millrace.engine.simulation.machine.Tap;
 import dev.millrace.engine.simulation.machine.World;
-import dev.millrace.engine.simulation.scenario.Draw;
 import dev.millrace.engine.simulation.scenario.Info;
 import java.io.IOException;
 import java.time.Duration;
@@ -31,6 +32,7 @@ final class Sites {
   final List<Service> nodes = new ArrayList<>();
   private final Set<Service> far = new HashSet<>();
   final Service voter;
+  final Promises promises;
   private final ModelVoter register;
   private int installed;
 
@@ -40,7 +42,8 @@ final class Sites {
     this.layout = layout;
     world.trace(layout.toString());
     voter = new Service(world, "voter", Mode.VOTER, List.of());
-    register = new ModelVoter(new Draw(world.random().split()), addressOf(voter));
+    promises = new Promises(layout);
+    register = new ModelVoter(world, promises, addressOf(voter));
     voter.host.plugins(plugin -> plugin instanceof VoterPart ? register : plugin);
     voter.start();
     add(false);
@@ -64,10 +67,17 @@ final class Sites {
             Mode.STANDALONE,
             layout.directives(addressOf(voter), zone));
     nodes.add(node);
+    promises.add(node);
+    node.host.tapAccepted(
+        socket -> isFrom(world.clients(), socket) ? promises.tapFor(node) : Tap.NONE);
     if (isFar) {
       far.add(node);
     }
     repair(node);
+  }
+
+  private static boolean isFrom(Host host, SimulatedSocket socket) {
+    return socket.remote().getAddress().getHostAddress().equals(host.address());
   }
 
   boolean isFar(Service node) {

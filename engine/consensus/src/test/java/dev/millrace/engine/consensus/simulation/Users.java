@@ -65,9 +65,10 @@ final class Users {
   }
 
   private void write(Service node) {
-    Operation open = new Operation(world.nanos(), Long.MAX_VALUE, "v" + ++written, null);
+    String value = Volume.keyOf(++written);
+    Operation open = new Operation(world.nanos(), Long.MAX_VALUE, value, null);
     history.add(open);
-    Reply reply = call(node, "SET", "k", "v" + written);
+    Reply reply = call(node, "MSET", "k", value, value, "");
     if (reply instanceof Reply.Status) {
       history.set(
           history.indexOf(open),
