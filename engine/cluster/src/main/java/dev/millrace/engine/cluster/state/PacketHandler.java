@@ -84,7 +84,8 @@ final class PacketHandler {
     if (from != null) {
       from.dataReceivedMillis = world.now();
       if (!header.master().isEmpty()) {
-        from.seenAsReplicaMillis = world.now();
+        // A partition may have delayed the packet for as long as our PING has been unanswered.
+        from.seenAsReplicaMillis = from.pingSentMillis == 0 ? world.now() : from.pingSentMillis;
       }
       if (from.isKnown()) {
         if (isFirst && packet.body() instanceof Body.Nodes) {

@@ -143,6 +143,21 @@ class CandidacyTest {
     member.roles.checkMaster();
     Node next = member.replica("f", isSibling ? master : other);
     next.seenAsReplicaMillis = member.world.now() - reignMillis;
+    assertThat(replacesWithoutHavingReached(next)).isEqualTo(isPromoted);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, true", "3600000, false"})
+  void aPacketThatAPartitionDelayedShouldNotMakeAPromotionSeemRecent(
+      long delayMillis, boolean isPromoted) {
+    member.roles.checkMaster();
+    Node next = member.replica("f", master);
+    next.pingSentMillis = member.world.now() - delayMillis;
+    member.receiveReplicaPong(next, master, 1, 1);
+    assertThat(replacesWithoutHavingReached(next)).isEqualTo(isPromoted);
+  }
+
+  private boolean replacesWithoutHavingReached(Node next) {
     member.roles.markMaster(next);
     member.assign(next, 1, 1);
     member.roles.follow(next);
@@ -152,6 +167,6 @@ class CandidacyTest {
     member.host.ageMillis = 5_000;
     member.candidacy.onVote(voter, 4);
     member.candidacy.onVote(other, 4);
-    assertThat(member.self.isMaster()).isEqualTo(isPromoted);
+    return member.self.isMaster();
   }
 }
