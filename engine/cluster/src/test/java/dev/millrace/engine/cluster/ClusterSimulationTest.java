@@ -26,4 +26,14 @@ public final class ClusterSimulationTest extends FailoverSimulation {
         new Mutation(
             "engine.promotion.PromotionRule", "isJudgedByLink", code -> code.iconst_1().ireturn()));
   }
+
+  @Test
+  @Tag("long")
+  void shouldFindAnAgeThatIsJudgedByTheFormerMaster() throws ReflectiveOperationException {
+    assertFinds(
+        Incident.MINORITY_REPLICA,
+        "s old when the master",
+        new Mutation(
+            "engine.cluster.state.MasterData", "relateToMaster", code -> code.aload(1).areturn()));
+  }
 }

@@ -19,9 +19,9 @@ import org.junit.jupiter.api.Test;
 
 /** The tests that every {@link FailoverMechanism} must pass. A subclass must be public. */
 public abstract class FailoverSimulation implements LongFunction<String> {
-  private static final int DEFAULT_SEEDS = 40;
   private static final int REPLICAS_MAX = 3;
   private static final List<Incident> INCIDENTS = List.of(Incident.values());
+  private static final int DEFAULT_SEEDS = 2 * INCIDENTS.size();
 
   /** How often each kind of judgement was made. */
   private final Map<String, Integer> tally = new TreeMap<>();

@@ -123,7 +123,7 @@ final class Faults {
   }
 
   /** Cuts the routes from one side to those of the others that are not on that side. */
-  private Fault cut(List<Service> side, List<Service> others) {
+  Fault cut(List<Service> side, List<Service> others) {
     List<Route> routes =
         others.stream()
             .filter(other -> !side.contains(other))
@@ -134,9 +134,24 @@ final class Faults {
     if (!isSilent && draw.oneIn(2)) {
       routes.forEach(Route::reset);
     }
+    return partition(
+        side + (isSilent ? " is partitioned from " : " has no route to ") + others, routes);
+  }
+
+  private Fault cutOneWay(Service service) {
+    boolean isMute = draw.oneIn(2);
+    List<Service> others =
+        draw.someOf(shard.services().stream().filter(other -> other != service).toList());
+    others.forEach(other -> shard.route(service, other).stallFrom((isMute ? service : other).host));
+    return partition(
+        service + (isMute ? " cannot send to " : " cannot receive from ") + others,
+        others.stream().map(other -> shard.route(service, other)).toList());
+  }
+
+  private Fault partition(String description, List<Route> routes) {
     cuts.addAll(routes);
     return new Fault(
-        side + (isSilent ? " is partitioned from " : " has no route to ") + others,
+        description,
         () -> {
           routes.forEach(cuts::remove);
           routes.stream().filter(route -> !cuts.contains(route)).forEach(Route::resume);
@@ -150,6 +165,7 @@ final class Faults {
             List.of(
                 this::lose,
                 this::split,
+                this::cutOneWay,
                 this::slowLinks,
                 this::resetLinks,
                 this::badDisk,

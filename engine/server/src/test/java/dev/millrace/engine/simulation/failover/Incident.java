@@ -41,7 +41,9 @@ public enum Incident {
   /** The master restarts at once, with or without its data. */
   RESTART(1),
   /** Several random faults overlap. */
-  CHAOS(1);
+  CHAOS(1),
+  /** The new master outlives the age limit, while a replica stays in sync with the former one. */
+  MINORITY_REPLICA(2);
 
   final int replicasMin;
 

@@ -80,6 +80,7 @@ final class Incidents {
       case STALE_HANDOVER -> refuseHandover();
       case RESTART -> restartMaster();
       case CHAOS -> injectChaos();
+      case MINORITY_REPLICA -> leaveMinorityReplica();
     }
     repair();
     for (Version version : safe) {
@@ -213,6 +214,21 @@ final class Incidents {
     expectFailover();
     sleep(Model.TOLERANCE.plus(draw.millis(1000, 3000)));
     leaveOnly(survivor, absence);
+  }
+
+  /** By its own measure, the survivor's data is current until the end. */
+  private void leaveMinorityReplica() {
+    // The manual says that a Sentinel underestimates this age after a restart.
+    if (!noise.isEmpty()) {
+      repair();
+    }
+    Member survivor = draw.of(model.replicas());
+    Fault partition =
+        faults.cut(List.of(model.master().service, survivor.service), shard.services());
+    awaitPromotion();
+    sleep(ageBeyondLimit());
+    disturb(Disturbance.ELECTIONS);
+    leaveOnly(survivor, partition);
   }
 
   private void leaveOnly(Member survivor, Fault absence) {
