@@ -154,6 +154,7 @@ class ConsensusSimulationTest {
           assertThat(Sites.info(sites.leader(), "consensus_tolerated_node_failures"))
               .isEqualTo("0");
           long version = sites.group().version();
+          sites.promises.minReplicasChanged(0);
           sites.leader().call("CONFIG", "SET", "min-replicas-to-write", "0");
           sites.world.sleep(Duration.ofSeconds(12));
           assertThat(sites.group().version())

@@ -15,7 +15,6 @@ import java.util.Objects;
  * admit a node. It asks the nodes nothing.
  */
 final class Promises {
-  private final int minReplicas;
   private final boolean followerReads;
   private final Map<String, Service> byAddress = new HashMap<>();
   private final Map<Service, Long> electedEpochs = new HashMap<>();
@@ -26,10 +25,15 @@ final class Promises {
   private Map<String, String> members = Map.of();
   private long epoch;
   private long servedEpoch;
+  private int minReplicas;
 
   Promises(Layout layout) {
     minReplicas = layout.minReplicas();
     followerReads = layout.followerReads();
+  }
+
+  void minReplicasChanged(int value) {
+    minReplicas = value;
   }
 
   void add(Service node) {
