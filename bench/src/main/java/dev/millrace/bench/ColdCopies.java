@@ -1,9 +1,9 @@
 package dev.millrace.bench;
 
+import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.engine.memory.Pages;
 import java.lang.foreign.MemorySegment;
 import java.util.List;
-import java.util.Locale;
 import java.util.SplittableRandom;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
@@ -58,23 +58,23 @@ public final class ColdCopies implements Callable<Integer> {
 
   @Override
   public Integer call() throws InterruptedException {
-    System.out.println(
-        "| memory | copies | mean µs | p50 | p90 | p99 | p99.9 | longest |\n|---|---:|---:|---:|---:|---:|---:|---:|");
+    System.out.print(
+        Markdown.head("memory | copies | mean µs | p50 | p90 | p99 | p99.9 | longest"));
     for (int size : megabytes) {
       for (boolean huge : new boolean[] {true, false}) {
         Histogram nanos = measure((long) size << 20, huge);
-        System.out.printf(
-            Locale.ROOT,
-            "| %d MB, %s pages | %,d | %.1f | %.1f | %.1f | %.1f | %.1f | %,.0f |%n",
-            size,
-            huge ? "huge" : "small",
-            nanos.getTotalCount(),
-            nanos.getMean() / 1e3,
-            nanos.getValueAtPercentile(50) / 1e3,
-            nanos.getValueAtPercentile(90) / 1e3,
-            nanos.getValueAtPercentile(99) / 1e3,
-            nanos.getValueAtPercentile(99.9) / 1e3,
-            nanos.getMaxValue() / 1e3);
+        System.out.print(
+            Markdown.row(
+                "%d MB, %s pages | %,d | %.1f | %.1f | %.1f | %.1f | %.1f | %,.0f",
+                size,
+                huge ? "huge" : "small",
+                nanos.getTotalCount(),
+                nanos.getMean() / 1e3,
+                nanos.getValueAtPercentile(50) / 1e3,
+                nanos.getValueAtPercentile(90) / 1e3,
+                nanos.getValueAtPercentile(99) / 1e3,
+                nanos.getValueAtPercentile(99.9) / 1e3,
+                nanos.getMaxValue() / 1e3));
       }
     }
     return 0;

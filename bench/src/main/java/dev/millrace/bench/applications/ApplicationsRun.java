@@ -2,17 +2,14 @@ package dev.millrace.bench.applications;
 
 import static dev.millrace.bench.comparison.Markdown.format;
 
+import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Figure;
-import dev.millrace.bench.comparison.Lineup;
-import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.MachineOptions;
-import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
-import dev.millrace.bench.servers.MeasuredServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -20,15 +17,10 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code bench/applications} benchmark: its options and main loop. */
 @Command(
@@ -37,10 +29,8 @@ import picocli.CommandLine.Spec;
     showDefaultValues = true,
     sortOptions = false,
     description = "Compares Millrace with Redis and Valkey under real applications.")
-@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
-public final class ApplicationsRun implements Callable<Integer> {
-  private static final List<String> CONTENDERS = List.of("millrace", "redis8", "valkey9");
-
+@SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
+public final class ApplicationsRun extends ComparisonCommand {
   @Option(names = "--only", split = ",", paramLabel = "NAME", description = "The applications.")
   private List<Application> applications = List.of(Application.values());
 
@@ -62,14 +52,10 @@ public final class ApplicationsRun implements Callable<Integer> {
   @Option(names = "--chart", description = "Draw the ratios into this SVG file.")
   private @Nullable Path chart;
 
-  @Mixin private LineupOptions lineupOptions;
-  @Spec private CommandSpec spec;
-
-  private final Progress progress = new Progress(() -> spec.commandLine().getErr());
-  private final Contender checkout;
+  private Report report;
 
   ApplicationsRun(Contender checkout) {
-    this.checkout = checkout;
+    super(checkout);
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -77,32 +63,22 @@ public final class ApplicationsRun implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    Lineup lineup = checkedLineup();
-    Report report = new Report(lineup);
-    StringBuilder text = new StringBuilder(method());
-    int status = ExitCode.OK;
-    for (Application application : applications) {
-      try {
-        measure(application, lineup, report);
-      } catch (IOException e) {
-        progress.println(application.title() + " failed: " + e.getMessage());
-        text.append(format("\n**Incomplete: %s failed.**\n", application.title()));
-        status = ExitCode.SOFTWARE;
-      }
-    }
-    text.append(report.markdown());
-    spec.commandLine().getOut().append(text).flush();
-    if (out != null) {
-      Files.writeString(out, text);
-    }
-    if (chart != null && status == ExitCode.OK) {
-      Files.writeString(chart, report.chart());
-    }
-    return status;
+  protected String report() {
+    return method() + report.markdown();
   }
 
-  private Lineup checkedLineup() throws IOException {
+  @Override
+  protected void save(String markdown) throws IOException {
+    if (out != null) {
+      Files.writeString(out, markdown);
+    }
+    if (chart != null && isComplete()) {
+      Files.writeString(chart, report.chart());
+    }
+  }
+
+  @Override
+  protected void readOptions() {
     require(rounds >= 1, "--rounds must be at least 1");
     require(
         seconds >= 0 && warmupSeconds >= 0 && replicaWarmupSeconds >= 0,
@@ -110,21 +86,10 @@ public final class ApplicationsRun implements Callable<Integer> {
     require(
         !spec.commandLine().getParseResult().hasMatchedOption("--clusters"),
         "--clusters: the applications need standalone servers");
-    try {
-      Reports.requireDirectoryOf("--out", out);
-      Reports.requireDirectoryOf("--chart", chart);
-      Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::println);
-      require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
-      return lineup;
-    } catch (IllegalArgumentException e) {
-      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
-    }
-  }
-
-  private void require(boolean condition, String message) {
-    if (!condition) {
-      throw new CommandLine.ParameterException(spec.commandLine(), message);
-    }
+    Reports.requireDirectoryOf("--out", out);
+    Reports.requireDirectoryOf("--chart", chart);
+    require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
+    report = new Report(lineup);
   }
 
   private String method() {
@@ -138,9 +103,19 @@ public final class ApplicationsRun implements Callable<Integer> {
         replicaWarmupSeconds);
   }
 
+  @Override
+  protected void measure() throws InterruptedException {
+    for (Application application : applications) {
+      try {
+        measure(application);
+      } catch (IOException e) {
+        recordFailure(application.title(), e);
+      }
+    }
+  }
+
   /** Uses new servers, so that no application inherits another's memory or compiled code. */
-  private void measure(Application application, Lineup lineup, Report report)
-      throws IOException, InterruptedException {
+  private void measure(Application application) throws IOException, InterruptedException {
     String title = application.title();
     try (Resources resources = new Resources();
         Driver driver = application.start(progress::println)) {
@@ -148,27 +123,23 @@ public final class ApplicationsRun implements Callable<Integer> {
       Map<Contender, RunningServer> servers = new LinkedHashMap<>();
       for (Contender each : lineup.all()) {
         RunningServer server =
-            resources.add(
-                new RunningServer(
-                    new MeasuredServer(each, List.of(), Durability.EVERYSEC.directives())));
-        server.prepare();
+            new RunningServer(each, List.of(), Durability.EVERYSEC.directives(), resources);
         server.call("CONFIG SET repl-diskless-sync-delay 0");
         servers.put(each, server);
       }
       Measurement measurement =
           new Measurement(driver, List.copyOf(servers.values()), duration(seconds));
-      Report.Row alone = row(title, measurement, lineup, duration(warmupSeconds));
+      Report.Row alone = row(title, measurement, duration(warmupSeconds));
       for (Map.Entry<Contender, RunningServer> each : servers.entrySet()) {
         String program = lineup.replicaProgram(each.getKey(), lineupOptions.redisServer());
         each.getValue().attachReplica(program, List.of());
       }
       report.add(
-          alone,
-          row(title + ", with a replica", measurement, lineup, duration(replicaWarmupSeconds)));
+          alone, row(title + ", with a replica", measurement, duration(replicaWarmupSeconds)));
     }
   }
 
-  private Report.Row row(String title, Measurement measurement, Lineup lineup, Duration warmup)
+  private Report.Row row(String title, Measurement measurement, Duration warmup)
       throws IOException, InterruptedException {
     progress.println(title + ": warming up for " + warmup.toSeconds() + " s");
     measurement.warmUp(warmup);

@@ -3,6 +3,7 @@ package dev.millrace.bench.applications;
 import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
+import dev.millrace.bench.comparison.Turn;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.ThreadTimes;
 import java.io.IOException;
@@ -34,13 +35,10 @@ record Measurement(Driver driver, List<RunningServer> servers, Duration turnLeng
   Report.Row measure(String title, List<String> peers, int rounds)
       throws IOException, InterruptedException {
     Comparison comparison = new Comparison(title, peers);
-    for (int round = 0; round < rounds; round++) {
-      Map<String, Sample> samples = new HashMap<>();
-      for (int i = 0; i < servers.size(); i++) {
-        RunningServer server = servers.get((round + i) % servers.size());
-        samples.put(server.title(), turn(server, turnLength));
-      }
-      comparison.add(samples);
+    List<RunningServer> order = new ArrayList<>(servers);
+    while (comparison.rounds() < rounds) {
+      comparison.add(Turn.round(order, RunningServer::title, server -> turn(server, turnLength)));
+      order.add(order.removeFirst());
     }
     Map<String, Long> residentBytes = new HashMap<>();
     for (RunningServer server : servers) {

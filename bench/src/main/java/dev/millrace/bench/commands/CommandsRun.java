@@ -4,32 +4,25 @@ import static dev.millrace.bench.comparison.Markdown.format;
 
 import dev.millrace.bench.commands.Workload.Kind;
 import dev.millrace.bench.comparison.Comparison;
+import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Lineup;
-import dev.millrace.bench.comparison.LineupOptions;
-import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
-import dev.millrace.bench.servers.MeasuredServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.concurrent.Callable;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ExitCode;
-import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /** The {@code bench/commands} benchmark: its options and main loop. */
 @Command(
@@ -38,10 +31,8 @@ import picocli.CommandLine.Spec;
     showDefaultValues = true,
     sortOptions = false,
     description = "Measures the CPU time of each kind of request beside Redis and Valkey.")
-@SuppressWarnings("NullAway.Init") // picocli initializes the option fields
-public final class CommandsRun implements Callable<Integer> {
-  private static final List<String> CONTENDERS = List.of("millrace", "redis8", "valkey9");
-
+@SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
+public final class CommandsRun extends ComparisonCommand {
   @Option(names = "--only", paramLabel = "REGEX", description = "Only the rows that contain this.")
   private Pattern only = Pattern.compile("");
 
@@ -59,14 +50,11 @@ public final class CommandsRun implements Callable<Integer> {
   @Option(names = "--chart", description = "Draw the sorted ratios into this SVG file.")
   private @Nullable Path chart;
 
-  @Mixin private LineupOptions lineupOptions;
-  @Spec private CommandSpec spec;
-
-  private final Progress progress = new Progress(() -> spec.commandLine().getErr());
-  private final Contender checkout;
+  private List<Workload> selected;
+  private Results results;
 
   CommandsRun(Contender checkout) {
-    this.checkout = checkout;
+    super(checkout);
   }
 
   public static void main(String[] arguments) throws IOException {
@@ -74,54 +62,39 @@ public final class CommandsRun implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    List<Workload> selected =
+  protected void readOptions() throws IOException {
+    selected =
         Catalog.workloads().stream().filter(each -> only.matcher(each.title()).find()).toList();
     require(!selected.isEmpty(), "--only: no row contains '" + only + "'");
     require(rounds >= 1, "--rounds must be at least 1");
-    Lineup lineup = checkedLineup();
-    Results results = new Results(Lineup.titles(lineup.all()));
-    int status = ExitCode.OK;
-    try {
-      measure(
-          lineup, selected.stream().filter(each -> each.kind() != Kind.CLUSTER).toList(), results);
-      measure(
-          lineup, selected.stream().filter(each -> each.kind() == Kind.CLUSTER).toList(), results);
-    } catch (IOException e) {
-      progress.println("the run failed, so the report is incomplete: " + e.getMessage());
-      spec.commandLine().getOut().println("**Incomplete: the run failed.**");
-      status = ExitCode.SOFTWARE;
-    }
-    spec.commandLine().getOut().append(results.markdown()).flush();
-    if (chart != null && status == ExitCode.OK) {
+    Reports.requireDirectoryOf("--chart", chart);
+    require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
+    results = new Results(Lineup.titles(lineup.all()));
+  }
+
+  @Override
+  protected String report() {
+    return results.markdown();
+  }
+
+  @Override
+  protected void save(String markdown) throws IOException {
+    if (chart != null && isComplete()) {
       Files.writeString(chart, results.chart());
     }
-    return status;
   }
 
-  private Lineup checkedLineup() throws IOException {
-    try {
-      Reports.requireDirectoryOf("--chart", chart);
-      Lineup lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::println);
-      require(!lineup.ratedTitles().isEmpty(), "a comparison needs at least two servers");
-      return lineup;
-    } catch (IllegalArgumentException e) {
-      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage(), e);
-    }
-  }
-
-  private void require(boolean condition, String message) {
-    if (!condition) {
-      throw new CommandLine.ParameterException(spec.commandLine(), message);
-    }
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    measure(selected.stream().filter(each -> each.kind() != Kind.CLUSTER).toList());
+    measure(selected.stream().filter(each -> each.kind() == Kind.CLUSTER).toList());
   }
 
   /**
    * Starts the servers and measures the workloads. Cluster and standalone workloads must not be
    * mixed.
    */
-  private void measure(Lineup lineup, List<Workload> workloads, Results results)
-      throws IOException, InterruptedException {
+  private void measure(List<Workload> workloads) throws IOException, InterruptedException {
     if (workloads.isEmpty()) {
       return;
     }
@@ -132,10 +105,7 @@ public final class CommandsRun implements Callable<Integer> {
         Contender started =
             workloads.getFirst().kind() == Kind.CLUSTER ? ClusterNodes.of(each) : each;
         RunningServer server =
-            resources.add(
-                new RunningServer(
-                    new MeasuredServer(started, List.of(), Durability.EVERYSEC.directives())));
-        server.prepare();
+            new RunningServer(started, List.of(), Durability.EVERYSEC.directives(), resources);
         servers.put(each.title(), server);
       }
       Measurement measurement =
@@ -146,8 +116,7 @@ public final class CommandsRun implements Callable<Integer> {
               (long) (seconds * 1e9),
               (long) (warmupSeconds * 1e9));
       for (Kind kind : Kind.values()) {
-        measure(
-            measurement, workloads.stream().filter(each -> each.kind() == kind).toList(), results);
+        measure(measurement, workloads.stream().filter(each -> each.kind() == kind).toList());
       }
     }
   }
@@ -156,8 +125,9 @@ public final class CommandsRun implements Callable<Integer> {
    * Resets the dataset, and then measures the workloads. All of them must belong to the same
    * category.
    */
-  private void measure(Measurement measurement, List<Workload> workloads, Results results)
-      throws IOException {
+  private void measure(Measurement measurement, List<Workload> workloads)
+      throws IOException, InterruptedException {
+
     if (workloads.isEmpty()) {
       return;
     }

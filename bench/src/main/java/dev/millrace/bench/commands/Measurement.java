@@ -5,6 +5,7 @@ import dev.millrace.bench.comparison.Comparison;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
+import dev.millrace.bench.comparison.Turn;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.ThreadTimes;
 import java.io.IOException;
@@ -46,7 +47,7 @@ record Measurement(
    * Measures a workload on all servers. A reference server that replies with an error is assumed to
    * lack the command, and is skipped.
    */
-  Comparison of(Workload workload) throws IOException {
+  Comparison of(Workload workload) throws IOException, InterruptedException {
     Map<String, RunningServer> supporting = new LinkedHashMap<>(servers);
     double peerMicros = Double.MAX_VALUE;
     for (String peer : peers) {
@@ -67,7 +68,7 @@ record Measurement(
   }
 
   private Comparison compare(Workload workload, Map<String, RunningServer> supporting, int depth)
-      throws IOException {
+      throws IOException, InterruptedException {
     Comparison comparison =
         new Comparison(workload.title(), peers.stream().filter(supporting::containsKey).toList());
     try (Resources resources = new Resources()) {
@@ -77,14 +78,11 @@ record Measurement(
         warmUp(server, step);
         steps.put(server, step);
       }
-      for (int i = 0; i < rounds; i++) {
-        Map<String, Sample> round = new HashMap<>();
-        for (Map.Entry<String, RunningServer> each : supporting.entrySet()) {
-          round.put(
-              each.getKey(),
-              turn(each.getValue(), Objects.requireNonNull(steps.get(each.getValue())), turnNanos));
-        }
-        comparison.add(round);
+      Turn<Map.Entry<String, RunningServer>> turn =
+          each ->
+              turn(each.getValue(), Objects.requireNonNull(steps.get(each.getValue())), turnNanos);
+      while (comparison.rounds() < rounds) {
+        comparison.add(Turn.round(supporting.entrySet(), Map.Entry::getKey, turn));
       }
     }
     return comparison;

@@ -2,13 +2,13 @@ package dev.millrace.bench.comparison;
 
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.servers.ClusterNodes;
+import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ProcessFacts;
 import dev.millrace.bench.servers.Replica;
 import dev.millrace.bench.servers.ThreadTimes;
 import dev.millrace.bench.servers.TlsServers;
-import java.io.Closeable;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,31 +16,76 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A running server with its dataset and replicas.
+ * A running server with its dataset and replicas. They all end with the {@link Resources}.
  *
  * <p>Owned by: the benchmark's main thread.
  */
-public final class RunningServer implements Closeable {
+public final class RunningServer {
   private record Dataset(int keys, int valueBytes) {}
 
-  private static final long CATCH_UP_NANOS_MAX = TimeUnit.SECONDS.toNanos(120);
+  private static final long CATCH_UP_NANOS_MAX = TimeUnit.MINUTES.toNanos(10);
 
+  private final Resources resources;
+  private final List<String> prefix;
+  private final List<String> directives;
   private final MeasuredServer server;
   private final List<Replica> replicas = new ArrayList<>();
-  private long pid;
+  private final long pid;
   private @Nullable Dataset dataset;
+  private @Nullable PlainClient admin;
 
-  public RunningServer(MeasuredServer server) {
-    this.server = server;
-  }
-
-  /** Assigns slots if the server is a cluster node, and reads its process ID. */
-  public void prepare() throws IOException, InterruptedException {
-    ClusterNodes.assignSlots(server);
+  /**
+   * Starts a server. A cluster node gets all slots.
+   *
+   * @param prefix a wrapper command, such as taskset; empty for none
+   */
+  public RunningServer(
+      Contender contender, List<String> prefix, List<String> directives, Resources resources)
+      throws IOException, InterruptedException {
+    this.resources = resources;
+    this.prefix = prefix;
+    this.directives = directives;
+    server = start(contender);
     try (PlainClient client = new PlainClient(server.port())) {
       // Get the PID from INFO, because the process that we started may be a wrapper script.
       pid = client.info("server", "process_id");
+      ClusterNodes.assignSlots(server);
+    } catch (IOException e) {
+      throw explain(e);
     }
+  }
+
+  private MeasuredServer start(Contender contender) throws IOException, InterruptedException {
+    MeasuredServer started = new MeasuredServer(contender, prefix, directives);
+    resources.add(started::close);
+    // A clean shutdown would only fsync files that are about to be deleted.
+    resources.add(started::kill);
+    return started;
+  }
+
+  /** Starts an empty server with the same program and settings, which is not a replica yet. */
+  public MeasuredServer startEmpty() throws IOException, InterruptedException {
+    if (!ClusterNodes.isNode(server)) {
+      return start(server.contender());
+    }
+    MeasuredServer node = start(ClusterNodes.of(server.contender()));
+    ClusterNodes.join(server, node);
+    return node;
+  }
+
+  /**
+   * Makes the other server a replica, which the caller closes, and waits until it has caught up.
+   */
+  public Replica attach(MeasuredServer other) throws IOException, InterruptedException {
+    try (PlainClient own = new PlainClient(other.port())) {
+      own.call(
+          ClusterNodes.isNode(server)
+              ? "CLUSTER REPLICATE " + client().call("CLUSTER MYID")
+              : "REPLICAOF 127.0.0.1 " + server.port());
+    }
+    Replica replica = new Replica(other);
+    awaitCaughtUp(replica);
+    return replica;
   }
 
   /**
@@ -52,6 +97,20 @@ public final class RunningServer implements Closeable {
   public void attachReplica(String program, List<String> prefix)
       throws IOException, InterruptedException {
     replicas.add(Replica.stock(program, prefix, server.port()));
+    resources.add(replicas.getLast()::close);
+  }
+
+  public MeasuredServer process() {
+    return server;
+  }
+
+  /** A connection that stays open from its first use. */
+  public PlainClient client() throws IOException {
+    if (admin == null) {
+      admin = new PlainClient(server.port());
+      resources.add(admin::close);
+    }
+    return admin;
   }
 
   public String title() {
@@ -110,12 +169,29 @@ public final class RunningServer implements Closeable {
     long start = System.nanoTime();
     for (Replica replica : replicas) {
       try (PlainClient master = new PlainClient(server.port())) {
-        replica
-            .awaitCaughtUp(master, CATCH_UP_NANOS_MAX)
-            .orElseThrow(() -> new IOException("a replica did not catch up with " + title()));
+        awaitCaughtUp(replica, master);
       }
     }
     return System.nanoTime() - start;
+  }
+
+  public void awaitCaughtUp(Replica replica) throws IOException, InterruptedException {
+    awaitCaughtUp(replica, client());
+  }
+
+  private void awaitCaughtUp(Replica replica, PlainClient master)
+      throws IOException, InterruptedException {
+    if (replica.awaitCaughtUp(master, CATCH_UP_NANOS_MAX).isEmpty()) {
+      throw new IOException("a replica did not catch up with " + title());
+    }
+  }
+
+  public void requireSameKeyCount(MeasuredServer replica) throws IOException {
+    try (PlainClient own = new PlainClient(replica.port())) {
+      if (!own.call("DBSIZE").equals(client().call("DBSIZE"))) {
+        throw new IOException(title() + " and its replica differ in their number of keys");
+      }
+    }
   }
 
   /** Wraps the failure with the server's name and the tail of its server log. */
@@ -123,17 +199,5 @@ public final class RunningServer implements Closeable {
     return new IOException(
         title() + ": " + failure.getMessage() + "\nIts log ends with:\n" + server.lastLines(),
         failure);
-  }
-
-  @Override
-  public void close() throws IOException {
-    try (server) {
-      for (Replica replica : replicas) {
-        replica.close();
-      }
-      // Kill the server, because a clean shutdown would only fsync data that is about to be
-      // deleted.
-      server.kill();
-    }
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Code shared by the benchmarks that compare servers: server selection, CPU pinning, and computing
- * ratios from samples.
+ * Code shared by the benchmarks that compare servers: selecting and starting them, taking turns,
+ * computing ratios from samples, and printing tables.
  */
 @NullMarked
 package dev.millrace.bench.comparison;

@@ -76,7 +76,8 @@ final class Curve extends LatencyCommand {
   }
 
   @Override
-  void readOptions() {
+  protected void readOptions() {
+    super.readOptions();
     require(rounds >= 1, "--rounds must be at least 1");
     require(seconds >= 0.01, "--seconds must be at least 0.01");
     require(keys >= 1, "--keys must be at least 1");
@@ -99,7 +100,7 @@ final class Curve extends LatencyCommand {
       }
       startBusyLoop(resources);
       SplittableRandom random = new SplittableRandom(seed);
-      Turns<Entrant> turns = new Turns<>(entrants, random.split());
+      UndisturbedRounds<Entrant> turns = new UndisturbedRounds<>(entrants, random.split());
       boolean needsMaximum = levels.stream().anyMatch(each -> each.unit() == Level.Unit.PERCENT);
       double maximum = needsMaximum ? peerMaximum(entrants, turns) : 0;
       for (Level level : levels) {
@@ -129,7 +130,7 @@ final class Curve extends LatencyCommand {
     return titles.isEmpty() ? "none" : String.join(", ", titles);
   }
 
-  private double peerMaximum(List<Entrant> entrants, Turns<Entrant> turns)
+  private double peerMaximum(List<Entrant> entrants, UndisturbedRounds<Entrant> turns)
       throws IOException, InterruptedException {
     progress.println("measuring the peers' maximum");
     List<Entrant> peers =
@@ -151,7 +152,7 @@ final class Curve extends LatencyCommand {
       Level level,
       double maximum,
       List<Entrant> entrants,
-      Turns<Entrant> turns,
+      UndisturbedRounds<Entrant> turns,
       SplittableRandom random)
       throws IOException, InterruptedException {
     double perSecond = level.perSecond(maximum);
@@ -173,7 +174,7 @@ final class Curve extends LatencyCommand {
   }
 
   @Override
-  String report() {
+  protected String report() {
     StringBuilder text =
         new StringBuilder(
             format(

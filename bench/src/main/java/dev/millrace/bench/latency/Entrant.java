@@ -45,7 +45,7 @@ final class Entrant implements Saver, Closeable {
   Entrant(RunningServer server, NativeLoad load) throws IOException {
     this.server = server;
     this.process = server.facts();
-    this.admin = new PlainClient(server.plainPort());
+    this.admin = server.client();
     this.load = load;
   }
 
@@ -163,8 +163,6 @@ final class Entrant implements Saver, Closeable {
 
   @Override
   public void close() throws IOException {
-    try (admin) {
-      load.close();
-    }
+    load.close();
   }
 }

@@ -59,7 +59,8 @@ final class FirstSeconds extends LatencyCommand {
   }
 
   @Override
-  void readOptions() {
+  protected void readOptions() {
+    super.readOptions();
     require(perSecond >= 1, "--rate must be at least 1");
     require(keys >= 1, "--keys must be at least 1");
     require(Math.min(seconds, laterSeconds) >= 0.01, "--seconds and --later must be at least 0.01");
@@ -139,7 +140,7 @@ final class FirstSeconds extends LatencyCommand {
   }
 
   @Override
-  String report() {
+  protected String report() {
     return format(
             "## The first seconds\n\n- %,d requests per second for %s s, and again after %s s of that load; %,d keys; `appendonly yes`%s.\n",
             perSecond, seconds, laterSeconds, keys, describeDirectives())

@@ -2,10 +2,8 @@ package dev.millrace.bench.latency;
 
 import static dev.millrace.bench.comparison.Markdown.format;
 
-import dev.millrace.bench.comparison.Lineup;
-import dev.millrace.bench.comparison.LineupOptions;
+import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.MachineOptions;
-import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
@@ -13,7 +11,6 @@ import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
-import dev.millrace.bench.servers.MeasuredServer;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -24,27 +21,19 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
-import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
-/**
- * Base class of the {@code bench/latency} modes: common options, server startup, and reporting
- * partial results after a failure.
- */
-@SuppressWarnings("NullAway.Init") // picocli and call() initialize the fields
-public abstract sealed class LatencyCommand implements Callable<Integer>
+/** Base class of the {@code bench/latency} modes: common options and server startup. */
+@SuppressWarnings("NullAway.Init") // picocli initializes the mixin
+public abstract sealed class LatencyCommand extends ComparisonCommand
     permits Curve, FirstSeconds, Peak {
   static final int CONNECTIONS = 50;
 
   private static final List<String> CONTENDERS = List.of("millrace", "epoll", "redis8", "valkey9");
 
-  @Mixin LineupOptions lineupOptions;
   @Mixin MachineOptions machine;
 
   @Option(
@@ -75,16 +64,10 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
   @Option(names = "--out", description = "Also write the tables to this file.")
   private @Nullable Path out;
 
-  @Spec private CommandSpec spec;
-
-  final Progress progress = new Progress(() -> spec.commandLine().getErr());
-  Lineup lineup;
-
-  private final Contender checkout;
   private String generatorIo = "none";
 
   LatencyCommand(Contender checkout) {
-    this.checkout = checkout;
+    super(checkout, CONTENDERS);
   }
 
   /**
@@ -114,44 +97,26 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
         .execute(arguments.stream().skip(command instanceof Curve ? 0 : 1).toArray(String[]::new));
   }
 
-  /** Throws {@link IllegalArgumentException} if the options are invalid. */
-  abstract void readOptions();
+  @Override
+  protected void readOptions() {
+    require(quotaCores == null || quotaCores >= 0.01, "--cpu-quota must be at least 0.01");
+    Reports.requireDirectoryOf("--out", out);
+  }
 
   abstract void measure(LoadGenerator generator) throws IOException, InterruptedException;
 
-  /** The results so far, as Markdown. */
-  abstract String report();
-
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    try {
-      require(quotaCores == null || quotaCores >= 0.01, "--cpu-quota must be at least 0.01");
-      Reports.requireDirectoryOf("--out", out);
-      readOptions();
-      lineup = lineupOptions.lineup(checkout, CONTENDERS, progress::println);
-    } catch (IllegalArgumentException e) {
-      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage());
-    }
-    int status = ExitCode.OK;
+  protected void measure() throws IOException, InterruptedException {
     try (LoadGenerator generator = machine.generator(false)) {
       machine.pinThisProcess();
       measure(generator);
-    } catch (IOException e) {
-      progress.println("the run failed, so the report is incomplete: " + e.getMessage());
-      status = ExitCode.SOFTWARE;
     }
-    String markdown =
-        (status == ExitCode.OK ? "" : "**Incomplete: the run failed.**\n\n") + report();
-    spec.commandLine().getOut().append(markdown).flush();
-    if (out != null) {
-      Files.writeString(out, markdown);
-    }
-    return status;
   }
 
-  static void require(boolean condition, String message) {
-    if (!condition) {
-      throw new IllegalArgumentException(message);
+  @Override
+  protected void save(String markdown) throws IOException {
+    if (out != null) {
+      Files.writeString(out, markdown);
     }
   }
 
@@ -185,11 +150,8 @@ public abstract sealed class LatencyCommand implements Callable<Integer>
           resources.add(new CpuQuota(CpuQuota.Parent.ofThisProcess(), quotaCores)).prefix());
     }
 
-    RunningServer server =
-        resources.add(
-            new RunningServer(new MeasuredServer(contender, prefix, directives(required))));
+    RunningServer server = new RunningServer(contender, prefix, directives(required), resources);
     try {
-      server.prepare();
       server.fill(generator, keys, traffic.valueBytes());
       Path keyFile = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(seed)));
       Entrant entrant =

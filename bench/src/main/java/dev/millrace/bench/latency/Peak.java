@@ -105,7 +105,8 @@ final class Peak extends LatencyCommand {
   }
 
   @Override
-  void readOptions() {
+  protected void readOptions() {
+    super.readOptions();
     require(perSecond >= 1, "--rate must be at least 1");
     require(seconds >= 0.01, "--seconds must be at least 0.01");
     require(keys >= 1, "--keys must be at least 1");
@@ -152,7 +153,7 @@ final class Peak extends LatencyCommand {
   }
 
   @Override
-  String report() {
+  protected String report() {
     String head =
         format(
             """

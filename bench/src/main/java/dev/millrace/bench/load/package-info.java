@@ -6,7 +6,9 @@
  *
  * <p>{@link dev.millrace.bench.load.ClosedLoop} and {@link dev.millrace.bench.load.ConstantRate}
  * produce background load and measure latency at a fixed rate. They run in this JVM and only count
- * the replies.
+ * the replies. Unlike the C program they need no compiler, send a given value, and record a whole
+ * histogram. {@code ConstantRate} spaces its requests evenly, and can be read and stopped while it
+ * runs.
  */
 @NullMarked
 package dev.millrace.bench.load;

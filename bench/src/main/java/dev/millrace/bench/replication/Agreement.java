@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.Measured;
@@ -7,7 +8,6 @@ import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -48,8 +48,8 @@ final class Agreement implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  Agreement(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  Agreement(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   /**

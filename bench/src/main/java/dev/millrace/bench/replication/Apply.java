@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.servers.Contender;
@@ -7,7 +8,6 @@ import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -50,8 +50,8 @@ final class Apply implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  Apply(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  Apply(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   /** A replica with its elapsed time and CPU time for each round. */

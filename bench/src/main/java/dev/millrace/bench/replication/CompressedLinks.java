@@ -1,11 +1,12 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -89,8 +90,8 @@ final class CompressedLinks implements Callable<Integer> {
   private final Table table = new Table();
   private final SplittableRandom random = new SplittableRandom(SEED);
 
-  CompressedLinks(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  CompressedLinks(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override
@@ -142,7 +143,7 @@ final class CompressedLinks implements Callable<Integer> {
     ShopWrites shop = new ShopWrites(sessions, SEED);
     try (MeasuredServer master = contest.start(contender);
         PlainClient client = new PlainClient(master.port());
-        ThrottledLink link = new ThrottledLink(master.port(), (long) linkBytesPerSecond());
+        SlowLink link = SlowLink.to(master.port(), (long) linkBytesPerSecond());
         Replica replica =
             new Replica(
                 contest.start(

@@ -1,10 +1,10 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -62,8 +62,8 @@ final class CompressionCost implements Callable<Integer> {
 
   private record Round(String setting, Peak paced, Peak saturated) {}
 
-  CompressionCost(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  CompressionCost(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   static Contender contender(Contest contest, String compression) {

@@ -1,5 +1,7 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.load.ConstantRate;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
@@ -8,9 +10,6 @@ import dev.millrace.bench.servers.Durability;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.io.PrintWriter;
-import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
@@ -71,13 +70,10 @@ final class Contest {
   private CommandSpec command;
 
   private final Contender millrace;
-  private final PrintStream out;
-  private final PrintWriter progress = new PrintWriter(System.err, true, StandardCharsets.UTF_8);
+  private final Progress progress = new Progress(() -> command.commandLine().getErr());
 
-  /** Benchmarks the given Millrace build and prints the tables to {@code out}. */
-  Contest(Contender millrace, PrintStream out) {
+  Contest(Contender millrace) {
     this.millrace = millrace;
-    this.out = out;
   }
 
   String redisServer() {
@@ -202,12 +198,11 @@ final class Contest {
   }
 
   void log(String format, Object... values) {
-    progress.printf(format + "%n", values);
+    progress.println(Markdown.format(format, values));
   }
 
   void print(String markdown) {
-    out.print(markdown);
-    out.flush();
+    command.commandLine().getOut().append(markdown).flush();
   }
 
   private List<String> directives(List<String> given) {

@@ -1,6 +1,7 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.LoadGenerator;
 import dev.millrace.bench.load.NativeLoad;
@@ -9,16 +10,13 @@ import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.concurrent.Callable;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -32,7 +30,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Measure how soon a write is visible on a replica that keeps up.")
-final class Delay implements Callable<Integer> {
+final class Delay extends ReplicaComparison {
   private static final Traffic TRAFFIC = new Traffic(Form.SET, 50, 1, 64, Traffic.Security.PLAIN);
   private static final int KEYS = 100_000;
   private static final int WARMUP_RATE = 20_000;
@@ -46,32 +44,36 @@ final class Delay implements Callable<Integer> {
   @Option(names = "--warmup-seconds", description = "Duration of the warm-up at 20,000 writes/s.")
   private double warmupSeconds = 22;
 
-  @Mixin private final Pairs pairs;
-
-  Delay(Contender millrace, PrintStream out) {
-    pairs = new Pairs(millrace, out);
+  Delay(Contender millrace) {
+    super(millrace);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    pairs.requirePositive("--seconds", "--warmup-seconds");
-    pairs.require(loads.stream().allMatch(rate -> rate >= 0), "--loads must not be negative");
-    try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.EPOLL, false)) {
-      pairs.compare(
-          Markdown.format("%.1f s at each load. Times are from sending the write.", seconds),
-          List.of(),
-          (pair, table) -> measure(pair, generator, table));
-    }
-    return 0;
+  protected void readOptions() {
+    requirePositive("--seconds", "--warmup-seconds");
+    require(loads.stream().allMatch(rate -> rate >= 0), "--loads must not be negative");
   }
 
-  private void measure(Pair pair, LoadGenerator generator, Table table)
+  @Override
+  protected String report() {
+    return table.markdown(
+        Markdown.format("%.1f s at each load. Times are from sending the write.", seconds));
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.EPOLL, false)) {
+      compare(List.of(), master -> measure(master, generator));
+    }
+  }
+
+  private void measure(RunningServer master, LoadGenerator generator)
       throws IOException, InterruptedException {
     Path keys = generator.drawKeys(KEYS, Contest.randomKeys(KEYS));
-    MeasuredServer server = pair.startEmpty();
-    try (Replica _ = pair.attach(server);
-        NativeLoad load = generator.connect(pair.master().port(), TRAFFIC, keys);
-        DelayProbe probe = new DelayProbe(pair.client(), server)) {
+    MeasuredServer server = master.startEmpty();
+    try (Replica _ = master.attach(server);
+        NativeLoad load = generator.connect(master.plainPort(), TRAFFIC, keys);
+        DelayProbe probe = new DelayProbe(master.client(), server)) {
       var _ = probe(probe, load, WARMUP_RATE, Contest.nanos(warmupSeconds));
       for (int rate : loads.stream().distinct().toList()) {
         DelayProbe.Result result = probe(probe, load, rate, Contest.nanos(seconds));

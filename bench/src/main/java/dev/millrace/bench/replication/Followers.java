@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.Measured;
@@ -9,7 +10,6 @@ import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ThreadTimes;
 import dev.millrace.bench.servers.ThrottledVolume;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -61,8 +61,8 @@ final class Followers implements Callable<Integer> {
   /** The result of one load run, with the leader's CPU time per request. */
   private record Turn(double p50Micros, double perSecond, double leaderMicros) {}
 
-  Followers(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  Followers(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.Measured;
@@ -7,8 +8,8 @@ import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.OptionalLong;
@@ -72,8 +73,8 @@ final class FullSyncLoop implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  FullSyncLoop(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  FullSyncLoop(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override
@@ -111,8 +112,7 @@ final class FullSyncLoop implements Callable<Integer> {
     try (MeasuredServer master = contest.start(limited);
         PlainClient client = new PlainClient(master.port());
         MemoryWatch memory = new MemoryWatch(master, false);
-        ThrottledLink link =
-            new ThrottledLink(master.port(), (long) (linkMegabytes * Contest.MEGABYTE))) {
+        SlowLink link = SlowLink.to(master.port(), (long) (linkMegabytes * Contest.MEGABYTE))) {
       contest.fill(master, client, keys, valueBytes);
       Thread.sleep(Contest.SETTLE_MILLIS);
       MemoryWatch.Usage before = memory.restart();

@@ -1,15 +1,13 @@
 package dev.millrace.bench.replication;
 
 import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
-import java.io.PrintStream;
-import java.util.concurrent.Callable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -23,7 +21,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Measure how long a new replica needs until it has caught up.")
-final class NewReplica implements Callable<Integer> {
+final class NewReplica extends ReplicaComparison {
   /** Lets the master fsync its dataset before the measurement. */
   private static final long FSYNC_MILLIS = 2000;
 
@@ -39,41 +37,45 @@ final class NewReplica implements Callable<Integer> {
   @Option(names = "--diskless-load", description = "The peers' repl-diskless-load.")
   private String disklessLoad = "on-empty-db";
 
-  @Mixin private final Pairs pairs;
-
-  NewReplica(Contender millrace, PrintStream out) {
-    pairs = new Pairs(millrace, out);
+  NewReplica(Contender millrace) {
+    super(millrace);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    pairs.requirePositive("--keys", "--value-bytes", "--replicas");
-    pairs.compare(
-        Markdown.format(
-            "%,d keys of %,d bytes. The peers have repl-diskless-load %s.",
-            keys, valueBytes, disklessLoad),
-        Contest.directive("repl-diskless-load", disklessLoad),
-        this::measure);
-    return 0;
+  protected void readOptions() {
+    requirePositive("--keys", "--value-bytes", "--replicas");
   }
 
-  private void measure(Pair pair, Table table) throws IOException, InterruptedException {
+  @Override
+  protected String report() {
+    return table.markdown(
+        Markdown.format(
+            "%,d keys of %,d bytes. The peers have repl-diskless-load %s.",
+            keys, valueBytes, disklessLoad));
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    compare(Contest.directive("repl-diskless-load", disklessLoad), this::measure);
+  }
+
+  private void measure(RunningServer master) throws IOException, InterruptedException {
     // A killed replica stays a node of its cluster, and would disturb the next one.
-    int count = ClusterNodes.isNode(pair.master()) ? 1 : replicas;
-    pair.fill(keys, valueBytes);
+    int count = ClusterNodes.isNode(master.process()) ? 1 : replicas;
+    fill(master, keys, valueBytes);
     Thread.sleep(FSYNC_MILLIS);
     for (int number = 1; number <= count; number++) {
       String row = "replica " + number + ": ";
-      MeasuredServer server = pair.startEmpty();
-      double masterBefore = cpuSeconds(pair.master());
+      MeasuredServer server = master.startEmpty();
+      double masterBefore = cpuSeconds(master.process());
       double replicaBefore = cpuSeconds(server);
       long start = System.nanoTime();
-      try (Replica _ = pair.attach(server)) {
-        pair.requireSameKeyCount(server);
+      try (Replica _ = master.attach(server)) {
+        master.requireSameKeyCount(server);
         table.decimal(row + "caught up after, s", (System.nanoTime() - start) / 1e9);
         // A fork's CPU time is counted only once its parent has reaped it.
         Thread.sleep(Contest.SETTLE_MILLIS);
-        table.decimal(row + "master's CPU time, s", cpuSeconds(pair.master()) - masterBefore);
+        table.decimal(row + "master's CPU time, s", cpuSeconds(master.process()) - masterBefore);
         table.decimal(row + "own CPU time, s", cpuSeconds(server) - replicaBefore);
       }
     }

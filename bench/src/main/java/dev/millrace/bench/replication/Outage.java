@@ -1,12 +1,12 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.load.SteadyLoad;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -80,8 +80,8 @@ final class Outage implements Callable<Integer> {
   @Mixin private final Contest contest;
   @Spec private CommandSpec spec;
 
-  Outage(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  Outage(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.millrace.bench.replication;
 
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.Quartiles;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.RequestFile;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
@@ -9,7 +10,6 @@ import dev.millrace.bench.servers.Replica;
 import dev.millrace.bench.servers.ThreadTimes;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -17,10 +17,8 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.function.ToDoubleFunction;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -35,7 +33,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Compare a replica's CPU time per write with its master's.")
-final class Race implements Callable<Integer> {
+final class Race extends ReplicaComparison {
   /** More than any workload's write adds to the replication stream. */
   private static final long STREAM_BYTES_PER_WRITE = 256;
 
@@ -51,12 +49,10 @@ final class Race implements Callable<Integer> {
   @Option(names = "--only", split = ",", description = "The workloads.")
   private List<RaceWorkload> workloads = List.of(RaceWorkload.values());
 
-  @Mixin private final Pairs pairs;
-
   private final Map<RaceWorkload, RequestFile> requests = new EnumMap<>(RaceWorkload.class);
 
-  Race(Contender millrace, PrintStream out) {
-    pairs = new Pairs(millrace, out);
+  Race(Contender millrace) {
+    super(millrace);
   }
 
   private interface Work {
@@ -82,8 +78,22 @@ final class Race implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    pairs.requirePositive("--keys", "--writes", "--rounds");
+  protected void readOptions() {
+    requirePositive("--keys", "--writes", "--rounds");
+  }
+
+  @Override
+  protected String report() {
+    return table.markdown(
+        Markdown.format(
+            "%,d writes on %,d keys, medians of %d rounds. Times are per write: the CPU time of"
+                + " the busiest thread; that of all threads; the elapsed time. A ratio is the"
+                + " replica's busiest thread to the master's.",
+            writes, keys, rounds));
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
     Path directory = ServerProcess.newDirectory("millrace-bench-race-");
     try {
       for (RaceWorkload each : workloads) {
@@ -93,53 +103,47 @@ final class Race implements Callable<Integer> {
         requests.put(
             each, RequestFile.write(file, items, each.commands, () -> each.item(random, keys)));
       }
-      pairs.compare(
-          Markdown.format(
-              "%,d writes on %,d keys, medians of %d rounds. Times are per write: the CPU time of"
-                  + " the busiest thread; that of all threads; the elapsed time. A ratio is the"
-                  + " replica's busiest thread to the master's.",
-              writes, keys, rounds),
+      compare(
           Contest.directive("repl-backlog-size", Long.toString(writes * STREAM_BYTES_PER_WRITE)),
           this::measure);
     } finally {
       ServerProcess.delete(directory);
     }
-    return 0;
   }
 
-  private void measure(Pair pair, Table table) throws IOException, InterruptedException {
-    pair.fill(keys, RaceWorkload.VALUE_BYTES);
-    MeasuredServer server = pair.startEmpty();
-    try (Replica replica = pair.attach(server)) {
-      long fullSyncs = pair.client().info("stats", "sync_full");
+  private void measure(RunningServer master) throws IOException, InterruptedException {
+    fill(master, keys, RaceWorkload.VALUE_BYTES);
+    MeasuredServer server = master.startEmpty();
+    try (Replica replica = master.attach(server)) {
+      long fullSyncs = master.client().info("stats", "sync_full");
       double product = 1;
       for (Map.Entry<RaceWorkload, RequestFile> each : requests.entrySet()) {
         List<Cost> written = new ArrayList<>();
         List<Cost> applied = new ArrayList<>();
         for (int round = 0; round <= rounds; round++) {
-          replica.pauseAndDisconnect(pair.client());
-          written.add(cost(pair.master(), () -> each.getValue().sendTo(pair.master().port())));
+          replica.pauseAndDisconnect(master.client());
+          written.add(cost(master.process(), () -> each.getValue().sendTo(master.plainPort())));
           Thread.sleep(Contest.SETTLE_MILLIS);
           applied.add(
               cost(
                   server,
                   () -> {
                     replica.resume();
-                    pair.awaitCaughtUp(replica);
+                    master.awaitCaughtUp(replica);
                   }));
         }
-        if (pair.client().info("stats", "sync_full") != fullSyncs) {
-          throw new IOException(pair.master().name() + " needed a full sync; raise its backlog");
+        if (master.client().info("stats", "sync_full") != fullSyncs) {
+          throw new IOException(master.title() + " needed a full sync; raise its backlog");
         }
-        pair.requireSameKeyCount(server);
-        product *= report(each.getKey().title, written, applied, table);
+        master.requireSameKeyCount(server);
+        product *= addRows(each.getKey().title, written, applied);
       }
       table.decimal("geometric mean of the ratios", Math.pow(product, 1.0 / requests.size()));
     }
   }
 
   /** Adds a workload's rows, without the warm-up round, and returns its ratio. */
-  private double report(String title, List<Cost> written, List<Cost> applied, Table table) {
+  private double addRows(String title, List<Cost> written, List<Cost> applied) {
     Cost master = Cost.median(written.subList(1, rounds + 1));
     Cost replica = Cost.median(applied.subList(1, rounds + 1));
     double ratio = replica.busiestThread / master.busiestThread;

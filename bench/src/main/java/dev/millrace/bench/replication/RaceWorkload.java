@@ -72,7 +72,7 @@ enum RaceWorkload {
     };
   }
 
-  /** Pads the number to 12 digits, as in the keys of {@link Pair#fill}. */
+  /** Pads the number to 12 digits, as in the keys of {@link ReplicaComparison#fill}. */
   private static String name(String prefix, int number) {
     String digits = Integer.toString(number);
     return prefix + ":" + "0".repeat(12 - digits.length()) + digits;

@@ -3,6 +3,8 @@ package dev.millrace.bench.replication;
 import dev.millrace.bench.servers.Contender;
 import java.io.IOException;
 import java.io.PrintStream;
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ParseResult;
@@ -28,22 +30,23 @@ public final class ReplicationRuns {
   /** Builds the command for the given Millrace build. Tables are printed to {@code out}. */
   static CommandLine commandLine(Contender millrace, PrintStream out) {
     return new CommandLine(new ReplicationRuns())
-        .addSubcommand(new Apply(millrace, out))
-        .addSubcommand(new SustainedPeak(millrace, out))
-        .addSubcommand(new Race(millrace, out))
-        .addSubcommand(new Delay(millrace, out))
-        .addSubcommand(new NewReplica(millrace, out))
-        .addSubcommand(new FullSyncLoop(millrace, out))
-        .addSubcommand(new CompressedLinks(millrace, out))
-        .addSubcommand(new CompressionCost(millrace, out))
-        .addSubcommand(new RetainedHistory(millrace, out))
-        .addSubcommand(new Outage(millrace, out))
-        .addSubcommand(new SlotMove(millrace, out))
-        .addSubcommand(new SlowVolume(millrace, out))
-        .addSubcommand(new Snapshot(millrace, out))
-        .addSubcommand(new StreamTransfer(millrace, out))
-        .addSubcommand(new Agreement(millrace, out))
-        .addSubcommand(new Followers(millrace, out))
+        .addSubcommand(new Apply(millrace))
+        .addSubcommand(new SustainedPeak(millrace))
+        .addSubcommand(new Race(millrace))
+        .addSubcommand(new Delay(millrace))
+        .addSubcommand(new NewReplica(millrace))
+        .addSubcommand(new FullSyncLoop(millrace))
+        .addSubcommand(new CompressedLinks(millrace))
+        .addSubcommand(new CompressionCost(millrace))
+        .addSubcommand(new RetainedHistory(millrace))
+        .addSubcommand(new Outage(millrace))
+        .addSubcommand(new SlotMove(millrace))
+        .addSubcommand(new SlowVolume(millrace))
+        .addSubcommand(new Snapshot(millrace))
+        .addSubcommand(new StreamTransfer(millrace))
+        .addSubcommand(new Agreement(millrace))
+        .addSubcommand(new Followers(millrace))
+        .setOut(new PrintWriter(out, true, StandardCharsets.UTF_8))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setExecutionExceptionHandler(ReplicationRuns::explain);
   }

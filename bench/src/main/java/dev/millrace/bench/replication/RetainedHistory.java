@@ -1,10 +1,10 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.LongSummaryStatistics;
@@ -44,8 +44,8 @@ final class RetainedHistory implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  RetainedHistory(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  RetainedHistory(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override

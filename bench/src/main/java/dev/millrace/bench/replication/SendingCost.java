@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;

@@ -1,11 +1,11 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.ClusterNodes;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.math.BigInteger;
 import java.nio.charset.StandardCharsets;
 import java.security.MessageDigest;
@@ -84,8 +84,8 @@ final class SlotMove implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  SlotMove(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  SlotMove(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override

@@ -1,11 +1,11 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ThrottledVolume;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -74,8 +74,8 @@ final class SlowVolume implements Callable<Integer> {
   @Mixin private final Peers peers = new Peers();
   @Mixin private final Contest contest;
 
-  SlowVolume(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  SlowVolume(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override

@@ -1,11 +1,11 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.load.SteadyLoad;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -55,8 +55,8 @@ final class Snapshot implements Callable<Integer> {
   @Mixin private final LoadedDataset dataset = new LoadedDataset();
   @Mixin private final Contest contest;
 
-  Snapshot(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  Snapshot(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override

@@ -1,11 +1,11 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.EOFException;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.ByteBuffer;
@@ -56,8 +56,8 @@ final class StreamTransfer implements Callable<Integer> {
 
   @Mixin private final Contest contest;
 
-  StreamTransfer(Contender millrace, PrintStream out) {
-    contest = new Contest(millrace, out);
+  StreamTransfer(Contender millrace) {
+    contest = new Contest(millrace);
   }
 
   @Override

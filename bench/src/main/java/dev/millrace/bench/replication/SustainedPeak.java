@@ -4,6 +4,8 @@ import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.Reports;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.load.ConstantRate;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
@@ -15,7 +17,6 @@ import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
 import java.io.IOException;
-import java.io.PrintStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -25,14 +26,12 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.DoubleBinaryOperator;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -46,7 +45,7 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Compare the writes of each second in a long peak, with rewrites and a replica.")
-final class SustainedPeak implements Callable<Integer> {
+final class SustainedPeak extends ReplicaComparison {
 
   private static final int WRITERS = 2;
   private static final int PIPELINE = 200;
@@ -82,42 +81,41 @@ final class SustainedPeak implements Callable<Integer> {
   @Option(names = "--chart", description = "Write each server's median run to this SVG file.")
   private @Nullable Path chart;
 
-  @Mixin private final Pairs pairs;
-
-  private final PrintStream out;
   private final SequencedMap<String, List<PeakRun>> runs = new LinkedHashMap<>();
 
-  SustainedPeak(Contender millrace, PrintStream out) {
-    this.pairs = new Pairs(millrace, out);
-    this.out = out;
+  SustainedPeak(Contender millrace) {
+    super(millrace);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    pairs.requirePositive("--keys", "--value-bytes", "--seconds", "--rounds");
-    try {
-      Reports.requireDirectoryOf("--chart", chart);
-    } catch (IllegalArgumentException e) {
-      pairs.require(false, String.valueOf(e.getMessage()));
-    }
-    Lineup lineup = pairs.lineup();
+  protected void readOptions() {
+    requirePositive("--keys", "--value-bytes", "--seconds", "--rounds");
+    Reports.requireDirectoryOf("--chart", chart);
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+
     try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.IO_URING, false)) {
       for (int round = 0; round < rounds; round++) {
-        PeakRun first = measure(lineup, lineup.all().getFirst(), generator, seconds, rewrites);
+        PeakRun first = measure(lineup.all().getFirst(), generator, seconds, rewrites);
         List<Contender> rest = new ArrayList<>(lineup.all().stream().skip(1).toList());
         if (round < rareRounds) {
           lineup.peers().forEach(peer -> rest.add(withRareRewrites(peer, first)));
         }
         for (Contender each : rest) {
-          PeakRun _ = measure(lineup, each, generator, first.writes().size(), 0);
+          PeakRun _ = measure(each, generator, first.writes().size(), 0);
         }
       }
     }
-    out.append(report(lineup)).flush();
-    if (chart != null) {
-      Files.writeString(chart, RateChart.svg(medianRuns(lineup)));
+    fillTable();
+  }
+
+  @Override
+  protected void save(String markdown) throws IOException {
+    if (chart != null && isComplete()) {
+      Files.writeString(chart, RateChart.svg(medianRuns()));
     }
-    return 0;
   }
 
   /** The save points go too, because Millrace does not use them while it has an AOF. */
@@ -127,29 +125,26 @@ final class SustainedPeak implements Callable<Integer> {
         List.of("--auto-aof-rewrite-min-size", Long.toString(like.aofBytesMax()), "--save", ""));
   }
 
-  private PeakRun measure(
-      Lineup lineup, Contender contender, LoadGenerator generator, int length, int rewritesMin)
+  private PeakRun measure(Contender contender, LoadGenerator generator, int length, int rewritesMin)
       throws IOException, InterruptedException {
-    pairs.progress().println("measuring " + contender.title());
     KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(1));
     Traffic sets = new Traffic(Form.SET, WRITERS, PIPELINE, valueBytes, Traffic.Security.PLAIN);
-    try (Pair pair = new Pair(contender, List.of("--appendonly", "yes"))) {
-      int port = pair.master().port();
-      MeasuredServer server = pair.startEmpty();
-      try (Replica replica = pair.attach(server);
+    try (Resources resources = new Resources()) {
+      RunningServer master = start(contender, List.of("--appendonly", "yes"), resources);
+      int port = master.plainPort();
+      MeasuredServer server = master.startEmpty();
+      try (Replica replica = master.attach(server);
           Load writer = generator.connect(port, sets, generator.drawKeys(keys, draw))) {
         generator.fill(port, keys, valueBytes);
         ConstantRate gets = new ConstantRate(port, 1, Form.GET, valueBytes, draw);
         try (SteadyLoad reader = new SteadyLoad(gets, READS_PER_SECOND, Integer.MAX_VALUE)) {
           warmUp(writer, lineup.runsPeer(contender) ? 0 : warmUpSeconds);
-          pair.awaitCaughtUp(replica);
+          master.awaitCaughtUp(replica);
           var _ = reader.latencies();
-          PeakRun run = PeakRun.measure(pair, replica, writer, reader, length, rewritesMin);
-          pair.requireSameKeyCount(server);
-          pairs
-              .progress()
-              .println(
-                  "thousands per second: " + run.writes().stream().map(n -> n / 1000).toList());
+          PeakRun run = PeakRun.measure(master, replica, writer, reader, length, rewritesMin);
+          master.requireSameKeyCount(server);
+          progress.println(
+              "thousands per second: " + run.writes().stream().map(n -> n / 1000).toList());
           runs.computeIfAbsent(contender.title(), _ -> new ArrayList<>()).add(run);
           return run;
         }
@@ -165,8 +160,7 @@ final class SustainedPeak implements Callable<Integer> {
     }
   }
 
-  private String report(Lineup lineup) {
-    Table table = new Table();
+  private void fillTable() {
     runs.forEach((title, own) -> {
       table.contender(title);
       table.count("runs", own.size());
@@ -183,13 +177,18 @@ final class SustainedPeak implements Callable<Integer> {
       table.megabytes(
           "the master's files at most, MB",
           own.stream().mapToLong(PeakRun::diskBytesMax).max().orElseThrow());
+      table.decimal(
+          "CPU time taken by the hypervisor (steal), %", median(own, PeakRun::stealPercent));
       if (lineup.ratedTitles().contains(title)) {
-        table.decimal("ratio: writes/s", ratio(own, lineup, PeakRun::writesPerSecond, Math::max));
-        table.decimal("ratio: worst second", ratio(own, lineup, PeakRun::worstSecond, Math::max));
-        table.decimal(
-            "ratio: p99 of reads", ratio(own, lineup, run -> run.readMillis(99), Math::min));
+        table.decimal("ratio: writes/s", ratio(own, PeakRun::writesPerSecond, Math::max));
+        table.decimal("ratio: worst second", ratio(own, PeakRun::worstSecond, Math::max));
+        table.decimal("ratio: p99 of reads", ratio(own, run -> run.readMillis(99), Math::min));
       }
     });
+  }
+
+  @Override
+  protected String report() {
     return table.markdown(
         Markdown.format(
             "A sustained peak on %,d keys of %,d bytes; medians of the runs. Ratios are to the"
@@ -202,10 +201,7 @@ final class SustainedPeak implements Callable<Integer> {
   }
 
   private double ratio(
-      List<PeakRun> own,
-      Lineup lineup,
-      ToDoubleFunction<PeakRun> figure,
-      DoubleBinaryOperator better) {
+      List<PeakRun> own, ToDoubleFunction<PeakRun> figure, DoubleBinaryOperator better) {
     return Quartiles.of(
             IntStream.range(0, rounds)
                 .mapToDouble(round ->
@@ -217,7 +213,7 @@ final class SustainedPeak implements Callable<Integer> {
         .median();
   }
 
-  private SequencedMap<String, List<Long>> medianRuns(Lineup lineup) {
+  private SequencedMap<String, List<Long>> medianRuns() {
     SequencedMap<String, List<Long>> lines = new LinkedHashMap<>();
     for (String title : Lineup.titles(lineup.all())) {
       List<PeakRun> sorted =

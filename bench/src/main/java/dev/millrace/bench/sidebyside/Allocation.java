@@ -1,5 +1,6 @@
 package dev.millrace.bench.sidebyside;
 
+import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
@@ -77,7 +78,7 @@ public final class Allocation implements Callable<Integer> {
   @Override
   public Integer call() throws IOException, InterruptedException {
     StringBuilder table = new StringBuilder();
-    table.append("| workload | bytes per command | allocated by |\n|---|---:|---|\n");
+    table.append(Markdown.head("workload | bytes per command | allocated by"));
     KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(SEED));
     try (MeasuredServer server =
         new MeasuredServer(Contender.millrace(), List.of(), Durability.EVERYSEC.directives())) {
@@ -145,6 +146,6 @@ public final class Allocation implements Callable<Integer> {
           .append(byThread.isEmpty() ? "" : ", ")
           .append(String.format(Locale.ROOT, "%s %.2f", share.thread, share.bytes));
     }
-    return String.format(Locale.ROOT, "| %s | %.2f | %s |%n", title, sum, byThread);
+    return Markdown.row("%s | %.2f | %s", title, sum, byThread);
   }
 }

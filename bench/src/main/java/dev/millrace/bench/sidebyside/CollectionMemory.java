@@ -1,5 +1,6 @@
 package dev.millrace.bench.sidebyside;
 
+import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
@@ -150,8 +151,8 @@ public final class CollectionMemory implements Callable<Integer> {
             "%,d small collections, %,d members per large one; bytes per collection or member.%n%n",
             collections,
             members));
-    table.append("| | Redis | Millrace | ratio | Redis, resident | Millrace, resident | ratio |\n");
-    table.append("|---|---|---|---|---|---|---|\n");
+    table.append(
+        Markdown.head("| Redis | Millrace | ratio | Redis, resident | Millrace, resident | ratio"));
     for (Kind kind : kinds) {
       MemoryPerKey theirs = measure(Contender.redis("Redis", redisServer.toString()), kind);
       MemoryPerKey ours = measure(Contender.millrace(), kind);
@@ -177,9 +178,8 @@ public final class CollectionMemory implements Callable<Integer> {
   }
 
   private static String row(Kind kind, MemoryPerKey redis, MemoryPerKey ours) {
-    return String.format(
-        Locale.ROOT,
-        "| %s | %.1f | %.1f | %.2f | %.1f | %.1f | %.2f |%n",
+    return Markdown.row(
+        "%s | %.1f | %.1f | %.2f | %.1f | %.1f | %.2f",
         kind.title,
         redis.allocatedBytes(),
         ours.allocatedBytes(),

@@ -1,5 +1,7 @@
 package dev.millrace.bench.sidebyside;
 
+import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.load.ClosedLoop;
 import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
@@ -124,22 +126,22 @@ public final class JsonBesideStrings implements Callable<Integer> {
   }
 
   private static void print(List<Map<Form, Turn>> rounds) {
-    System.out.println("| command | requests/s | µs of CPU | beside | ratio of requests/s |");
-    System.out.println("|---|---:|---:|---|---:|");
+    System.out.print(
+        Markdown.head("command | requests/s | µs of CPU | beside | ratio of requests/s"));
     for (Map.Entry<Form, Form> test : TESTS) {
       Function<Map<Form, Turn>, Turn> own = round -> turn(round, test.getKey());
-      System.out.printf(
-          Locale.ROOT,
-          "| %s | %,.0f | %.2f | %s | %.2f |%n",
-          test.getKey(),
-          median(rounds, round -> own.apply(round).requestsPerSecond()),
-          median(rounds, round -> own.apply(round).cpuMicros()),
-          test.getValue(),
-          median(
-              rounds,
-              round ->
-                  own.apply(round).requestsPerSecond()
-                      / turn(round, test.getValue()).requestsPerSecond()));
+      System.out.print(
+          Markdown.row(
+              "%s | %,.0f | %.2f | %s | %.2f",
+              test.getKey(),
+              median(rounds, round -> own.apply(round).requestsPerSecond()),
+              median(rounds, round -> own.apply(round).cpuMicros()),
+              test.getValue(),
+              median(
+                  rounds,
+                  round ->
+                      own.apply(round).requestsPerSecond()
+                          / turn(round, test.getValue()).requestsPerSecond())));
     }
   }
 
@@ -149,7 +151,6 @@ public final class JsonBesideStrings implements Callable<Integer> {
 
   private static double median(
       List<Map<Form, Turn>> rounds, ToDoubleFunction<Map<Form, Turn>> figure) {
-    double[] sorted = rounds.stream().mapToDouble(figure).sorted().toArray();
-    return (sorted[(sorted.length - 1) / 2] + sorted[sorted.length / 2]) / 2;
+    return Quartiles.of(rounds.stream().mapToDouble(figure)).median();
   }
 }

@@ -1,5 +1,6 @@
 package dev.millrace.bench.sidebyside;
 
+import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
@@ -110,13 +111,13 @@ final class JsonSizes {
         }
       }
     }
-    System.out.println(
-        "| command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth |");
-    System.out.println("|---|---:|---:|---:|---:|");
+    System.out.print(
+        Markdown.head(
+            "command | master: ms at 100 KB, 1 MB, 10 MB | growth | replica: ms | growth"));
     for (int test = 0; test < COMMANDS.size(); test++) {
-      System.out.printf(
-          "| `%s` | %s | %s |%n",
-          COMMANDS.get(test), cells(onMaster[test]), cells(onReplica[test]));
+      System.out.print(
+          Markdown.row(
+              "`%s` | %s | %s", COMMANDS.get(test), cells(onMaster[test]), cells(onReplica[test])));
     }
   }
 

@@ -2,6 +2,7 @@ package dev.millrace.bench.sidebyside;
 
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
+import dev.millrace.bench.comparison.Turn;
 import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.Run;
 import dev.millrace.bench.servers.ThreadTimes;
@@ -73,19 +74,21 @@ final class Rounds implements AutoCloseable {
   }
 
   Round runRound(RandomGenerator random) throws IOException, InterruptedException {
-    Round round = new Round(new HashMap<>(), new HashMap<>());
+    Map<String, Sample> replicated = new HashMap<>();
     Collections.shuffle(entrants, random);
-    for (Entrant entrant : entrants) {
-      try {
-        runRound(entrant, round);
-      } catch (IOException e) {
-        throw entrant.server.explain(e);
-      }
-    }
-    return round;
+    Turn<Entrant> turn =
+        entrant -> {
+          try {
+            return takeTurn(entrant, replicated);
+          } catch (IOException e) {
+            throw entrant.server.explain(e);
+          }
+        };
+    return new Round(Turn.round(entrants, each -> each.server.title(), turn), replicated);
   }
 
-  private void runRound(Entrant entrant, Round round) throws IOException, InterruptedException {
+  private Sample takeTurn(Entrant entrant, Map<String, Sample> replicated)
+      throws IOException, InterruptedException {
     RunningServer server = entrant.server;
     long nanos = options.nanosMax(workload);
     long requests = options.requestsMax(workload);
@@ -94,15 +97,13 @@ final class Rounds implements AutoCloseable {
       Thread.sleep(SETTLE_MILLIS);
     }
     if (!server.hasReplicas()) {
-      round.samples.put(server.title(), measure(entrant, nanos, requests));
-      return;
+      return measure(entrant, nanos, requests);
     }
     ThreadTimes before = server.threadTimes();
     Sample sample = measure(entrant, nanos, requests);
-    Run replicated = sample.run().longerBy(server.awaitReplicas());
-    round.samples.put(server.title(), sample);
-    round.replicated.put(
-        server.title(), new Sample(replicated, server.threadTimes().since(before)));
+    Run run = sample.run().longerBy(server.awaitReplicas());
+    replicated.put(server.title(), new Sample(run, server.threadTimes().since(before)));
+    return sample;
   }
 
   private Sample measure(Entrant entrant, long nanosMax, long requestsMax)

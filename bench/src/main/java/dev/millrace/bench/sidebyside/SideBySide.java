@@ -1,11 +1,12 @@
 package dev.millrace.bench.sidebyside;
 
 import dev.millrace.bench.comparison.Comparison;
+import dev.millrace.bench.comparison.ComparisonCommand;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.LineupOptions;
 import dev.millrace.bench.comparison.MachineOptions;
-import dev.millrace.bench.comparison.Progress;
 import dev.millrace.bench.comparison.RatioChart;
+import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
 import dev.millrace.bench.comparison.Sample;
 import dev.millrace.bench.load.ConstantRate;
@@ -16,7 +17,6 @@ import dev.millrace.bench.load.Measured;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
-import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.TlsServers;
 import dev.millrace.bench.sidebyside.Workload.Generator;
 import java.io.IOException;
@@ -30,15 +30,11 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.SplittableRandom;
-import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
-import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Spec;
 
 /**
  * Compares Millrace with Redis and Valkey. All servers are up at once with the same keys, and each
@@ -50,12 +46,11 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     showDefaultValues = true,
     description = "Compare Millrace with Redis and Valkey in many short rounds.")
-@SuppressWarnings("NullAway.Init") // picocli and call() initialize the fields
-public final class SideBySide implements Callable<Integer> {
+@SuppressWarnings("NullAway.Init") // picocli and readOptions() initialize the fields
+public final class SideBySide extends ComparisonCommand {
   private static final double CONSTANT_RATE_WARMUP_SECONDS = 2;
 
   @Mixin private WorkloadOptions workloadOptions;
-  @Mixin private LineupOptions lineupOptions;
   @Mixin private RoundOptions roundOptions;
   @Mixin private MachineOptions machine;
 
@@ -85,18 +80,13 @@ public final class SideBySide implements Callable<Integer> {
   @Option(names = "--chart", description = "Draw the ratios to the best peer in this SVG file.")
   private @Nullable Path chart;
 
-  @Spec private CommandSpec spec;
-
-  private final Contender checkout;
-  private final Progress progress = new Progress(() -> spec.commandLine().getErr());
   private final Set<String> generators = new LinkedHashSet<>();
   private List<Workload> workloads;
-  private Lineup lineup;
   private Report report;
   private SplittableRandom order;
 
   private SideBySide(Contender checkout) {
-    this.checkout = checkout;
+    super(checkout, LineupOptions.ALL);
   }
 
   /** Runs the comparison. */
@@ -112,19 +102,12 @@ public final class SideBySide implements Callable<Integer> {
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    readOptions();
-    int status = ExitCode.OK;
-    try {
-      measure();
-    } catch (IOException e) {
-      progress.println("the run failed, so the report is incomplete: " + e.getMessage());
-      status = ExitCode.SOFTWARE;
-    }
-    String markdown =
-        report.markdown(
-            (status == ExitCode.OK ? "" : "**Incomplete: the run failed.**\n") + settings());
-    spec.commandLine().getOut().append(markdown).flush();
+  protected String report() {
+    return report.markdown(settings());
+  }
+
+  @Override
+  protected void save(String markdown) throws IOException {
     if (out != null) {
       Files.writeString(out, markdown);
     }
@@ -133,22 +116,18 @@ public final class SideBySide implements Callable<Integer> {
           lineup.ours().isEmpty() ? lineup.ratedTitles() : Lineup.titles(lineup.ours());
       Files.writeString(chart, RatioChart.svg(report.comparisons(), drawn, "request"));
     }
-    return status;
   }
 
-  private void readOptions() throws IOException {
-    try {
-      roundOptions.validate();
-      workloads = workloadOptions.workloads();
-      lineup = lineupOptions.lineup(checkout, LineupOptions.ALL, progress::println);
-    } catch (IllegalArgumentException e) {
-      throw new CommandLine.ParameterException(spec.commandLine(), e.getMessage());
-    }
+  @Override
+  protected void readOptions() {
+    roundOptions.validate();
+    workloads = workloadOptions.workloads();
     report = new Report(lineup);
     order = new SplittableRandom(roundOptions.seed);
   }
 
-  private void measure() throws IOException, InterruptedException {
+  @Override
+  protected void measure() throws IOException, InterruptedException {
     machine.pinThisProcess();
     boolean withTls = workloads.stream().anyMatch(Workload::usesTls);
     List<Contender> contenders = withTls ? TlsServers.of(lineup.all()) : lineup.all();
@@ -171,13 +150,12 @@ public final class SideBySide implements Callable<Integer> {
   private void startAndCompare(int start, List<Contender> contenders, LoadGenerator generator)
       throws IOException, InterruptedException {
     List<RunningServer> servers = new ArrayList<>();
-    try {
+    try (Resources resources = new Resources()) {
       for (Contender contender : contenders) {
         progress.println("starting " + contender.title());
         servers.add(
             new RunningServer(
-                new MeasuredServer(contender, machine.serverPrefix(), durability.directives())));
-        servers.getLast().prepare();
+                contender, machine.serverPrefix(), durability.directives(), resources));
         for (int i = 0; i < replicas; i++) {
           String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
           servers.getLast().attachReplica(replica, machine.serverPrefix());
@@ -190,10 +168,6 @@ public final class SideBySide implements Callable<Integer> {
         if (roundOptions.constantRate > 0 && (start == roundOptions.starts || isOverTime())) {
           measureAtRate(workload, servers);
         }
-      }
-    } finally {
-      for (RunningServer server : servers) {
-        server.close();
       }
     }
   }

@@ -54,6 +54,8 @@ class ReplicationRunsTest {
     assertThat(table.keySet()).hasSize(3).anyMatch(title -> title.endsWith("rare rewrites"));
     assertThat(number(millrace, "rewrites")).isPositive();
     assertThat(number(millrace, "ratio: writes/s")).isPositive();
+    assertThat(number(millrace, "CPU time taken by the hypervisor (steal), %"))
+        .isBetween(0.0, 100.0);
     assertThat(chart).content().contains(MILLRACE, REDIS, "<polyline");
   }
 
@@ -344,6 +346,8 @@ class ReplicationRunsTest {
         List.of(
             "outage --seconds 1 --undisturbed-seconds 2",
             "outage --rate 0",
+            "race --rounds 0",
+            "sustained --chart /missing/chart.svg",
             "outage --also Valkey",
             "slow-volume --fsync-seconds 0",
             "slow-volume --volume-megabytes -1",

@@ -1,4 +1,7 @@
-/** Runs any server as a child process, for the demo, the benchmarks and the tests. */
+/**
+ * Runs any server as a child process, also behind a slow link, for the demo, the benchmarks and the
+ * tests.
+ */
 @NullMarked
 package dev.millrace.process;
 

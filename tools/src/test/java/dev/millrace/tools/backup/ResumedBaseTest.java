@@ -3,8 +3,8 @@ package dev.millrace.tools.backup;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import dev.millrace.engine.testing.SlowLink;
 import dev.millrace.engine.testing.Traffic;
+import dev.millrace.process.SlowLink;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import dev.millrace.tools.store.FakeS3;

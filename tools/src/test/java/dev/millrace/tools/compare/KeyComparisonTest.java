@@ -9,7 +9,7 @@ import dev.millrace.engine.integration.Followers;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
-import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.process.SlowLink;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.EveryType;
 import java.util.List;

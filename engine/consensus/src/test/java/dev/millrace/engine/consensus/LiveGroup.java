@@ -4,8 +4,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RespClient;
-import dev.millrace.engine.testing.SlowLink;
 import dev.millrace.process.ServerProcess;
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.net.InetAddress;

@@ -3,7 +3,7 @@ package dev.millrace.engine.integration;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.Peer;
-import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;

@@ -7,7 +7,7 @@ import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.Signals;
-import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.process.SlowLink;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;

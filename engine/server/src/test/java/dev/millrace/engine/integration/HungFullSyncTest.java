@@ -5,8 +5,8 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
-import dev.millrace.engine.testing.SlowLink;
 import dev.millrace.engine.testing.Traffic;
+import dev.millrace.process.SlowLink;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;

@@ -8,7 +8,7 @@ import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
-import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;

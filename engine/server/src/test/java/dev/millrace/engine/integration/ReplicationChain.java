@@ -6,7 +6,7 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
-import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;

@@ -9,7 +9,7 @@ import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Signals;
-import dev.millrace.engine.testing.SlowLink;
+import dev.millrace.process.SlowLink;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.ArrayList;

@@ -1,4 +1,4 @@
-package dev.millrace.engine.testing;
+package dev.millrace.process;
 
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -29,6 +29,7 @@ public final class SlowLink implements AutoCloseable {
   private final int target;
   private final Set<Socket> sockets = ConcurrentHashMap.newKeySet();
   private final AtomicLong forwarded = new AtomicLong();
+  private final AtomicLong drops = new AtomicLong();
   private volatile long bytesPerSecond;
   private volatile long failAtBytes = Long.MAX_VALUE;
   private volatile boolean blackholed;
@@ -80,6 +81,11 @@ public final class SlowLink implements AutoCloseable {
     return forwarded.get();
   }
 
+  /** The number of connections that the server has closed. */
+  public long drops() {
+    return drops.get();
+  }
+
   /**
    * Closes all connections once this many more bytes have been forwarded from the server. Then
    * refuses new connections until {@link #heal}.
@@ -121,7 +127,7 @@ public final class SlowLink implements AutoCloseable {
 
   /** Closes all current connections. New connections are still accepted. */
   public void closeConnections() {
-    sockets.forEach(SlowLink::closeSocket);
+    sockets.forEach(this::closeSocket);
   }
 
   @Override
@@ -165,17 +171,17 @@ public final class SlowLink implements AutoCloseable {
       OutputStream out = to.getOutputStream();
       byte[] buffer = new byte[BUFFER_BYTES];
       long slice = System.nanoTime();
-      long left = 0;
+      long left = Long.MAX_VALUE;
       while (true) {
         long perSlice = Math.max(1, bytesPerSecond * SLICE_MILLIS / 1000);
         if (limited && left <= 0) {
           slice = awaitNextSlice(slice);
           left = perSlice;
         }
-        left = Math.min(left, perSlice); // the test may have lowered the bandwidth limit
+        left = Math.min(left, perSlice); // the owner may have lowered the bandwidth limit
         int maxBytes = limited ? (int) Math.min(buffer.length, left) : buffer.length;
         maxBytes = limited ? Math.clamp(failAtBytes - forwarded.get(), 1, maxBytes) : maxBytes;
-        int n = in.read(buffer, 0, maxBytes);
+        int n = limited ? readFromServer(in, buffer, maxBytes) : in.read(buffer);
         if (n < 0) {
           break;
         }
@@ -205,6 +211,20 @@ public final class SlowLink implements AutoCloseable {
     }
   }
 
+  /** A close arrives as EOF, or as a TCP reset if the server had unread data. */
+  private int readFromServer(InputStream in, byte[] buffer, int maxBytes) throws IOException {
+    int n = -1;
+    try {
+      n = in.read(buffer, 0, maxBytes);
+      return n;
+    } finally {
+      if (n < 0) {
+        drops.incrementAndGet();
+      }
+    }
+  }
+
+  /** Unused bandwidth carries over for at most one slice. */
   private static long awaitNextSlice(long slice) throws InterruptedException {
     long next = Math.max(slice, System.nanoTime() - TimeUnit.MILLISECONDS.toNanos(SLICE_MILLIS));
     next += TimeUnit.MILLISECONDS.toNanos(SLICE_MILLIS);
@@ -212,7 +232,8 @@ public final class SlowLink implements AutoCloseable {
     return next;
   }
 
-  private static void closeSocket(Socket socket) {
+  private void closeSocket(Socket socket) {
+    sockets.remove(socket);
     try {
       socket.close();
     } catch (IOException e) {

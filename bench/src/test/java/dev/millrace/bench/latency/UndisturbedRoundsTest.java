@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-class TurnsTest {
+class UndisturbedRoundsTest {
   /** A fake server whose background save finishes after a set number of polls. */
   private static final class FakeServer implements Saver {
     private final String title;
@@ -39,7 +39,8 @@ class TurnsTest {
   private final FakeServer ours = new FakeServer("ours");
   private final FakeServer peer = new FakeServer("peer");
   private final List<FakeServer> both = List.of(ours, peer);
-  private final Turns<FakeServer> turns = new Turns<>(both, new SplittableRandom(1));
+  private final UndisturbedRounds<FakeServer> turns =
+      new UndisturbedRounds<>(both, new SplittableRandom(1));
   private int attempts;
 
   /**
@@ -51,7 +52,8 @@ class TurnsTest {
   }
 
   private List<String> firstOfEachRound(long seed) throws Exception {
-    Turns<FakeServer> seeded = new Turns<>(both, new SplittableRandom(seed));
+    UndisturbedRounds<FakeServer> seeded =
+        new UndisturbedRounds<>(both, new SplittableRandom(seed));
     List<String> firsts = new ArrayList<>();
     for (int round = 0; round < 20; round++) {
       List<String> order = new ArrayList<>();

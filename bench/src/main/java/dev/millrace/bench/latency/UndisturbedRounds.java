@@ -1,10 +1,10 @@
 package dev.millrace.bench.latency;
 
 import dev.millrace.bench.comparison.Sample;
+import dev.millrace.bench.comparison.Turn;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.Collections;
-import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -18,12 +18,7 @@ import java.util.random.RandomGenerator;
  *
  * <p>Owned by: the benchmark's main thread.
  */
-final class Turns<S extends Saver> {
-  /** Measures one server. */
-  interface Turn<S> {
-    Sample take(S server) throws IOException, InterruptedException;
-  }
-
+final class UndisturbedRounds<S extends Saver> {
   private static final int ATTEMPTS_MAX = 5;
 
   private final List<S> servers;
@@ -31,7 +26,7 @@ final class Turns<S extends Saver> {
   private final Map<String, Integer> turnsWithOwnSave = new TreeMap<>();
   private int repeated;
 
-  Turns(List<S> servers, RandomGenerator random) {
+  UndisturbedRounds(List<S> servers, RandomGenerator random) {
     this.servers = servers;
     this.random = random;
   }
@@ -41,11 +36,7 @@ final class Turns<S extends Saver> {
       throws IOException, InterruptedException {
     List<S> order = new ArrayList<>(measured);
     Collections.shuffle(order, random);
-    Map<String, Sample> samples = new HashMap<>();
-    for (S target : order) {
-      samples.put(target.title(), takeUndisturbed(target, turn));
-    }
-    return samples;
+    return Turn.round(order, Saver::title, target -> takeUndisturbed(target, turn));
   }
 
   private Sample takeUndisturbed(S target, Turn<S> turn) throws IOException, InterruptedException {

@@ -2,6 +2,7 @@ package dev.millrace.bench.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.process.SlowLink;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.ServerSocket;
@@ -11,13 +12,13 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the rate-limited link between a master and a slow replica. */
 @Tag("long")
-class ThrottledLinkTest {
+class SlowLinkTest {
   private static final int BYTES = 500_000;
 
   @Test
   void shouldForwardAllDataAtTheRateLimit() throws IOException {
     try (ServerSocket listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
-        ThrottledLink link = new ThrottledLink(listener.getLocalPort(), 1_000_000);
+        SlowLink link = SlowLink.to(listener.getLocalPort(), 1_000_000);
         Socket client = new Socket(InetAddress.getLoopbackAddress(), link.port());
         Socket server = listener.accept()) {
       client.getOutputStream().write(7);
