@@ -10,6 +10,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated directory, which tracks both its current entries and its fsynced entries. A power
@@ -33,6 +34,10 @@ final class Directory implements Inode {
 
   SortedMap<String, Inode> entries() {
     return Collections.unmodifiableSortedMap(visible);
+  }
+
+  @Nullable Inode syncedEntry(String name) {
+    return synced.get(name);
   }
 
   void link(String name, Inode inode) {

@@ -66,6 +66,10 @@ final class RegularFile implements Inode {
     return Arrays.copyOf(visible.bytes, visible.size);
   }
 
+  byte[] syncedContent() {
+    return Arrays.copyOf(synced.bytes, synced.size);
+  }
+
   int read(ByteBuffer into, long position) {
     if (position >= visible.size) {
       return -1;

@@ -151,6 +151,14 @@ public final class SimulatedDisk {
         : new byte[0];
   }
 
+  /** As {@link #read}, but ignores changes to the file and its name that are not fsynced. */
+  public byte[] readSynced(String directory, String name) {
+    return find(Path.of(directory)) instanceof Directory found
+            && found.syncedEntry(name) instanceof RegularFile file
+        ? file.syncedContent()
+        : new byte[0];
+  }
+
   /**
    * Overwrites a sector of a file with garbage. Returns false if there is no fsynced sector.
    *

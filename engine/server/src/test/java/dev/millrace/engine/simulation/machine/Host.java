@@ -31,7 +31,7 @@ public final class Host {
 
   private final World world;
   private final String name;
-  private final String address;
+  private String address;
   private final long uptimeNanos;
   private final Map<Integer, Long> connectNanos = new HashMap<>();
   private long clockErrorMicros;
@@ -45,6 +45,7 @@ public final class Host {
   private UnaryOperator<ServerPart> plugins = plugin -> plugin;
   private Consumer<Server> beforeStart = _ -> {};
   private Function<SimulatedSocket, Tap> taps = _ -> Tap.NONE;
+  private Function<SimulatedSocket, Tap> openedTaps = _ -> Tap.NONE;
 
   Host(World world, String name, String address, long uptimeNanos) {
     this.world = world;
@@ -59,6 +60,12 @@ public final class Host {
 
   public String address() {
     return address;
+  }
+
+  /** Changes the IP address. No server may be running. */
+  public void moveTo(String next) {
+    world.trace(name + " moves to " + next);
+    address = next;
   }
 
   /**
@@ -99,6 +106,11 @@ public final class Host {
     taps = source;
   }
 
+  /** Sets the source of a {@link Tap} for each connection that this host opens. */
+  public void tapOpened(Function<SimulatedSocket, Tap> source) {
+    openedTaps = source;
+  }
+
   /** Sets a function that may replace each plugin of the class path when a server starts. */
   public void plugins(UnaryOperator<ServerPart> substitute) {
     plugins = substitute;
@@ -110,6 +122,10 @@ public final class Host {
 
   Tap tapFor(SimulatedSocket accepted) {
     return taps.apply(accepted);
+  }
+
+  Tap tapForOpened(SimulatedSocket opened) {
+    return openedTaps.apply(opened);
   }
 
   void starting(Server server) {

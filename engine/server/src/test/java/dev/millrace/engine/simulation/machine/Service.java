@@ -35,6 +35,7 @@ public final class Service {
   private final SplittableRandom random;
   private final List<Consumer<String>> logListeners = new ArrayList<>();
   private final List<Runnable> endListeners = new ArrayList<>();
+  private final List<Runnable> diskListeners = new ArrayList<>();
   private @Nullable Node node;
   private boolean hasLoaded;
 
@@ -44,7 +45,7 @@ public final class Service {
     this.mode = mode;
     random = world.random().split();
     host = world.host(name);
-    Device device = new Device(random.split(), world.scheduler::sleep);
+    Device device = new Device(random.split(), this::awaitDisk);
     disk = new SimulatedDisk(device, host::currentTimeMillis, 1L << 30);
     disk.format(DIRECTORY);
     disk.format(CONFIG_DIRECTORY);
@@ -113,6 +114,20 @@ public final class Service {
   /** Adds an action to run after each crash or exit. It must not block. */
   public void onEnd(Runnable action) {
     endListeners.add(action);
+  }
+
+  /** Adds an action to run before each disk operation. It must not block. */
+  public void onDiskOperation(Runnable action) {
+    diskListeners.add(action);
+  }
+
+  private void awaitDisk(long nanos) {
+    try {
+      diskListeners.forEach(Runnable::run);
+    } catch (AssertionError | RuntimeException e) {
+      world.scheduler.fail(e);
+    }
+    world.scheduler.sleep(nanos);
   }
 
   public void kill() {

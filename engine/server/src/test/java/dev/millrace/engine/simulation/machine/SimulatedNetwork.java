@@ -96,6 +96,7 @@ final class SimulatedNetwork implements Network {
 
   SimulatedSocket connect(InetSocketAddress address, long timeoutNanos) throws IOException {
     Host to = address.getAddress().isLoopbackAddress() ? host : world.hostAt(address.getAddress());
+    String addressBefore = to.address();
     Route route = world.route(host, to);
     world.scheduler.sleep(2 * route.delayNanos());
     if (route.isRemoved()) {
@@ -106,13 +107,14 @@ final class SimulatedNetwork implements Network {
     }
     SimulatedNetwork other = to.network();
     Port port = other == null ? null : other.ports.get(address.getPort());
-    if (other == null || port == null) {
+    if (other == null || port == null || !to.address().equals(addressBefore)) {
       throw new ConnectException("Connection refused");
     }
     SimulatedSocket near = new SimulatedSocket(world.scheduler, route, host, host.ephemeralPort());
     SimulatedSocket far = new SimulatedSocket(world.scheduler, route, to, address);
     near.join(far);
     far.tap(to.tapFor(far));
+    near.tap(host.tapForOpened(near));
     sockets.add(near);
     port.pending.add(new AcceptedSocket.Native(other.sockets.size(), near.local(), address));
     other.sockets.add(far);

@@ -3,6 +3,7 @@ package dev.millrace.engine.simulation.machine;
 import java.net.InetSocketAddress;
 import java.net.SocketException;
 import java.nio.ByteBuffer;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
@@ -36,6 +37,7 @@ public final class SimulatedSocket {
   private Tap tap = Tap.NONE;
   private State state = State.OPEN;
   private long sendingUntilNanos;
+  private long lagNanos;
 
   /** The number of bytes written to this socket that the peer has not read yet. */
   private int unreadBytes;
@@ -73,6 +75,15 @@ public final class SimulatedSocket {
 
   public InetSocketAddress remote() {
     return peer().local;
+  }
+
+  public Host remoteHost() {
+    return peer().host;
+  }
+
+  /** Delays what this socket sends from now on, in addition to the route's delay. */
+  public void lag(Duration lag) {
+    lagNanos = lag.toNanos();
   }
 
   /** The signal raised when the socket may have become readable or writable. */
@@ -186,7 +197,7 @@ public final class SimulatedSocket {
     long nowNanos = scheduler.nanos();
     sendingUntilNanos =
         Math.max(sendingUntilNanos, nowNanos) + (bytes == null ? 0 : route.nanosFor(bytes.limit()));
-    long dueNanos = sendingUntilNanos + route.delayNanos();
+    long dueNanos = sendingUntilNanos + route.delayNanos() + lagNanos;
     inFlight.add(new Packet(dueNanos, bytes));
     scheduler.after(dueNanos - nowNanos, this::deliver);
   }
