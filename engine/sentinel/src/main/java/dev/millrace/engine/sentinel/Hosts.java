@@ -1,7 +1,7 @@
 package dev.millrace.engine.sentinel;
 
+import dev.millrace.engine.net.Machine;
 import io.netty.util.NetUtil;
-import java.net.InetAddress;
 import java.net.UnknownHostException;
 import java.util.HashMap;
 import java.util.Map;
@@ -19,7 +19,12 @@ final class Hosts {
 
   private final Map<String, String> cache = new HashMap<>();
 
+  private final Machine machine;
   private @Nullable Executor sentinel;
+
+  Hosts(Machine machine) {
+    this.machine = machine;
+  }
 
   /**
    * Switches from blocking to asynchronous lookups.
@@ -53,12 +58,15 @@ final class Hosts {
     } else if (executor == null) {
       found(host, find(host), then);
     } else {
-      Thread.ofVirtual()
-          .name("looks up " + host)
-          .start(() -> {
-            String address = find(host);
-            executor.execute(() -> found(host, address, then));
-          });
+      machine
+          .environment()
+          .newVirtualThread(
+              "looks up " + host,
+              () -> {
+                String address = find(host);
+                executor.execute(() -> found(host, address, then));
+              })
+          .start();
     }
   }
 
@@ -74,9 +82,9 @@ final class Hosts {
     return NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host);
   }
 
-  private static String find(String host) {
+  private String find(String host) {
     try {
-      return host.isEmpty() ? "" : InetAddress.getByName(host).getHostAddress();
+      return host.isEmpty() ? "" : machine.network().resolve(host).getHostAddress();
     } catch (UnknownHostException e) {
       return "";
     }

@@ -37,7 +37,7 @@ public final class SentinelPart implements ServerPart {
 
   @Override
   public void runOn(Machine machine) {
-    world = new SystemWorld(machine.environment());
+    world = new SystemWorld(machine);
     sentinel = new Sentinel(world);
   }
 

@@ -8,6 +8,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.config.ServerSettings.LogLevel;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.sentinel.watch.Connection;
@@ -35,7 +36,7 @@ final class SystemWorld implements World {
   /** The exit status after SENTINEL SIMULATE-FAILURE. */
   private static final int CRASHED = 99;
 
-  private final Hosts hosts = new Hosts();
+  private final Hosts hosts;
   private final Environment environment;
   private final SplittableRandom random;
   private final Frame channel = new Frame();
@@ -45,8 +46,9 @@ final class SystemWorld implements World {
   private @Nullable Path file;
   private @Nullable OffExecutor files;
 
-  SystemWorld(Environment environment) {
-    this.environment = environment;
+  SystemWorld(Machine machine) {
+    hosts = new Hosts(machine);
+    environment = machine.environment();
     random = environment.newRandom();
   }
 

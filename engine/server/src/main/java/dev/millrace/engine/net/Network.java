@@ -3,8 +3,10 @@ package dev.millrace.engine.net;
 import dev.millrace.engine.net.transport.Transport;
 import dev.millrace.engine.net.transport.TransportChoice;
 import java.io.IOException;
+import java.net.InetAddress;
 import java.net.ServerSocket;
 import java.net.Socket;
+import java.net.UnknownHostException;
 
 /** Creates a server's sockets. Injected so that a simulation can replace them. Thread-safe. */
 public interface Network {
@@ -26,6 +28,11 @@ public interface Network {
         }
 
         @Override
+        public InetAddress resolve(String name) throws UnknownHostException {
+          return InetAddress.getByName(name);
+        }
+
+        @Override
         public long spareDescriptors() {
           return Descriptors.spare();
         }
@@ -39,6 +46,9 @@ public interface Network {
 
   /** Opens a blocking listener for a plugin's own protocol. */
   ServerSocket listen(BindName address, int port) throws IOException;
+
+  /** Looks up a host name, which may block. */
+  InetAddress resolve(String name) throws UnknownHostException;
 
   /** How many more sockets and files the process may open. */
   long spareDescriptors();

@@ -1,6 +1,6 @@
 /**
  * The Sentinel state machine. Time, connections, files and scripts are injected ({@link
- * dev.millrace.engine.sentinel.watch.World}), so that thousands of Sentinels can be simulated.
+ * dev.millrace.engine.sentinel.watch.World}), so that unit tests need no server.
  *
  * <p>Start with {@code Sentinel} (wiring) and {@code Rounds} (periodic work).
  *

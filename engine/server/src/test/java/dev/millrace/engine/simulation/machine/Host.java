@@ -42,6 +42,7 @@ public final class Host {
   private int connectionsAtStart;
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
+  private @Nullable SimulatedNetwork network;
   private UnaryOperator<ServerPart> plugins = plugin -> plugin;
   private Consumer<Server> beforeStart = _ -> {};
   private Function<SimulatedSocket, Tap> taps = _ -> Tap.NONE;
@@ -88,6 +89,7 @@ public final class Host {
     }
     connectionsAtStart = connections;
     node = new Node(world, this, bounds, files, arguments);
+    network = node.network;
     return node;
   }
 
@@ -167,7 +169,11 @@ public final class Host {
 
   /** Returns the sockets of the most recently started server, or null if no server was started. */
   @Nullable SimulatedNetwork network() {
-    return node == null ? null : node.network;
+    return network;
+  }
+
+  void network(SimulatedNetwork ofNewProcess) {
+    network = ofNewProcess;
   }
 
   /**

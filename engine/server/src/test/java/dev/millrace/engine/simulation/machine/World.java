@@ -61,6 +61,7 @@ public final class World {
   private final SplittableRandom random;
   private final List<Host> hosts = new ArrayList<>();
   private final Map<Set<Host>, Route> routes = new HashMap<>();
+  private final Dns dns = new Dns();
   private final Program tasks;
   private final Host clients;
   private final SimulatedNetwork clientSockets;
@@ -163,10 +164,14 @@ public final class World {
 
   /** Starts a task on a new simulated thread. If the task throws, the simulation fails. */
   public Future<?> spawn(String name, Task task) {
+    return spawn(tasks, name, task);
+  }
+
+  Future<?> spawn(Program program, String name, Task task) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     scheduler
         .newThread(
-            tasks,
+            program,
             name,
             () -> {
               try {
@@ -211,6 +216,10 @@ public final class World {
   /** Returns the host on which the clients created by {@link #connect} run. */
   public Host clients() {
     return clients;
+  }
+
+  public Dns dns() {
+    return dns;
   }
 
   public Route route(Host one, Host other) {
