@@ -2,6 +2,7 @@ package dev.millrace.engine.sentinel;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.sentinel.simulation.Promises;
 import dev.millrace.engine.simulation.failover.Disturbance;
 import dev.millrace.engine.simulation.failover.FailoverMechanism;
 import dev.millrace.engine.simulation.failover.Member;
@@ -81,6 +82,7 @@ final class SimulatedSentinels implements FailoverMechanism {
             "sentinel failover-timeout main " + failoverTimeout.toMillis(),
             "sentinel parallel-syncs main " + draw.of("1", "1", "2"));
     world.trace("Sentinels have " + directives);
+    Promises promises = new Promises(world, quorum(), _ -> "main");
     for (int i = 1; i <= SENTINELS; i++) {
       Service sentinel = new Service(world, "s" + i, Mode.SENTINEL, directives);
       sentinel.onLogLine(line -> {
@@ -91,6 +93,7 @@ final class SimulatedSentinels implements FailoverMechanism {
               .forEach(onPromotion);
         }
       });
+      promises.watch(sentinel);
       sentinel.start();
       sentinels.add(sentinel);
       world.sleep(draw.millis(1, 500));

@@ -1,8 +1,9 @@
-package dev.millrace.engine.sentinel.watch.simulated;
+package dev.millrace.engine.sentinel.simulation;
 
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.sentinel.watch.Connection;
 import dev.millrace.engine.simulation.Writes;
+import dev.millrace.engine.simulation.machine.Host;
+import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -27,10 +28,13 @@ final class Replication {
   private String masterHost = "";
   private int masterPort;
   private @Nullable Link link;
+
+  /** Identifies the thread that connects to the master or reads from it; null if there is none. */
+  private @Nullable Object attempt;
+
   private boolean linkUp;
   private boolean fullSyncing;
   private boolean takesOver;
-  private long lastReceivedAt;
   private long linkDownSince;
   private long pingedAt;
 
@@ -72,6 +76,7 @@ final class Replication {
 
   /** Restores the state from disk at startup. */
   void start(boolean withData, boolean fromAof, String savedMaster, int savedMasterPort) {
+    attempt = null;
     link = null;
     linkUp = false;
     fullSyncing = false;
@@ -104,7 +109,7 @@ final class Replication {
 
   void follow(String host, int port) {
     if (!follows(host, port)) {
-      server.network.trace(server, "is to follow " + host);
+      server.trace("is to follow " + host);
       closeLink();
       masterHost = host;
       masterPort = port;
@@ -123,7 +128,7 @@ final class Replication {
 
   void promote() {
     if (!isMaster()) {
-      server.network.trace(server, "becomes a master");
+      server.trace("becomes a master");
       closeLink();
       masterHost = "";
       linkDownSince = 0;
@@ -146,44 +151,47 @@ final class Replication {
         pingedAt = now;
         feed(14, List.of());
       }
-    } else if (link == null) {
+    } else if (attempt == null) {
       connect();
-    } else if (now - lastReceivedAt > TIMEOUT_MILLIS) {
-      closeLink();
     }
   }
 
   private void connect() {
-    String address = server.network.resolve(masterHost);
-    lastReceivedAt = server.clock();
-    Link made =
-        new Link(
-            server,
-            address,
-            masterPort,
-            new Connection.Listener() {
-              @Override
-              public void pushed(Reply message) {
-                apply((Reply.Items) message);
-              }
+    Object own = new Object();
+    attempt = own;
+    server.spawn(() -> {
+      try (Link made = Link.open(server, masterHost, TIMEOUT_MILLIS)) {
+        if (own.equals(attempt)) {
+          replicate(made);
+        }
+      } catch (IOException e) {
+        if (own.equals(attempt)) {
+          closeLink();
+        }
+      }
+    });
+  }
 
-              @Override
-              public void lost(String why) {
-                closeLink();
-              }
-            });
+  private void replicate(Link made) throws IOException {
     link = made;
+    if (server.needsPassword) {
+      made.call("AUTH", SimulatedRedis.PASSWORD);
+    }
     List<String> psync = new ArrayList<>(List.of("PSYNC", id, Long.toString(offset + 1)));
     psync.add(server.announcedHost());
-    psync.add(Integer.toString(server.port));
+    psync.add(Integer.toString(Host.PORT));
     if (takesOver) {
       psync.add("FAILOVER");
     }
-    server.authenticate(made);
-    made.send(psync, reply -> onPsyncReply(made, reply));
+    made.send(psync);
+    onPsyncReply(made, made.read());
+    while (true) {
+      apply((Reply.Items) made.read());
+    }
   }
 
   private void closeLink() {
+    attempt = null;
     if (link != null) {
       link.close();
       link = null;
@@ -197,7 +205,6 @@ final class Replication {
 
   /** Handles the reply to PSYNC: a partial resync, a full sync or an error. */
   private void onPsyncReply(Link from, Reply reply) {
-    lastReceivedAt = server.clock();
     boolean refused = !(reply instanceof Reply.Items);
     if (refused && takesOver) {
       promote();
@@ -211,7 +218,7 @@ final class Replication {
     } else {
       fullSyncing = true;
       server.after(
-          100 + server.network.random.nextInt(1000),
+          100 + server.world.random().nextInt(1000),
           () -> {
             if (link == from) {
               server.load(() -> loaded(from, (Reply.Items) reply));
@@ -277,7 +284,6 @@ final class Replication {
    * result: the new dataset, the new offset, and optionally a Pub/Sub message.
    */
   private void apply(Reply.Items chunk) {
-    lastReceivedAt = server.clock();
     if (linkUp) {
       dataset = (int) number(chunk, 0);
       offset = number(chunk, 1);
@@ -291,7 +297,7 @@ final class Replication {
 
   private void acknowledge() {
     if (link != null) {
-      link.send(List.of("REPLCONF", "ACK", Long.toString(offset)), ignored -> {});
+      link.send(List.of("REPLCONF", "ACK", Long.toString(offset)));
     }
   }
 
@@ -314,7 +320,7 @@ final class Replication {
 
   private void forward(Reply.Items chunk) {
     for (RedisSession replica : replicas) {
-      replica.push(chunk);
+      replica.send(chunk);
     }
   }
 

@@ -1,5 +1,6 @@
-package dev.millrace.engine.sentinel.watch.simulated;
+package dev.millrace.engine.sentinel.simulation;
 
+import dev.millrace.engine.simulation.machine.Host;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,7 @@ record Group(String name, List<SimulatedRedis> servers, Writer writer) {
       if (server != master
           && !(server.isResponsive()
               && replication.linkUp()
-              && replication.follows(master.announcedHost(), master.port))) {
+              && replication.follows(master.announcedHost(), Host.PORT))) {
         return null;
       }
     }

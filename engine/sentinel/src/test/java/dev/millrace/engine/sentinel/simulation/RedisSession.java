@@ -1,6 +1,8 @@
-package dev.millrace.engine.sentinel.watch.simulated;
+package dev.millrace.engine.sentinel.simulation;
 
 import dev.millrace.engine.client.Reply;
+import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -9,13 +11,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * A simulated Redis server's end of a connection. The client is a Sentinel, a replica or a writer.
  */
-final class RedisSession extends Session {
+final class RedisSession {
   private static final Reply OK = new Reply.Status("OK");
   private static final List<String> ALWAYS =
       List.of(
           "INFO", "AUTH", "CLIENT", "SUBSCRIBE", "PUBLISH", "CONFIG", "MULTI", "EXEC", "SCRIPT");
 
   boolean subscribed;
+  private final Link link;
   private final SimulatedRedis server;
   private final Replication replication;
   private boolean authenticated;
@@ -25,34 +28,49 @@ final class RedisSession extends Session {
   private String replicaPort = "";
   private long acknowledged;
 
-  RedisSession(SimulatedRedis server, Socket socket) {
-    super(socket);
+  RedisSession(SimulatedRedis server, Link link) {
+    this.link = link;
     this.server = server;
     this.replication = server.replication;
-    this.authenticated = server.password == null;
+    this.authenticated = !server.needsPassword;
   }
 
-  @Override
-  void command(List<String> arguments) {
+  void serve() {
+    try {
+      while (true) {
+        command(Link.words(link.read()));
+      }
+    } catch (IOException e) {
+      close();
+    }
+  }
+
+  void send(Reply reply) {
+    link.send(reply);
+  }
+
+  private void command(List<String> arguments) {
     String name = arguments.get(0).toUpperCase(Locale.ROOT);
     String refusal = refusal(name);
-    if (refusal != null) {
+    if (name.equals("REPLCONF")) {
+      acknowledged = Long.parseLong(arguments.get(2));
+    } else if (refusal != null) {
       queueBroken = true;
-      sendReply(new Reply.Failure(refusal));
+      send(new Reply.Failure(refusal));
     } else if (name.equals("MULTI")) {
       queued = new ArrayList<>();
       queueBroken = false;
-      sendReply(OK);
+      send(OK);
     } else if (name.equals("EXEC")) {
       execute();
     } else if (queued != null) {
       queued.add(arguments);
-      sendReply(new Reply.Status("QUEUED"));
-
-    } else if (name.equals("INCR") && server.holdsWrites) {
-      server.after(50, () -> command(arguments));
+      send(new Reply.Status("QUEUED"));
     } else {
-      sendReply(runImmediately(name, arguments));
+      while (name.equals("INCR") && server.holdsWrites) {
+        server.world.sleep(Duration.ofMillis(50));
+      }
+      send(runImmediately(name, arguments));
     }
   }
 
@@ -77,14 +95,14 @@ final class RedisSession extends Session {
     List<List<String>> all = queued;
     queued = null;
     if (all == null || queueBroken) {
-      sendReply(new Reply.Failure("EXECABORT Transaction discarded because of previous errors."));
+      send(new Reply.Failure("EXECABORT Transaction discarded because of previous errors."));
       return;
     }
     List<Reply> replies = new ArrayList<>();
     for (List<String> arguments : all) {
       replies.add(runImmediately(arguments.get(0).toUpperCase(Locale.ROOT), arguments));
     }
-    sendReply(new Reply.Items(replies));
+    send(new Reply.Items(replies));
   }
 
   /** Executes a non-blocking command. */
@@ -107,17 +125,13 @@ final class RedisSession extends Session {
       case "PUBLISH" -> publish(arguments.get(1), arguments.get(2));
       case "INCR" -> write();
       case "PSYNC" -> synchronize(arguments);
-      case "REPLCONF" -> {
-        acknowledged = Long.parseLong(arguments.get(2));
-        yield OK;
-      }
       case "FAILOVER" -> Failover.begin(server, arguments);
       default -> new Reply.Failure("ERR unknown command '" + name + "'");
     };
   }
 
   private Reply authenticate(String password) {
-    authenticated = password.equals(server.password);
+    authenticated |= password.equals(SimulatedRedis.PASSWORD);
     return authenticated ? OK : new Reply.Failure("WRONGPASS invalid username-password pair.");
   }
 
@@ -140,7 +154,7 @@ final class RedisSession extends Session {
   private Reply follow(String host, String port) {
     if (host.equalsIgnoreCase("NO") && port.equalsIgnoreCase("ONE")) {
       replication.promote();
-    } else if (server.network.injectedBug != Mistake.DEAF_SERVER) {
+    } else {
       replication.follow(host, Integer.parseInt(port));
     }
     return OK;
@@ -192,12 +206,7 @@ final class RedisSession extends Session {
 
   /** Closes the connection from the server side. */
   void close() {
-    socket.close();
-    lost("");
-  }
-
-  @Override
-  public void lost(String reason) {
+    link.close();
     server.clients.remove(this);
     replication.replicas().remove(this);
   }

@@ -1,16 +1,22 @@
-package dev.millrace.engine.sentinel.watch.simulated;
+package dev.millrace.engine.sentinel.simulation;
 
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.sentinel.watch.Connection;
+import dev.millrace.engine.net.BindName;
 import dev.millrace.engine.simulation.Writes;
+import dev.millrace.engine.simulation.machine.Host;
+import dev.millrace.engine.simulation.machine.ModelProcess;
+import dev.millrace.engine.simulation.machine.World;
+import java.io.IOException;
+import java.net.ServerSocket;
+import java.time.Duration;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Models the behaviour of redis-server that Sentinels, replicas and writers can observe. */
-final class SimulatedRedis extends Machine {
-  static final int PORT = 6379;
+final class SimulatedRedis extends ModelProcess {
+  static final String PASSWORD = "secret";
 
   final Writes writes;
   final Replication replication = new Replication(this);
@@ -24,7 +30,7 @@ final class SimulatedRedis extends Machine {
   /** Models replica-serve-stale-data. If false, a disconnected replica rejects most commands. */
   boolean servesStaleData = true;
 
-  @Nullable String password;
+  boolean needsPassword;
 
   /** Models appendonly yes: a restart keeps the data but loses the replication ID and offset. */
   boolean appendOnly;
@@ -41,15 +47,15 @@ final class SimulatedRedis extends Machine {
   private String savedMaster = "";
   private int savedMasterPort;
 
-  SimulatedRedis(Network network, String name, Writes writes) {
-    super(network, name, PORT);
+  SimulatedRedis(World world, String name, Writes writes) {
+    super(world, name);
     this.writes = writes;
   }
 
   /** Starts the server as a replica, and saves that role in its configuration. */
   void startAsReplicaOf(SimulatedRedis master) {
     savedMaster = master.announcedHost();
-    savedMasterPort = master.port;
+    savedMasterPort = Host.PORT;
     start();
   }
 
@@ -67,30 +73,48 @@ final class SimulatedRedis extends Machine {
     replication.start(keptData, appendOnly, savedMaster, savedMasterPort);
     keptData = true;
     load(() -> {});
-    tick();
+    spawn(this::listen);
+    spawn(() -> {
+      while (true) {
+        replication.tick();
+        world.sleep(Duration.ofSeconds(1));
+      }
+    });
   }
 
-  private void tick() {
-    replication.tick();
-    after(1000, this::tick);
+  private void listen() throws IOException {
+    ServerSocket port = network().listen(new BindName("*", List.of()), Host.PORT);
+    while (true) {
+      RedisSession session = new RedisSession(this, new Link(port.accept()));
+      clients.add(session);
+      spawn(session::serve);
+    }
+  }
+
+  void after(long millis, Runnable work) {
+    spawn(() -> {
+      world.sleep(Duration.ofMillis(millis));
+      work.run();
+    });
+  }
+
+  long clock() {
+    return host.currentTimeMillis();
+  }
+
+  void trace(String event) {
+    world.trace(host + " " + event);
   }
 
   /** Simulates loading a dataset, during which most commands get LOADING. */
   void load(Runnable then) {
     loading = true;
     after(
-        10 + network.random.nextInt(300),
+        10 + world.random().nextInt(300),
         () -> {
           loading = false;
           then.run();
         });
-  }
-
-  @Override
-  Socket.Handler accept(Socket socket) {
-    RedisSession session = new RedisSession(this, socket);
-    clients.add(session);
-    return session;
   }
 
   /** Returns the LOADING or BUSY error if the server is in that state, otherwise null. */
@@ -122,27 +146,21 @@ final class SimulatedRedis extends Machine {
     int count = 0;
     for (RedisSession client : clients) {
       if (client.subscribed) {
-        client.push(push);
+        client.send(push);
         count++;
       }
     }
     return count;
   }
 
-  void authenticate(Connection connection) {
-    if (password != null) {
-      connection.send(List.of("AUTH", password), ignored -> {});
-    }
-  }
-
   String announcedHost() {
-    return announcesName ? name : address;
+    return announcesName ? host.name() : host.address();
   }
 
   String newId() {
     StringBuilder id = new StringBuilder(40);
     while (id.length() < 40) {
-      id.append(Long.toHexString(network.random.nextLong() | Long.MIN_VALUE));
+      id.append(Long.toHexString(world.random().nextLong() | Long.MIN_VALUE));
     }
     return id.substring(0, 40);
   }
@@ -150,7 +168,7 @@ final class SimulatedRedis extends Machine {
   String info() {
     StringBuilder text = new StringBuilder(900);
     text.append("# Server\r\nrun_id:").append(runId);
-    text.append("\r\nconfig_file:/etc/").append(name).append(".conf");
+    text.append("\r\nconfig_file:/etc/").append(host.name()).append(".conf");
     text.append("\r\n\r\n# Persistence\r\nloading:").append(loading ? 1 : 0);
     text.append("\r\n\r\n# Replication\r\n");
     replication.info(text);
@@ -165,6 +183,6 @@ final class SimulatedRedis extends Machine {
   @Override
   public String toString() {
     String state = isResponsive() ? "" : " (gone)";
-    return name + " at " + address + state + " " + replication;
+    return host + " at " + host.address() + state + " " + replication;
   }
 }

@@ -1,4 +1,4 @@
-package dev.millrace.engine.sentinel.watch.simulated;
+package dev.millrace.engine.sentinel.simulation;
 
 import dev.millrace.engine.client.Reply;
 import java.util.List;

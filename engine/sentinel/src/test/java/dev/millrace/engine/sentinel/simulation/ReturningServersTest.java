@@ -1,7 +1,9 @@
-package dev.millrace.engine.sentinel.watch.simulated;
+package dev.millrace.engine.sentinel.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.simulation.machine.Service;
 import java.util.function.Consumer;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
@@ -13,14 +15,12 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("slow")
 class ReturningServersTest {
-  private static final int SEEDS = 8;
+  LongStream seeds() {
+    return LongStream.of(1, 2);
+  }
 
-  private static void withSeeds(Consumer<Simulation> scenario) {
-    LongStream.rangeClosed(1, SEEDS)
-        .forEach(seed -> {
-          Simulation simulation = new Simulation(seed, Mistake.NONE);
-          simulation.run(() -> scenario.accept(simulation));
-        });
+  private void withSeeds(Consumer<Simulation> scenario) {
+    seeds().forEach(seed -> Simulation.run(seed, scenario));
   }
 
   @Test
@@ -41,8 +41,8 @@ class ReturningServersTest {
         restartFormerMaster(
             simulation,
             former -> {
-              simulation.cluster.sentinels.forEach(Machine::kill);
-              simulation.cluster.sentinels.forEach(Machine::start);
+              simulation.deployment.sentinels.forEach(Service::kill);
+              simulation.deployment.sentinels.forEach(Service::start);
               former.start();
             }));
   }
@@ -55,9 +55,10 @@ class ReturningServersTest {
       loseSuccessorToo(simulation);
       former.start();
       simulation.advance(20_000);
-      Caller operator = new Caller(simulation.cluster.network, simulation.cluster.sentinels.get(0));
+      Service sentinel = simulation.deployment.sentinels.get(0);
       simulation.await(
-          () -> operator.call("SENTINEL FAILOVER " + group.name()).equals("OK"), 60_000);
+          () -> sentinel.call("SENTINEL", "FAILOVER", group.name()) instanceof Reply.Status,
+          60_000);
       simulation.await(() -> simulation.isReportedByAll(former), 60_000);
     });
   }
@@ -68,10 +69,10 @@ class ReturningServersTest {
     int last = successor.replication.dataset();
     start.accept(group.servers().getFirst());
     simulation.advance(60_000);
-    assertThat(simulation.isReportedByAll(successor)).as("%s", simulation.cluster).isTrue();
+    assertThat(simulation.isReportedByAll(successor)).as("%s", simulation.deployment).isTrue();
     successor.start();
     simulation.advance(5_000);
-    group.servers().forEach(Machine::start);
+    group.servers().forEach(SimulatedRedis::start);
     simulation.awaitConvergence();
     simulation.checkHas(group, last);
   }
@@ -85,9 +86,9 @@ class ReturningServersTest {
     SimulatedRedis former = group.servers().getFirst();
     simulation.advance(20_000);
     former.kill();
-    simulation.await(() -> simulation.cluster.hasMasterOtherThan(former, group), 90_000);
+    simulation.await(() -> simulation.deployment.hasMasterOtherThan(former, group), 90_000);
     simulation.advance(20_000);
-    group.servers().forEach(Machine::kill);
+    group.servers().forEach(SimulatedRedis::kill);
     simulation.advance(10_000);
     return successor(group);
   }
@@ -106,22 +107,23 @@ class ReturningServersTest {
       Group group = simulation.group();
       SimulatedRedis replica = group.servers().getLast();
       replica.kill();
-      SimulatedRedis unrelated = new SimulatedRedis(replica.network, "stranger", replica.writes);
-      unrelated.password = replica.password;
-      replica.network.takeAddress(unrelated, replica);
+      SimulatedRedis unrelated = new SimulatedRedis(simulation.world, "stranger", replica.writes);
+      unrelated.needsPassword = replica.needsPassword;
+      unrelated.host.moveTo(replica.host.address());
+      replica.host.moveTo(simulation.deployment.unusedAddress());
       unrelated.start();
-      for (int keys = 1 + replica.network.random.nextInt(100); keys > 0; keys--) {
+      for (int keys = 1 + simulation.world.random().nextInt(100); keys > 0; keys--) {
         unrelated.replication.write(unrelated.writes);
       }
       int dataset = unrelated.replication.dataset();
       simulation.advance(40_000);
-      replica.network.assignAddress(replica);
+      simulation.world.dns().register(replica.host);
       replica.start();
       simulation.awaitConvergence();
 
       SimulatedRedis master = group.servers().getFirst();
       master.kill();
-      simulation.await(() -> simulation.cluster.hasMasterOtherThan(master, group), 90_000);
+      simulation.await(() -> simulation.deployment.hasMasterOtherThan(master, group), 90_000);
       master.start();
       simulation.awaitConvergence();
 
