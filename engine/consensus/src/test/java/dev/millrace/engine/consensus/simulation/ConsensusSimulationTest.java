@@ -12,6 +12,7 @@ import java.io.EOFException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -26,16 +27,16 @@ class ConsensusSimulationTest {
   private static final Layout TWO_ZONES =
       new Layout(3, Duration.ofMillis(40), true, true, 0, DismissSlow.DEGRADED);
 
-  private interface Story {
+  private interface Script {
     void play(Episodes episodes, Sites sites) throws Exception;
   }
 
-  private static void play(Layout layout, Story story) {
+  private static void play(Layout layout, Script script) {
     World.run(
         Long.getLong("millrace.seed", 1),
         world -> {
           Episodes episodes = new Episodes(world, layout);
-          story.play(episodes, episodes.sites);
+          script.play(episodes, episodes.sites);
         });
   }
 
@@ -64,6 +65,19 @@ class ConsensusSimulationTest {
       }
     }
     assertThat(failed).as("failed seeds").isEmpty();
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void eachStoryShouldKeepThePromises(Story story) {
+    story.run(Long.getLong("millrace.seed", 0));
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  @Tag("long")
+  void storiesShouldHoldForMoreSeeds(Story story) {
+    LongStream.rangeClosed(1, Integer.getInteger("consensus.storySeeds", 10)).forEach(story::run);
   }
 
   @Test
@@ -113,8 +127,7 @@ class ConsensusSimulationTest {
     play(
         TWO_ZONES,
         (episodes, sites) -> {
-          sites.nodes.get(1).call("CONFIG", "SET", "replica-priority", "1");
-          sites.world.sleep(Layout.TIMEOUT.multipliedBy(2));
+          episodes.setPriority(sites.nodes.get(1), 1);
           episodes.loseNode(sites.leader(), Episodes.Failure.KILL);
           assertThat(sites.group().epoch()).isEqualTo(2);
           episodes.handOver(sites.nodes.getLast());

@@ -3,6 +3,7 @@ package dev.millrace.engine.consensus.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
 import dev.millrace.engine.simulation.machine.RespClient;
 import dev.millrace.engine.simulation.machine.Route;
@@ -24,7 +25,7 @@ final class Episodes {
    * Two timeouts to notice a hung disk, one for the lease, and one for a distant node's handshake;
    * the rest is the clients' pause.
    */
-  private static final Duration FAILOVER = Layout.TIMEOUT.multipliedBy(6);
+  static final Duration FAILOVER = Layout.TIMEOUT.multipliedBy(6);
 
   /** The time in which a slow follower is dismissed, if it is. */
   private static final Duration VERDICT = Duration.ofSeconds(7);
@@ -41,14 +42,15 @@ final class Episodes {
     SHUTDOWN,
     FREEZE,
     PARTITION,
+    SENDS_NOTHING,
     HUNG_DISK
   }
 
   final Sites sites;
   private final World world;
   private final Layout layout;
-  private final Draw draw;
-  private final Users users;
+  final Draw draw;
+  final Users users;
 
   Episodes(World world, Layout layout) throws Exception {
     this.world = world;
@@ -82,8 +84,7 @@ final class Episodes {
   }
 
   void loseNode(Service node, Failure failure) throws Exception {
-    fail(node, failure);
-    world.await(node + " is dismissed", FAILOVER, () -> !sites.isMember(node));
+    dismiss(node, failure);
     users.awaitService(FAILOVER);
     sites.awaitCount(layout.nodes());
     recover();
@@ -109,8 +110,7 @@ final class Episodes {
   /** A planned change of leader needs one election. */
   void handOver(Service successor) throws Exception {
     long epoch = sites.group().epoch();
-
-    world.trace(successor + " takes over: " + successor.call("MILLRACE", "CONSENSUS", "TAKEOVER"));
+    takeOver(successor);
     world.await(successor + " is elected", FAILOVER, () -> sites.leader() == successor);
     recover();
     assertThat(sites.group().epoch()).as("there is one election").isEqualTo(epoch + 1);
@@ -177,11 +177,7 @@ final class Episodes {
             "long commands",
             () -> {
               while (!isOver.get()) {
-                node.node()
-                    .context()
-                    .orElseThrow()
-                    .executor()
-                    .execute(() -> world.sleep(Duration.ofMillis(350)));
+                runLongCommand(node, Duration.ofMillis(350));
                 world.sleep(Duration.ofMillis(367));
               }
             });
@@ -203,34 +199,91 @@ final class Episodes {
   }
 
   private void overlapFailures() throws Exception {
-    for (int left = draw.between(2, 4); left > 0; left--) {
+    sites.register.beReliable(draw.oneIn(2));
+    int faults = draw.between(2, 6);
+    int diskLossAt = draw.oneIn(3) ? draw.between(0, faults - 1) : -1;
+    for (int i = 0; i < faults; i++) {
       Service node = draw.oneIn(3) ? sites.leader() : draw.of(sites.nodes);
-      switch (draw.between(0, 6)) {
-        case 0 -> {
-          world.trace("a link of " + node + " stalls");
-          draw.of(sites.routesOf(node)).stall();
-        }
-        case 1 -> {
-          world.trace("the links of " + node + " are reset");
-          sites.routesOf(node).forEach(Route::reset);
-        }
-        case 2 ->
-            world.trace(node + " takes over: " + node.call("MILLRACE", "CONSENSUS", "TAKEOVER"));
-        default -> fail(node, anyFailure());
+      if (i == diskLossAt && (i == 0 || !mayBecomeLastMember(node))) {
+        sites.destroyData(node);
+        node.wipe();
+      } else {
+        disturb(node);
       }
-      world.sleep(Duration.ofMillis(draw.between(1, 1800)));
-      if (draw.oneIn(3)) {
+      world.sleep(Duration.ofMillis(draw.between(1, Math.min(1800, 7200 / faults))));
+      if (draw.oneIn(2)) {
         sites.repair(draw.of(sites.nodes));
       }
     }
+    sites.register.beReliable(true);
     recover();
+  }
+
+  /** Whether a proposal that is under way may leave this node with the only copy. */
+  private boolean mayBecomeLastMember(Service node) {
+    return node == sites.leader() || sites.group().candidates().containsKey(Volume.nameOf(node));
+  }
+
+  private void disturb(Service node) {
+    switch (draw.between(0, 11)) {
+      case 0 -> {
+        world.trace("a link of " + node + " stalls");
+        draw.of(sites.routesOf(node)).stall();
+      }
+      case 1 -> {
+        world.trace("the links of " + node + " are reset");
+        sites.routesOf(node).forEach(Route::reset);
+      }
+      case 2 -> {
+        world.trace(node + " and the voters are partitioned from the others");
+        for (Service other : sites.nodes.stream().filter(each -> each != node).toList()) {
+          world.route(other.host, node.host).stall();
+          world.route(other.host, sites.voter.host).stall();
+        }
+      }
+      case 3 -> {
+        world.trace(node + " gets a slow disk");
+        node.disk.device().slowDown(draw.between(30, 300));
+      }
+      case 4 -> {
+        fail(node, Failure.PARTITION);
+        sites.routesOf(node).forEach(Route::reset);
+      }
+      case 5 -> runLongCommand(node, draw.millis(200, 4000));
+      case 6 -> takeOver(node);
+      default -> fail(node, anyFailure());
+    }
+  }
+
+  Reply takeOver(Service node) {
+    Reply reply = node.call("MILLRACE", "CONSENSUS", "TAKEOVER");
+    world.trace(node + " takes over: " + reply);
+    return reply;
+  }
+
+  void runLongCommand(Service node, Duration length) {
+    if (node.isReady()) {
+      world.trace(node + " is busy for " + length);
+      node.node().context().orElseThrow().executor().execute(() -> world.sleep(length));
+    }
+  }
+
+  /** Waits until the other nodes have learned the priority. */
+  void setPriority(Service node, int priority) {
+    node.call("CONFIG", "SET", "replica-priority", "" + priority);
+    world.sleep(Layout.TIMEOUT.multipliedBy(2));
+  }
+
+  void dismiss(Service node, Failure failure) throws Exception {
+    fail(node, failure);
+    world.await(node + " is dismissed", FAILOVER, () -> !sites.isMember(node));
   }
 
   private Failure anyFailure() {
     return draw.of(List.of(Failure.values()));
   }
 
-  private void fail(Service node, Failure failure) {
+  void fail(Service node, Failure failure) {
     world.trace(node + ": " + failure);
     switch (failure) {
       case KILL -> node.kill();
@@ -238,6 +291,7 @@ final class Episodes {
       case SHUTDOWN -> node.terminate();
       case FREEZE -> node.freeze();
       case PARTITION -> sites.routesOf(node).forEach(Route::stall);
+      case SENDS_NOTHING -> sites.routesOf(node).forEach(route -> route.stallFrom(node.host));
       case HUNG_DISK -> node.disk.device().hangAfter(0);
     }
   }
@@ -247,7 +301,7 @@ final class Episodes {
     world.await(node + " exits", FAILOVER, () -> !node.isRunning());
   }
 
-  private void recover() throws Exception {
+  void recover() throws Exception {
     world.trace("all faults end");
     sites.nodes.forEach(sites::repair);
     sites.awaitWhole();

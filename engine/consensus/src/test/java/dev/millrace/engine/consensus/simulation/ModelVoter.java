@@ -30,12 +30,18 @@ final class ModelVoter implements ServerPart {
   private final Draw draw;
   private final String address;
   private @Nullable Group earlier;
+  private boolean isReliable = true;
 
   ModelVoter(World world, Promises promises, String address) {
     this.world = world;
     this.promises = promises;
     draw = new Draw(world.random().split());
     this.address = address;
+  }
+
+  /** Unreliable voters lag further, lose replies, and commit some proposals after later ones. */
+  void beReliable(boolean value) {
+    isReliable = value;
   }
 
   @Nullable Group group() {
@@ -72,15 +78,38 @@ final class ModelVoter implements ServerPart {
       case "STATUS" -> reply(call, List.of(address + " state=leader lag=0"));
       case "ASK" -> {
         reply(call, new Answer(true, draw.oneIn(4) ? earlier : current).tokens());
-        earlier = current;
+        catchUp();
       }
       default -> {
-        earlier = current;
+        catchUp();
         Proposal proposal =
             Proposal.of(IntStream.range(2, call.argc()).mapToObj(call::text).toList());
-        reply(call, decide(Objects.requireNonNull(proposal)).tokens());
+        propose(call, Objects.requireNonNull(proposal));
       }
     }
+  }
+
+  private void catchUp() {
+    if (isReliable || draw.oneIn(4)) {
+      earlier = group();
+    }
+  }
+
+  private void propose(Call call, Proposal proposal) {
+    if (isReliable || !draw.oneIn(5)) {
+      reply(call, decide(proposal).tokens());
+      return;
+    }
+    call.reply().error("ERR the outcome is unknown");
+    var _ =
+        world.spawn(
+            "late proposal",
+            () -> {
+              world.sleep(draw.millis(1, 4000));
+              if (!isReliable) {
+                decide(proposal);
+              }
+            });
   }
 
   private Answer decide(Proposal proposal) {

@@ -22,6 +22,11 @@ final class Promises {
   /** The writes that were acknowledged, or shown to a reader. */
   private final BitSet promised = new BitSet();
 
+  /**
+   * What a member had fsynced when a fault took its data, by name. That is no reason to elect it.
+   */
+  private final Map<String, BitSet> destroyed = new HashMap<>();
+
   private Map<String, String> members = Map.of();
   private long epoch;
   private long servedEpoch;
@@ -38,6 +43,22 @@ final class Promises {
 
   void add(Service node) {
     byAddress.put(Sites.addressOf(node), node);
+  }
+
+  void beforeDataLoss(Service node) {
+    destroyed
+        .computeIfAbsent(Volume.nameOf(node), _ -> new BitSet())
+        .or(Volume.fsyncedWrites(node));
+  }
+
+  /**
+   * Forgets and returns the promised writes, before an election that the manual allows to lose
+   * them.
+   */
+  BitSet waive() {
+    BitSet waived = (BitSet) promised.clone();
+    promised.clear();
+    return waived;
   }
 
   /** Observes a connection of a client, which sends one short command at a time. */
@@ -73,10 +94,11 @@ final class Promises {
   void decided(Group group) {
     if (group.epoch() != epoch) {
       Service leader = at(group.leader().address());
-      requirePromised("the elected " + leader, Volume.fsyncedWrites(leader));
+      require(promised, "the elected " + leader, Volume.fsyncedWrites(leader));
       epoch = group.epoch();
       electedEpochs.put(leader, epoch);
     }
+    destroyed.keySet().removeIf(name -> members.containsKey(name) && !group.has(name));
     members = group.members();
     checkMembers("after a decision");
   }
@@ -91,11 +113,12 @@ final class Promises {
   void checkMembers(String when) {
     members.forEach((name, address) -> {
       BitSet writes = Volume.fsyncedWrites(at(address));
-      requirePromised(when + ", the member " + at(address), writes);
+      writes.or(destroyed.getOrDefault(name, new BitSet()));
+      require(promised, when + ", the member " + at(address), writes);
     });
   }
 
-  private void requirePromised(String node, BitSet fsynced) {
+  static void require(BitSet promised, String node, BitSet fsynced) {
     BitSet missing = (BitSet) promised.clone();
     missing.andNot(fsynced);
     if (!missing.isEmpty()) {

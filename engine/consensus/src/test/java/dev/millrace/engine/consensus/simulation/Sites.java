@@ -27,13 +27,18 @@ final class Sites {
   /** Covers a node's start, its sync and the first backoff of a slow follower. */
   private static final Duration RECOVERY = Layout.TIMEOUT.multipliedBy(30);
 
+  /** The least time for which a restarted node waits for absent members, if its clock is fast. */
+  static final Duration ROLL_CALL = Layout.TIMEOUT.multipliedBy(29);
+
+  private static final double DRIFT_MAX = 0.03;
+
   final World world;
   final Layout layout;
   final List<Service> nodes = new ArrayList<>();
   private final Set<Service> far = new HashSet<>();
   final Service voter;
   final Promises promises;
-  private final ModelVoter register;
+  final ModelVoter register;
   private int installed;
 
   /** Starts the group, with a leader in the near site. */
@@ -59,13 +64,8 @@ final class Sites {
   }
 
   void add(boolean isFar) {
-    String zone = isFar ? "far site" : "near site";
     Service node =
-        new Service(
-            world,
-            (isFar ? "far" : "near") + ++installed,
-            Mode.STANDALONE,
-            layout.directives(addressOf(voter), zone));
+        new Service(world, (isFar ? "far" : "near") + ++installed, Mode.STANDALONE, List.of());
     nodes.add(node);
     promises.add(node);
     node.host.tapAccepted(
@@ -73,11 +73,26 @@ final class Sites {
     if (isFar) {
       far.add(node);
     }
+    node.host.driftClock(world.random().nextDouble(-DRIFT_MAX, DRIFT_MAX));
+    configure(node);
     repair(node);
+  }
+
+  void configure(Service node, String... overrides) {
+    List<String> usual =
+        layout.directives(addressOf(voter), isFar(node) ? "far site" : "near site");
+    node.configure(Stream.concat(usual.stream(), Stream.of(overrides)).toList());
   }
 
   private static boolean isFrom(Host host, SimulatedSocket socket) {
     return socket.remote().getAddress().getHostAddress().equals(host.address());
+  }
+
+  /** Kills a node whose files are about to be removed or replaced. */
+  void destroyData(Service node) {
+    world.trace(node + " loses its data");
+    node.kill();
+    promises.beforeDataLoss(node);
   }
 
   boolean isFar(Service node) {
@@ -106,7 +121,7 @@ final class Sites {
     return peersOf(node).map(peer -> world.route(node.host, peer.host)).toList();
   }
 
-  private Stream<Service> peersOf(Service node) {
+  Stream<Service> peersOf(Service node) {
     return Stream.concat(nodes.stream(), Stream.of(voter)).filter(peer -> peer != node);
   }
 
@@ -131,6 +146,15 @@ final class Sites {
     return nodes.stream().filter(node -> node != leader).toList();
   }
 
+  Service followerOtherThan(Service node) {
+    return followers().stream().filter(other -> other != node).findFirst().orElseThrow();
+  }
+
+  void awaitLeader(Service node, String role) throws Exception {
+    world.await(
+        role + " leads", Episodes.FAILOVER, () -> info(node, "consensus_state").equals("leading"));
+  }
+
   /** A field of {@code INFO consensus}; empty if the node does not reply. */
   static String info(Service node, String field) throws IOException {
     return node.call("INFO", "consensus") instanceof Reply.Text text
@@ -139,9 +163,12 @@ final class Sites {
   }
 
   void awaitWhole() throws Exception {
+    boolean lacksMember =
+        register.group() != null
+            && !nodes.stream().map(Volume::nameOf).toList().containsAll(group().members().keySet());
     world.await(
         "all nodes are in sync",
-        RECOVERY,
+        lacksMember ? RECOVERY.plus(ROLL_CALL) : RECOVERY,
         () -> {
           // A shutdown may have ended only now.
           nodes.forEach(Service::start);

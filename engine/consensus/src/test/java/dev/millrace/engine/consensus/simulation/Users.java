@@ -16,6 +16,8 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 
 /**
  * Clients that write one key on the leader and read it on any node, and the history that they see.
@@ -27,44 +29,92 @@ final class Users {
   private static final Pattern REFUSAL =
       Pattern.compile("(READONLY|MASTERDOWN|NOREPLICAS|LOADING) .*");
 
+  /** How often clients begin commands by themselves. */
+  enum Pace {
+    IDLE,
+    USUAL,
+    FAST
+  }
+
   private final Sites sites;
+  private final Draw draw;
   private final World world;
   private final List<Operation> history = new ArrayList<>();
   private final Map<Service, ArrayDeque<RespClient>> pools = new HashMap<>();
   private final Map<Service, Long> lastReadNanos = new HashMap<>();
   private long lastWriteNanos;
   private int written;
+  private int paceChanges;
 
-  /**
-   * Starts the clients. They do not wait for each other, so that a stalled write hides no stale
-   * read.
-   */
   Users(Sites sites, Draw draw) {
     this.sites = sites;
+    this.draw = draw;
     world = sites.world;
-    var _ =
-        world.spawn(
-            "users",
-            () -> {
-              while (true) {
-                world.sleep(draw.millis(20, 600));
-                Service target = draw.oneIn(5) ? draw.of(sites.nodes) : sites.leader();
-                Service during = draw.of(sites.nodes);
-                Service after = draw.of(sites.nodes);
-                var _ =
-                    world.spawn(
-                        "writer",
-                        () -> {
-                          write(target);
-                          read(after);
-                        });
-                world.sleep(draw.millis(1, 20));
-                var _ = world.spawn("reader", () -> read(during));
-              }
-            });
+    pace(Pace.USUAL);
   }
 
-  private void write(Service node) {
+  void pace(Pace next) {
+    int change = ++paceChanges;
+    switch (next) {
+      case IDLE -> world.sleep(Duration.ofMillis(50)); // lets the last commands end
+      case USUAL -> spawn("users", () -> run(change, 20, 600));
+      case FAST -> spawn("users", () -> run(change, 5, 30));
+    }
+  }
+
+  /** The clients do not wait for each other, so that a stalled write hides no stale read. */
+  private void run(int change, int pauseMillisMin, int pauseMillisMax) {
+    while (change == paceChanges) {
+      Service target = draw.oneIn(5) ? draw.of(sites.nodes) : sites.leader();
+      Service during = draw.of(sites.nodes);
+      Service after = draw.of(sites.nodes);
+      spawn(
+          "writer",
+          () -> {
+            write(target);
+            read(after);
+          });
+      world.sleep(draw.millis(1, 20));
+      spawn("reader", () -> read(during));
+      world.sleep(draw.millis(pauseMillisMin, pauseMillisMax));
+    }
+  }
+
+  void beginWrite(Service node) {
+    spawn("writer", () -> write(node));
+  }
+
+  /** Begins a read every few milliseconds. */
+  void keepReading(Service node, Duration duration) {
+    for (long end = world.nanos() + duration.toNanos(); world.nanos() < end; ) {
+      spawn("reader", () -> read(node));
+      world.sleep(draw.millis(4, 12));
+    }
+  }
+
+  private void spawn(String name, World.Task task) {
+    var _ = world.spawn(name, task);
+  }
+
+  /** The longest time in which no write was acknowledged. */
+  Duration longestPauseSince(long sinceNanos) {
+    long[] times =
+        LongStream.concat(
+                LongStream.of(sinceNanos, world.nanos()),
+                history.stream()
+                    .filter(each -> each.written() != null)
+                    .mapToLong(Operation::returned))
+            .filter(nanos -> nanos >= sinceNanos && nanos <= world.nanos())
+            .sorted()
+            .toArray();
+    return Duration.ofNanos(
+        IntStream.range(1, times.length)
+            .mapToLong(i -> times[i] - times[i - 1])
+            .max()
+            .orElseThrow());
+  }
+
+  void write(Service node) {
     String value = Volume.keyOf(++written);
     Operation open = new Operation(world.nanos(), Long.MAX_VALUE, value, null);
     history.add(open);
@@ -80,7 +130,7 @@ final class Users {
     }
   }
 
-  private void read(Service node) {
+  void read(Service node) {
     long invoked = world.nanos();
     Reply reply = call(node, "GET", "k");
     if (!(reply instanceof Reply.Failure)) {
@@ -108,9 +158,13 @@ final class Users {
     }
   }
 
-  /** Requires a new write, and then a read on each node that should serve one, within the limit. */
+  /**
+   * Returns to the usual pace. Requires a new write, and then a read on each node that should serve
+   * one, within the limit.
+   */
   void awaitService(Duration limit) throws Exception {
     long since = world.nanos();
+    pace(Pace.USUAL);
     world.await("a write is acknowledged", limit, () -> lastWriteNanos >= since);
     for (Service node : sites.layout.followerReads() ? sites.nodes : List.of(sites.leader())) {
       world.await(
@@ -126,7 +180,6 @@ final class Users {
   }
 
   void checkHistory() {
-
     if (!Linearizability.holds(history)) {
       throw new AssertionError("the history is not linearizable\n" + history);
     }

@@ -11,6 +11,7 @@ import java.util.regex.Pattern;
  */
 final class Volume {
   private static final String AOF = "data/appendonlydir";
+  private static final String IDENTITY = "consensus.node";
   private static final Pattern KEY = Pattern.compile("<write (\\d+)>");
 
   private Volume() {}
@@ -37,6 +38,18 @@ final class Volume {
           }
         });
     return writes;
+  }
+
+  /** The name under which the voters know this disk. */
+  static String nameOf(Service node) {
+    return read(node, IDENTITY).split(" ", -1)[0];
+  }
+
+  static void removeAof(Service node) {
+    node.disk.remove(AOF, "ledger");
+    node.disk.list(AOF).keySet().stream()
+        .filter(name -> !name.equals(IDENTITY))
+        .forEach(name -> node.disk.remove(AOF, name));
   }
 
   private static String read(Service node, String name) {
