@@ -13,23 +13,23 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Changed by one thread; any thread may call {@link #find} and {@link #all}.
  */
-public class Register {
+public final class Register {
   private static final int GROUPS_MAX = 10_000;
 
   private volatile Map<String, Group> groups = Map.of();
 
   /** The group of that name; null when there is none. */
-  public final @Nullable Group find(String name) {
+  public @Nullable Group find(String name) {
     return groups.get(name);
   }
 
   /** All groups by their names. */
-  public final Map<String, Group> all() {
+  public Map<String, Group> all() {
     return groups;
   }
 
   /** Applies or refuses a proposal. */
-  public final Answer decide(Proposal proposal) {
+  public Answer decide(Proposal proposal) {
     String name = proposal.group();
     Group current = groups.get(name);
     Group next = current == null ? created(proposal) : changed(current, proposal);
@@ -98,7 +98,7 @@ public class Register {
   }
 
   /** Whether a node may be a candidate: it must be a member of the group in the current epoch. */
-  protected boolean mayStand(Group current, String id, long epoch, String node) {
+  private boolean mayStand(Group current, String id, long epoch, String node) {
     return id.equals(current.id()) && epoch == current.epoch() && current.has(node);
   }
 
@@ -106,7 +106,7 @@ public class Register {
    * Whether a node may be elected. It must be an in-sync member and have reached the recorded
    * commit offset, which rules out a disk restored from an old snapshot.
    */
-  protected boolean mayLead(Group current, Proposal.Lead request) {
+  private boolean mayLead(Group current, Proposal.Lead request) {
     String node = request.leader().node();
     return current.has(node) && Math.max(0, current.reported(node)) >= current.committed();
   }
@@ -115,19 +115,19 @@ public class Register {
    * Whether a proposal comes from the current leader and is up to date. The sender must not have
    * restarted since its election, and must know the current group version.
    */
-  protected boolean leads(Group current, String id, long version, Leader by) {
+  private boolean leads(Group current, String id, long version, Leader by) {
     return id.equals(current.id()) && version == current.version() && by.is(current.leader());
   }
 
   /** Serializes all groups for {@link #restore}. */
-  public final List<String> lines() {
+  public List<String> lines() {
     List<String> lines = new ArrayList<>();
     groups.forEach((name, group) -> lines.add(name + " " + String.join(" ", group.tokens())));
     return lines;
   }
 
   /** Replaces the state with the output of {@link #lines}. */
-  public final void restore(List<String> lines) {
+  public void restore(List<String> lines) {
     Map<String, Group> restored = new TreeMap<>();
     for (String line : lines) {
       List<String> tokens = List.of(line.split(" ", -1));

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * <p>A slow ({@link FollowerPace}) or busy follower is removed only if the remaining nodes are a
  * majority and satisfy {@code min-replicas-to-write}.
  */
-class InSync {
+final class InSync {
   /** The commit offset value meaning that no write may be acknowledged. */
   static final long NOTHING = CommitOffset.NOTHING;
 
@@ -184,7 +184,7 @@ class InSync {
   }
 
   /** Returns the lease length that a follower grants, capped at this node's timeout. */
-  long lease(@Nullable Follower follower) {
+  private long lease(@Nullable Follower follower) {
     Message.Hello hello = follower == null ? null : follower.hello();
     return hello == null
         ? timeout
@@ -192,7 +192,7 @@ class InSync {
   }
 
   /** Returns the offset that a follower has both applied and fsynced. */
-  long confirmed(Follower follower) {
+  private long confirmed(Follower follower) {
     return Math.min(follower.applied(), follower.durable());
   }
 
@@ -330,7 +330,7 @@ class InSync {
     return true;
   }
 
-  boolean mayStillRead(long leasedAt, long now) {
+  private boolean mayStillRead(long leasedAt, long now) {
     return now - leasedAt < Member.withMargin(FollowerReads.LEASE_NANOS);
   }
 

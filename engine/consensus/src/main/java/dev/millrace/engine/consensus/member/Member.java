@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread. Roles change only between executor loop iterations, never inside a
  * command.
  */
-public class Member implements CommitOffset.Source {
+public final class Member implements CommitOffset.Source {
   /** The node's current role. */
   public enum State {
     /** Discovering the leader. */
@@ -89,7 +89,6 @@ public class Member implements CommitOffset.Source {
    * @param name the group's name
    * @param timeoutMillis the lease length that this node grants, and the longest that it accepts
    */
-  @SuppressWarnings("this-escape") // Safe: no callback runs before the first tick.
   public Member(String name, long timeoutMillis, NodeIdentity identity, Host host, Voters voters) {
     this.name = name;
     this.timeout = TimeUnit.MILLISECONDS.toNanos(timeoutMillis);
@@ -154,7 +153,7 @@ public class Member implements CommitOffset.Source {
   }
 
   /** The handler of node-to-node messages. */
-  public final Peers peers() {
+  public Peers peers() {
     return peers;
   }
 
@@ -164,12 +163,12 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Which commands this node can serve now. */
-  public final Availability availability() {
+  public Availability availability() {
     return availability;
   }
 
   /** Makes this node the leader, or reports why not. */
-  public final void takeOver(Takeover.Mode mode, Takeover.Listener listener) {
+  public void takeOver(Takeover.Mode mode, Takeover.Listener listener) {
     if (departure != null || (takeover != null && !takeover.isOver())) {
       listener.ended(new Takeover.Outcome(false, "TRYAGAIN A takeover or shutdown is under way"));
       return;
@@ -180,7 +179,7 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Starts leaving the group before a shutdown. Leaving takes at most one timeout. */
-  public final void leave() {
+  public void leave() {
     departure = new Departure(this, self.node(), host, host.nanos() + timeout);
     host.tickSoon();
   }
@@ -190,12 +189,12 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Whether the node can stop without making the others wait. */
-  public final boolean hasLeft() {
+  public boolean hasLeft() {
     return departure == null || departure.isOver();
   }
 
   /** Cancels a planned stop. */
-  public final void cancelLeave() {
+  public void cancelLeave() {
     if (departure != null) {
       departure = null;
       // Reconnect, because the leader readmits this node only on a new connection.
@@ -204,7 +203,7 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Called when the node at the leader's address has refused {@code hello}. */
-  public final void refused(Message.Hello hello, Verdict verdict) {
+  public void refused(Message.Hello hello, Verdict verdict) {
     if (leadership != null || !hello.node().equals(self.node())) {
       return;
     }
@@ -223,7 +222,7 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Advances the state machine. Called periodically. */
-  public final void tick() {
+  public void tick() {
     long now = host.nanos();
     disk.check(now);
     reads.tick(now);
@@ -319,7 +318,7 @@ public class Member implements CommitOffset.Source {
   }
 
   /** Proposes a change of the {@link Roster}. */
-  public final void report(Roster.Event event, String node, Consumer<@Nullable Answer> then) {
+  public void report(Roster.Event event, String node, Consumer<@Nullable Answer> then) {
     requests.propose(
         new Proposal.RosterChange(name, self.groupId(), event, node, "", host.wallMillis()), then);
   }
@@ -359,7 +358,7 @@ public class Member implements CommitOffset.Source {
   private void learn(Group view, String formerLeader) {
     // Leave the group if its leader lacks writes that this node has. A deposed leader skips this
     // check, because the new leader detects the missing writes in the replication handshake.
-    if (leadership == null && holdsBypassedWrites(view)) {
+    if (leadership == null && self.holdsBypassedWrites(view)) {
       if (state != State.SEARCHING) {
         host.awaitLeader();
         enter(State.SEARCHING, "Leaving the group, whose leader lacks writes of this node");
@@ -400,10 +399,6 @@ public class Member implements CommitOffset.Source {
     return rollCall.isNeeded(view);
   }
 
-  boolean holdsBypassedWrites(Group view) {
-    return self.holdsBypassedWrites(view);
-  }
-
   boolean hasBadDisk() {
     return disk.isBad();
   }
@@ -419,7 +414,7 @@ public class Member implements CommitOffset.Source {
         && (candidacy.isEligible(view) || (takeover != null && !takeover.isOver()));
   }
 
-  boolean hasCommitted(Group view) {
+  private boolean hasCommitted(Group view) {
     return host.end() >= view.committed();
   }
 
@@ -431,7 +426,8 @@ public class Member implements CommitOffset.Source {
     }
     host.lead();
 
-    leadership = new Leadership(name, host, timeout, elected, newInSync(host, timeout, elected));
+    InSync inSync = new InSync(host, timeout, elected, peers.profiles());
+    leadership = new Leadership(name, host, timeout, elected, inSync);
     enter(State.LEADING, "This node is the leader for epoch " + elected.epoch());
     watch.reset();
     host.tickSoon();
@@ -439,10 +435,6 @@ public class Member implements CommitOffset.Source {
     others.add(formerLeader);
     others.removeAll(Set.of("", elected.leader().address()));
     others.forEach(address -> send(address, Message.Kind.ELECTED, elected, _ -> {}));
-  }
-
-  InSync newInSync(Host of, long lease, Group led) {
-    return new InSync(of, lease, led, peers.profiles());
   }
 
   void send(String address, Message.Kind kind, Group about, Consumer<Verdict> then) {

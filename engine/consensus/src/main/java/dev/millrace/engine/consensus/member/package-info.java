@@ -1,7 +1,7 @@
 /**
  * The leader and follower logic that ensures no acknowledged write is lost. Start with {@link
  * dev.millrace.engine.consensus.member.Member}. Its clock, voters and server are injected, so that
- * tests can simulate thousands of failures.
+ * it can be tested without them.
  */
 @NullMarked
 package dev.millrace.engine.consensus.member;

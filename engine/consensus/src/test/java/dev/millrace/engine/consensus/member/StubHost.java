@@ -1,12 +1,13 @@
 package dev.millrace.engine.consensus.member;
 
+import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /** A passive stub server whose state is set by the test. */
-class StubHost implements PlainHost {
+class StubHost implements Host {
   long nanos;
   long end;
   long durable;
@@ -175,5 +176,38 @@ class StubHost implements PlainHost {
   @Override
   public void failReads(String error) {
     logLines.add(error);
+  }
+
+  @Override
+  public boolean isInShard(Follower follower) {
+    return true;
+  }
+
+  @Override
+  public boolean isInCluster() {
+    return false;
+  }
+
+  @Override
+  public String takeSlotsRead() {
+    return "";
+  }
+
+  @Override
+  public boolean ownsSlots(String slots) {
+    return true;
+  }
+
+  @Override
+  public void disconnectClients() {}
+
+  @Override
+  public long wallMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(nanos());
+  }
+
+  @Override
+  public DismissSlow dismissSlow() {
+    return DismissSlow.DEGRADED;
   }
 }
