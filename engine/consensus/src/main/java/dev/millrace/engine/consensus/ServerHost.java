@@ -305,6 +305,11 @@ final class ServerHost implements Host {
     public long queuedNanos() {
       return TimeUnit.MILLISECONDS.toNanos(replica.queuedMillis());
     }
+
+    @Override
+    public void disconnect() {
+      replica.client().kill();
+    }
   }
 
   @Override

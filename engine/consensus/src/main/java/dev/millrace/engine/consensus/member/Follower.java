@@ -38,4 +38,7 @@ public interface Follower {
   default long queuedNanos() {
     return 0;
   }
+
+  /** Closes the connection. */
+  void disconnect();
 }

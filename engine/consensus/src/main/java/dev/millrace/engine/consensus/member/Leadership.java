@@ -128,6 +128,10 @@ final class Leadership {
       host.warn("Cannot reach the in-sync replicas or the voters; disconnecting clients");
       host.failHeldReplies();
       host.disconnectClients();
+      // In a one-way partition, they would still get the stream, and so not replace this leader.
+      followers.stream()
+          .filter(each -> !inSync.holdsLease(each, now))
+          .forEach(Follower::disconnect);
     }
     quorumLost = isQuorumLost;
     advanceHandover(now);

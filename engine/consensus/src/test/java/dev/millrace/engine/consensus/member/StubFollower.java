@@ -39,4 +39,7 @@ class StubFollower implements Follower {
   public long durable() {
     return durable;
   }
+
+  @Override
+  public void disconnect() {}
 }

@@ -43,6 +43,7 @@ final class Episodes {
     FREEZE,
     PARTITION,
     SENDS_NOTHING,
+    RECEIVES_NOTHING,
     HUNG_DISK
   }
 
@@ -292,6 +293,10 @@ final class Episodes {
       case FREEZE -> node.freeze();
       case PARTITION -> sites.routesOf(node).forEach(Route::stall);
       case SENDS_NOTHING -> sites.routesOf(node).forEach(route -> route.stallFrom(node.host));
+      case RECEIVES_NOTHING ->
+          sites
+              .peersOf(node)
+              .forEach(peer -> world.route(node.host, peer.host).stallFrom(peer.host));
       case HUNG_DISK -> node.disk.device().hangAfter(0);
     }
   }

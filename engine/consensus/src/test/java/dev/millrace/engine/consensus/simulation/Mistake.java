@@ -89,6 +89,10 @@ enum Mistake {
       replace(
           "member.InSync.lease",
           code -> code.aload(0).getfield(type("member.InSync"), "timeout", CD_long).lreturn())),
+  A_LEADER_WITHOUT_A_QUORUM_KEEPS_ITS_FOLLOWERS(
+      Story.A_LEADER_RECEIVES_NOTHING,
+      "is dismissed",
+      skip("ServerHost$ReplicaFollower.disconnect")),
   A_PLANNED_STOP_DOES_NOT_HAND_OVER(
       Story.A_ROLLING_RESTART, "the pause", skip("member.Member.leave")),
   A_BUSY_NODE_IS_SILENT(Story.LONG_COMMANDS, "no failover", skip("BusyWatch.check")),

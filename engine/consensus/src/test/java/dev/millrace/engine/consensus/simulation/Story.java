@@ -19,6 +19,8 @@ enum Story {
       layout(2, false, 0), run -> new Elections(run).replaceRunningLeader()),
   A_STALLED_LEADER_WAKES(
       layout(2, false, 0), run -> new Elections(run).wakeLeaderWithLongTimeout()),
+  A_LEADER_RECEIVES_NOTHING(
+      nodes(3), run -> run.loseNode(run.sites.leader(), Episodes.Failure.RECEIVES_NOTHING)),
   A_ROLLING_RESTART(nodes(3), run -> new Elections(run).restartInTurn()),
   LONG_COMMANDS(layout(3, true, 1), run -> new Elections(run).runLongCommands()),
   BUSY_FOLLOWERS_LOSE_THE_LEADER(nodes(3), run -> new Elections(run).loseLeaderOfBusyFollowers()),
