@@ -1,12 +1,16 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.format.BaseName;
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
-import dev.millrace.engine.testing.PartialSync;
+import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.Traffic;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -30,12 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Tag("server")
 class BadFilesTest {
   private static final String[] SMALL = {
-    "--repl-backlog-size",
-    "16kb",
-    "--aof-segment-size",
-    "256kb",
-    "--auto-aof-rewrite-percentage",
-    "0"
+    "repl-backlog-size 16kb", "aof-segment-size 256kb", "auto-aof-rewrite-percentage 0"
   };
 
   @TempDir Path directory;
@@ -50,19 +49,30 @@ class BadFilesTest {
     DIRECTORY_MOVED
   }
 
-  /**
-   * Starts a master whose AOF has a base snapshot, with segments both before and after the
-   * snapshot.
-   */
-  private InProcessServer master() {
-    InProcessServer master = InProcessServer.start(directory, SMALL);
-    Traffic.set(master.port(), "old", 3000, 500, 2_000_000);
-    master.client().text("BGREWRITEAOF");
-    await().until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
-    Traffic.set(master.port(), "new", 3000, 500, 600_000);
+  private static InProcessServer realMaster(Path data) {
+    return InProcessServer.start(data, ("--" + String.join(" --", SMALL)).split(" ", -1));
+  }
+
+  private static SimulatedServer master() {
+    SimulatedServer master = SimulatedServer.start(SMALL);
+    fill(
+        master,
+        () -> {
+          master.client().text("BGREWRITEAOF");
+          eventually(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+        });
+    // A fault then changes the mtime of its file.
+    sleepMillis(1);
+    return master;
+  }
+
+  /** Gives the AOF a base snapshot, with segments both before and after the snapshot. */
+  private static void fill(Peer master, Runnable rewrite) {
+    Traffic.set(master.client(), "old", 3000, 500, 2_000_000);
+    rewrite.run();
+    Traffic.set(master.client(), "new", 3000, 500, 600_000);
     master.client().text("SET", "last", "v".repeat(100));
     master.client().text("WAITAOF", 1, 0, 0);
-    return master;
   }
 
   private static void inject(Path log, Fault fault) throws IOException {
@@ -84,28 +94,22 @@ class BadFilesTest {
   }
 
   private static void corrupt(Path file) throws IOException {
-    FileTime written = Files.getLastModifiedTime(file);
     try (FileChannel open = FileChannel.open(file, StandardOpenOption.WRITE)) {
       open.write(ByteBuffer.wrap(new byte[] {1, 2, 3, 4, 5, 6, 7, 8}), open.size() - 20);
     }
-    // Advance the mtime explicitly, because the file system's clock may be too coarse to show this
-    // write.
-    Files.setLastModifiedTime(file, FileTime.fromMillis(written.toMillis() + 1000));
   }
 
+  @Simulated
   @ParameterizedTest
   @EnumSource
   void theBackgroundCheckShouldRepairTheAof(Fault fault) throws IOException {
-    try (InProcessServer master = master()) {
+    try (SimulatedServer master = master()) {
       inject(master.logDirectory(), fault);
 
-      await()
-          .atMost(Followers.TIMEOUT)
-          .until(() -> {
-            Map<String, String> info = master.info("persistence");
-            return !"0".equals(info.get("aof_bad_files"))
-                && "0".equals(info.get("aof_needs_repair"));
-          });
+      eventually(() -> {
+        Map<String, String> info = master.info("persistence");
+        return !"0".equals(info.get("aof_bad_files")) && "0".equals(info.get("aof_needs_repair"));
+      });
       assertThat(master.client().text("SET", "after", "v")).isEqualTo("OK");
       String digest = master.digest();
       master.stop();
@@ -114,10 +118,11 @@ class BadFilesTest {
     }
   }
 
+  @Simulated
   @ParameterizedTest
   @EnumSource(names = {"BASE_DELETED", "BASE_CORRUPTED", "OPEN_SEGMENT_DELETED", "DIRECTORY_MOVED"})
   void aShutdownShouldDetectAndRepairMissingOrCorruptAofFiles(Fault fault) throws IOException {
-    try (InProcessServer master = master()) {
+    try (SimulatedServer master = master()) {
       master.client().text("DEBUG", "PAUSE-CRON", 1);
       String digest = master.digest();
       inject(master.logDirectory(), fault);
@@ -132,7 +137,7 @@ class BadFilesTest {
   @Test
   void theAofShouldBeRecreatedIfTheDataDirectoryDisappears() throws IOException {
     Path data = Files.createDirectory(directory.resolve("data"));
-    try (InProcessServer master = InProcessServer.start(data, SMALL)) {
+    try (InProcessServer master = realMaster(data)) {
       master.client().text("SET", "before", "v");
       Files.move(data, directory.resolve("gone"));
       Traffic.set(master.port(), "after", 3000, 500, 600_000);
@@ -145,15 +150,18 @@ class BadFilesTest {
     }
   }
 
+  @Simulated
   @Test
   void l8_aMissingSegmentShouldCauseAnImmediateFullSync() throws IOException {
-    try (InProcessServer master = master()) {
+    try (SimulatedServer master = master()) {
       master.client().text("DEBUG", "PAUSE-CRON", 1);
       Files.delete(Segments.of(master.logDirectory()).get(2));
 
       String id = master.infoField("replication", "master_replid");
-      try (PartialSync link = PartialSync.request(master.port(), id, 0)) {
-        assertThat(link.reply()).startsWith("+FULLRESYNC");
+      try (RespClient link = master.connect()) {
+        link.text("REPLCONF", "capa", "psync2");
+        link.send("PSYNC", id, 1);
+        assertThat(link.nextLine()).startsWith("+FULLRESYNC");
       }
       assertThat(master.infoField("replication", "last_resync")).contains("missing or corrupt");
     }
@@ -161,11 +169,15 @@ class BadFilesTest {
 
   @Test
   void l8_aFullSyncShouldNotSendACorruptSnapshot() throws IOException {
-    try (InProcessServer master = master()) {
-      master.client().text("BGREWRITEAOF");
-      await().until(() -> master.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+    try (InProcessServer master = realMaster(directory)) {
+      fill(master, () -> BrokenSync.rewrite(master));
+      BrokenSync.rewrite(master);
       master.client().text("DEBUG", "PAUSE-CRON", 1);
-      corrupt(master.logDirectory().resolve(new BaseName(master.offset()).fileName()));
+      Path base = master.logDirectory().resolve(new BaseName(master.offset()).fileName());
+      FileTime written = Files.getLastModifiedTime(base);
+      corrupt(base);
+      // The file system's clock may be too coarse to show that write.
+      Files.setLastModifiedTime(base, FileTime.fromMillis(written.toMillis() + 1000));
 
       try (RealRedis replica = Followers.stock(master.port())) {
         Followers.awaitEqual(master, replica);

@@ -1,11 +1,14 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedMaster;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
-import dev.millrace.engine.testing.LiveServer;
-import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RawReplica;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
@@ -39,7 +42,7 @@ class FullSyncTest {
    * Clients get LOADING errors only if the RDB is larger than this setting. Tests lower the setting
    * so that they can observe a load in progress.
    */
-  private static final String EVENTS_INTERVAL = "--loading-process-events-interval-bytes";
+  private static final String SHOW_LOADING = "loading-process-events-interval-bytes 1024";
 
   private static final int KEYS = 300;
   private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -100,6 +103,7 @@ class FullSyncTest {
     throw new IllegalStateException("no " + text);
   }
 
+  @Simulated
   @ParameterizedTest
   @CsvSource({
     "a flipped byte, swapdb, yes",
@@ -109,26 +113,19 @@ class FullSyncTest {
     "cut short, disabled, yes",
     "bytes after its end, swapdb, yes"
   })
-  @Tag("long")
   void aCorruptRdbShouldBeDiscardedAndRequestedAgain(String fault, String mode, String appendonly) {
     try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted(fault)));
-        InProcessServer replica =
-            InProcessServer.start(
-                directory,
-                "--repl-diskless-load",
-                mode,
-                "--appendonly",
-                appendonly,
-                EVENTS_INTERVAL,
-                "1024")) {
+            SimulatedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted(fault)));
+        SimulatedServer replica =
+            SimulatedServer.start(
+                "repl-diskless-load " + mode, "appendonly " + appendonly, SHOW_LOADING)) {
       RespClient client = replica.client();
       client.text("SET", "old", "data");
       client.text("FUNCTION", "LOAD", library("old"));
       CountDownLatch hold = new CountDownLatch(1);
       master.then(link -> sendValidRdbAfter(hold, link));
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+      replica.beginToFollow(master.address());
+      eventually(() -> master.syncRequests().size() == 2);
       // The replica has rejected the corrupt RDB and is waiting for a new one. Clients must not see
       // any data from the corrupt RDB.
       boolean kept = mode.equals("swapdb");
@@ -142,24 +139,24 @@ class FullSyncTest {
     }
   }
 
+  @Simulated
   @ParameterizedTest
   @ValueSource(strings = {"swapdb", "disabled", "on-empty-db"})
   void losingTheLinkMidTransferShouldKeepTheOldDataset(String mode) {
     byte[] half = Arrays.copyOf(validRdb, validRdb.length / 2);
     try (ScriptedMaster master =
-            ScriptedMaster.start(link -> {
+            SimulatedMaster.start(link -> {
               link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
               link.send(half);
             });
-        InProcessServer replica =
-            InProcessServer.start(
-                directory, "--repl-diskless-load", mode, EVENTS_INTERVAL, "1024")) {
+        SimulatedServer replica =
+            SimulatedServer.start("repl-diskless-load " + mode, SHOW_LOADING)) {
       replica.client().text("SET", "old", "data");
       CountDownLatch hold = new CountDownLatch(1);
       master.then(link -> sendValidRdbAfter(hold, link));
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+      replica.beginToFollow(master.address());
+      eventually(() -> master.syncRequests().size() == 2);
       assertThat(replica.client().text("GET", "old")).isEqualTo("data");
       assertThat(replica.client().text("DBSIZE")).isEqualTo("1");
       hold.countDown();
@@ -167,15 +164,14 @@ class FullSyncTest {
     }
   }
 
+  @Simulated
   @Test
-  @Tag("long")
   void aCorruptRdbShouldBeDiscardedBeforeTheTransferEnds() {
     byte[] start = Arrays.copyOf(corrupted("an unknown type"), 2000);
-    try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndHang(start, link));
-        InProcessServer replica =
-            InProcessServer.start(directory, "--repl-timeout", "600", EVENTS_INTERVAL, "1024")) {
+    try (ScriptedMaster master = SimulatedMaster.start(link -> sendAndHang(start, link));
+        SimulatedServer replica = SimulatedServer.start("repl-timeout 600", SHOW_LOADING)) {
       master.then(ScriptedMaster.fullSync(ID, 2000, validRdb));
-      replica.follow(master.port());
+      replica.beginToFollow(master.address());
       awaitLoaded(replica, 2000);
     }
   }
@@ -186,7 +182,8 @@ class FullSyncTest {
     byte[] half = Arrays.copyOf(validRdb, validRdb.length / 2);
     try (ScriptedMaster master = ScriptedMaster.start(link -> sendAndHang(half, link))) {
       try (InProcessServer replica =
-          InProcessServer.start(directory, "--repl-timeout", "600", EVENTS_INTERVAL, "1024")) {
+          InProcessServer.start(
+              directory, ("--repl-timeout 600 --" + SHOW_LOADING).split(" ", -1))) {
         replica.follow(master.port());
         await().atMost(TIMEOUT).until(FullSyncTest::isReadingAhead);
       }
@@ -210,11 +207,12 @@ class FullSyncTest {
     link.readUntilClosed();
   }
 
+  @Simulated
   @Test
   void shouldLoadADisklessRdbDelimitedByAnEofMark() {
     String mark = "m".repeat(40);
     try (ScriptedMaster master =
-            ScriptedMaster.start(link -> {
+            SimulatedMaster.start(link -> {
               link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$EOF:" + mark + "\r\n");
               for (int at = 0; at < validRdb.length; at += 997) {
@@ -223,12 +221,13 @@ class FullSyncTest {
               link.send(mark);
               link.readUntilClosed();
             });
-        InProcessServer replica = InProcessServer.start(directory)) {
-      replica.follow(master.port());
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
       awaitLoaded(replica, 1000);
     }
   }
 
+  @Simulated
   @Test
   void shouldFallBackToSyncIfTheMasterLacksPsync() {
     String unknown = "-ERR unknown command\r\n";
@@ -243,24 +242,23 @@ class FullSyncTest {
           link.sendDataset(validRdb);
           link.send("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n");
           link.send("*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n*1\r\n$4\r\nPING\r\n");
-          Thread.sleep(1500);
+          sleepMillis(1500);
         };
-    try (ScriptedMaster master = ScriptedMaster.start(old, old);
-        InProcessServer replica = InProcessServer.start(directory)) {
-      replica.follow(master.port());
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> RespClient.render(replica.client().call("GET", "k")).equals("v"));
+    try (ScriptedMaster master = SimulatedMaster.start(old, old);
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
+      eventually(() -> RespClient.render(replica.client().call("GET", "k")).equals("v"));
       assertThat(replica.client().text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 2));
       // This master does not support PSYNC. After it closes the link, the replica must therefore do
       // another full sync.
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 4);
+      eventually(() -> master.syncRequests().size() == 4);
       assertThat(master.received()).noneMatch(each -> each.startsWith("REPLCONF ACK"));
       assertThat(master.syncRequests().get(1)).isEqualTo("SYNC");
       assertThat(master.syncRequests().get(3)).isEqualTo("SYNC");
     }
   }
 
+  @Simulated
   @ParameterizedTest
   @ValueSource(strings = {"yes", "no"})
   void shouldServeTheOldDatasetDuringAFullSync(String appendonly) {
@@ -268,7 +266,7 @@ class FullSyncTest {
     CountDownLatch rest = new CountDownLatch(1);
     int half = validRdb.length / 2;
     try (ScriptedMaster master =
-            ScriptedMaster.start(
+            SimulatedMaster.start(
                 link -> {
                   link.handshake();
                   link.send("+FULLRESYNC " + ID + " 1000\r\n");
@@ -283,22 +281,16 @@ class FullSyncTest {
                   link.send(Arrays.copyOfRange(validRdb, half, validRdb.length));
                   link.readUntilClosed();
                 });
-        InProcessServer replica =
-            InProcessServer.start(
-                directory,
-                "--appendonly",
-                appendonly,
-                "--replica-read-only",
-                "no",
-                EVENTS_INTERVAL,
-                "1024")) {
-      replica.follow(master.port());
+        SimulatedServer replica =
+            SimulatedServer.start(
+                "appendonly " + appendonly, "replica-read-only no", SHOW_LOADING)) {
+      replica.beginToFollow(master.address());
       awaitLoaded(replica, 1000);
       RespClient client = replica.client();
       client.text("SET", "mine", "old");
       client.text("DEL", "new:0");
       second.countDown();
-      await().atMost(TIMEOUT).until(() -> replica.infoNumber("persistence", "async_loading") == 1);
+      eventually(() -> replica.infoNumber("persistence", "async_loading") == 1);
       assertThat(replica.infoNumber("persistence", "loading")).isZero();
       assertThat(replica.infoNumber("persistence", "loading_total_bytes"))
           .isEqualTo(validRdb.length);
@@ -306,8 +298,8 @@ class FullSyncTest {
           .isEqualTo("old");
       assertThat(client.text("FCALL", "f", "0")).isEqualTo("new");
       assertThat(client.text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 1));
-      try (RespClient listener = RespClient.connect(replica.port());
-          RespClient watching = RespClient.connect(replica.port())) {
+      try (RespClient listener = replica.connect();
+          RespClient watching = replica.connect()) {
         listener.call("SUBSCRIBE", "channel");
         assertThat(client.text("PUBLISH", "channel", "heard")).isEqualTo("1");
         assertThat(RespClient.render(listener.read())).contains("heard");
@@ -316,9 +308,7 @@ class FullSyncTest {
         assertThat(watching.text("GET", "mine")).isEqualTo("QUEUED");
         assertThat(client.call("SAVE")).isEqualTo(loadingError());
         rest.countDown();
-        await()
-            .atMost(TIMEOUT)
-            .until(() -> replica.infoField("replication", "master_link_status").equals("up"));
+        eventually(() -> replica.infoField("replication", "master_link_status").equals("up"));
         assertThat(watching.text("EXEC")).isEqualTo("(nil)");
       }
       assertThat(client.text("GET", "mine")).isEqualTo("(nil)");
@@ -326,12 +316,13 @@ class FullSyncTest {
     }
   }
 
+  @Simulated
   @Test
   void anEmptyReplicaShouldRejectReadsDuringItsFirstSync() {
     CountDownLatch rest = new CountDownLatch(1);
     int half = validRdb.length / 2;
     try (ScriptedMaster master =
-            ScriptedMaster.start(link -> {
+            SimulatedMaster.start(link -> {
               link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n$" + validRdb.length + "\r\n");
               link.send(Arrays.copyOf(validRdb, half));
@@ -339,10 +330,10 @@ class FullSyncTest {
               link.send(Arrays.copyOfRange(validRdb, half, validRdb.length));
               link.readUntilClosed();
             });
-        InProcessServer replica = InProcessServer.start(directory, EVENTS_INTERVAL, "1024")) {
+        SimulatedServer replica = SimulatedServer.start(SHOW_LOADING)) {
       RespClient client = replica.client();
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> replica.infoNumber("persistence", "loading") == 1);
+      replica.beginToFollow(master.address());
+      eventually(() -> replica.infoNumber("persistence", "loading") == 1);
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(client.call("GET", "old")).isEqualTo(loadingError());
       assertThat(client.text("WATCH", "old")).isEqualTo("OK");
@@ -351,22 +342,22 @@ class FullSyncTest {
     }
   }
 
+  @Simulated
   @ParameterizedTest
   @ValueSource(booleans = {true, false})
-  @Tag("long")
   void l5_promotionAfterAFailedLoadShouldStartANewAof(boolean clean) {
     try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("a flipped byte")));
-        LiveServer replica =
-            LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
+            SimulatedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("a flipped byte")));
+        SimulatedServer replica =
+            SimulatedServer.start("repl-diskless-load disabled", SHOW_LOADING)) {
       replica.client().text("SET", "old", "data");
       String before = replica.infoField("replication", "master_replid");
       master.then(link -> {
         link.handshake();
         link.readUntilClosed();
       });
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+      replica.beginToFollow(master.address());
+      eventually(() -> master.syncRequests().size() == 2);
       // The failed load has already discarded the old dataset. The replica must therefore request a
       // full sync instead of resuming from its old offset.
       assertThat(master.syncRequests().get(1)).isEqualTo("PSYNC ? -1");
@@ -377,9 +368,7 @@ class FullSyncTest {
       assertThat(replica.infoField("replication", "master_replid")).isNotEqualTo(before);
       assertThat(replica.infoField("replication", "master_replid2")).isEqualTo("0".repeat(40));
       long end = replica.offset();
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
+      eventually(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
       if (clean) {
         replica.stop();
       } else {
@@ -392,24 +381,22 @@ class FullSyncTest {
     }
   }
 
+  @Simulated
   @Test
-  @Tag("long")
   void l5_aRestartAfterAFailedLoadShouldRecoverTheOldAof() {
     try (ScriptedMaster master =
-            ScriptedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("cut short")));
-        LiveServer replica =
-            LiveServer.start("--repl-diskless-load", "disabled", EVENTS_INTERVAL, "1024")) {
+            SimulatedMaster.start(ScriptedMaster.fullSync(ID, 1000, corrupted("cut short")));
+        SimulatedServer replica =
+            SimulatedServer.start("repl-diskless-load disabled", SHOW_LOADING)) {
       replica.client().text("SET", "old", "data");
       long end = replica.offset();
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
+      eventually(() -> replica.infoNumber("replication", "log_durable_offset") >= end);
       master.then(link -> {
         link.handshake();
         link.readUntilClosed();
       });
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+      replica.beginToFollow(master.address());
+      eventually(() -> master.syncRequests().size() == 2);
       assertThat(replica.log().toLowerCase(Locale.ROOT))
           .contains("discarding the master's dataset");
       replica.kill();
@@ -419,99 +406,100 @@ class FullSyncTest {
     }
   }
 
+  @Simulated
   @Test
   void aFullSyncAtOffsetZeroShouldAllowALaterPartialResync() {
     try (ScriptedMaster master =
-            ScriptedMaster.start(link -> {
+            SimulatedMaster.start(link -> {
               link.handshake();
               link.send("+FULLRESYNC " + ID + " 0\r\n");
               link.sendDataset(validRdb);
             });
-        InProcessServer replica = InProcessServer.start(directory)) {
+        SimulatedServer replica = SimulatedServer.start()) {
       master.then(link -> {
         link.handshake();
         link.send("+CONTINUE\r\n");
         link.readUntilClosed();
       });
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+      replica.beginToFollow(master.address());
+      eventually(() -> master.syncRequests().size() == 2);
       assertThat(master.syncRequests().get(1)).isEqualTo("PSYNC " + ID + " 1");
       awaitLoaded(replica, 0);
     }
   }
 
+  @Simulated
   @Test
-  void aReplicaWithoutAnAofShouldServeSubReplicas(@TempDir Path second, @TempDir Path third) {
-    try (InProcessServer master = InProcessServer.start(directory);
-        InProcessServer middle = InProcessServer.start(second, "--appendonly", "no");
-        InProcessServer last = InProcessServer.start(third, "--appendonly", "no")) {
+  void aReplicaWithoutAnAofShouldServeSubReplicas() {
+    try (SimulatedServer master = SimulatedServer.start();
+        SimulatedServer middle = SimulatedServer.start("appendonly no");
+        SimulatedServer last = SimulatedServer.start("appendonly no")) {
       master.client().text("SELECT", "2");
       master.client().text("SET", "k", "v");
-      middle.follow(master.port());
-      Followers.awaitEqual(master, middle);
-      last.follow(middle.port());
-      Followers.awaitEqual(master, last);
+      middle.beginToFollow(master.address());
+      middle.awaitEqual(master);
+      last.beginToFollow(middle.address());
+      last.awaitEqual(master);
       master.client().text("INCR", "counter");
-      Followers.awaitEqual(master, middle);
-      Followers.awaitEqual(master, last);
+      middle.awaitEqual(master);
+      last.awaitEqual(master);
       // The replica "middle" started without an AOF, but created one to serve its sub-replica.
       // Force another full sync of "middle", to check that it also works with that AOF.
       middle.client().text("REPLICAOF", "NO", "ONE");
       middle.client().text("SET", "own", "way");
       master.client().text("SET", "other", "way");
-      middle.follow(master.port());
-      Followers.awaitEqual(master, middle);
-      Followers.awaitEqual(master, last);
+      middle.beginToFollow(master.address());
+      middle.awaitEqual(master);
+      last.awaitEqual(master);
       assertThat(last.client().text("GET", "own")).isEqualTo("(nil)");
     }
   }
 
+  @Simulated
   @Test
-  void l5_aRestartFromRdbShouldAllowPartialResyncOnlyIfNoWriteWasLost(@TempDir Path second) {
-    try (LiveServer master = LiveServer.start("--appendonly", "no", "--save", "3600 1");
-        InProcessServer replica = InProcessServer.start(second, "--appendonly", "no")) {
+  void l5_aRestartFromRdbShouldAllowPartialResyncOnlyIfNoWriteWasLost() {
+    try (SimulatedServer master = SimulatedServer.start("appendonly no", "save 3600 1");
+        SimulatedServer replica = SimulatedServer.start("appendonly no")) {
       master.client().text("SELECT", "5");
       master.client().text("SET", "k", "v");
-      replica.follow(master.port());
-      Followers.awaitEqual(master, replica);
+      replica.beginToFollow(master.address());
+      replica.awaitEqual(master);
       master.client().text("SET", "before", "restart", "PX", "1");
-      Followers.awaitEqual(master, replica);
+      eventually(() -> master.infoNumber("stats", "expired_keys") == 1);
+      replica.awaitEqual(master);
       master.stop();
       master.restart();
       master.client().text("SELECT", "5");
       master.client().text("SET", "after", "restart");
-      Followers.awaitEqual(master, replica);
+      replica.awaitEqual(master);
       assertThat(master.infoNumber("stats", "sync_full")).isZero();
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
       // Replicate a write, and then kill the master. The master restarts from its last RDB, which
       // lacks that write. The replica is then ahead of the master and needs a full sync.
-      await()
-          .atMost(TIMEOUT)
-          .until(() -> {
-            master.client().text("SET", "lost", "by the crash");
-            return replica.offset() >= master.offset();
-          });
+      master.client().text("SET", "lost", "by the crash");
+      replica.awaitOffset(master);
       master.kill();
       master.restart();
-      Followers.awaitEqual(master, replica);
+      replica.awaitEqual(master);
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
       replica.client().text("SELECT", "5");
       assertThat(replica.client().text("GET", "lost")).isEqualTo("(nil)");
     }
   }
 
+  @Simulated
   @ParameterizedTest
   @ValueSource(strings = {"swapdb", "disabled"})
   void clientsShouldGetNoLoadingErrorWhileASmallRdbLoads(String mode) {
     try (ScriptedMaster master =
-            ScriptedMaster.start(link -> {
+            SimulatedMaster.start(link -> {
               link.handshake();
               link.send("+FULLRESYNC " + ID + " 1000\r\n");
               link.sendDataset(validRdb);
               link.readUntilClosed();
             });
-        InProcessServer replica = InProcessServer.start(directory, "--repl-diskless-load", mode)) {
-      replica.follow(master.port());
+        SimulatedServer replica = SimulatedServer.start("repl-diskless-load " + mode)) {
+      replica.beginToFollow(master.address());
       Object seen;
       do {
         seen = replica.client().call("GET", "new:0");
@@ -534,12 +522,10 @@ class FullSyncTest {
     link.readUntilClosed();
   }
 
-  private static void awaitLoaded(Peer replica, long offset) {
-    await()
-        .atMost(TIMEOUT)
-        .until(() ->
-            replica.infoField("replication", "master_link_status").equals("up")
-                && replica.offset() == offset);
+  private static void awaitLoaded(SimulatedServer replica, long offset) {
+    eventually(() ->
+        replica.infoField("replication", "master_link_status").equals("up")
+            && replica.offset() == offset);
     RespClient client = replica.client();
     assertThat(client.text("DBSIZE")).isEqualTo(Integer.toString(KEYS + 1));
     assertThat(client.text("GET", "new:7")).hasSize(500);

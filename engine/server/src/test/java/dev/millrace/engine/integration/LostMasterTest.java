@@ -1,39 +1,31 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
-import java.time.Duration;
-import org.junit.jupiter.api.AfterEach;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Tests a replica whose master has no persistence, crashes and immediately restarts empty. */
 @Timeout(120)
-@Tag("server")
+@Tag("slow")
+@SuppressWarnings("NullAway.Init") // each test calls fillBoth(), which needs its world
 class LostMasterTest {
-  private LiveServer master;
-  private LiveServer replica;
+  private SimulatedServer master;
+  private SimulatedServer replica;
 
-  @BeforeEach
-  void fillBoth() {
-    master = LiveServer.start("--appendonly", "no", "--save", "");
-    replica = LiveServer.start("--replicaof", "127.0.0.1", Integer.toString(master.port()));
-    Followers.awaitLink(replica);
+  private void fillBoth() {
+    master = SimulatedServer.start("appendonly no", "save \"\"");
+    replica = SimulatedServer.start(master.replicaOf());
+    replica.awaitLink();
     for (int i = 0; i < 100; i++) {
       master.client().text("SET", "key:" + i, "value");
     }
-    Followers.awaitEqual(master, replica);
-  }
-
-  @AfterEach
-  void stopBoth() {
-    replica.close();
-    master.close();
+    replica.awaitEqual(master);
   }
 
   private void loseData() {
@@ -41,43 +33,48 @@ class LostMasterTest {
     master.restart();
   }
 
+  private String downReason() {
+    return replica.info("replication").getOrDefault("master_link_down_reason", "");
+  }
+
   private String keys() {
     return RespClient.render(replica.client().call("DBSIZE"));
   }
 
+  @Simulated
   @Test
-  @Tag("long")
   void withoutSentinelTheReplicaShouldBecomeEmptyLikeItsMaster() {
+    fillBoth();
     loseData();
 
-    await().atMost(Followers.TIMEOUT).until(() -> keys().equals("0"));
+    eventually(() -> keys().equals("0"));
   }
 
+  @Simulated
   @Test
   void theReplicaShouldKeepItsDataWhileWaitingForSentinel() {
-    try (RespClient sentinel = RespClient.connect(replica.port())) {
+    fillBoth();
+    try (RespClient sentinel = replica.connect()) {
       sentinel.text("MILLRACE", "GUARD", "60000");
       loseData();
-      await()
-          .atMost(Followers.TIMEOUT)
-          .untilAsserted(() ->
-              assertThat(replica.info("replication").get("master_link_down_reason"))
-                  .contains("the master restarted without its data", "waiting for a Sentinel"));
+      eventually(() -> downReason().contains("waiting for a Sentinel"));
+      assertThat(downReason()).contains("the master restarted without its data");
       assertThat(keys()).isEqualTo("100");
 
       replica.client().text("REPLICAOF", "NO", "ONE");
-      replica.client().text("REPLICAOF", "127.0.0.1", Integer.toString(master.port()));
-      await().atMost(Followers.TIMEOUT).until(() -> keys().equals("0"));
+      replica.client().text("REPLICAOF", master.address(), master.port());
+      eventually(() -> keys().equals("0"));
     }
   }
 
+  @Simulated
   @Test
-  @Tag("long")
   void aReplicaShouldSyncFromAnEmptyMasterIfSentinelDoesNotFailOverInTime() {
-    try (RespClient sentinel = RespClient.connect(replica.port())) {
+    fillBoth();
+    try (RespClient sentinel = replica.connect()) {
       sentinel.text("MILLRACE", "GUARD", "1500");
       loseData();
-      await().atMost(Duration.ofSeconds(60)).until(() -> keys().equals("0"));
+      eventually(() -> keys().equals("0"));
     }
   }
 }

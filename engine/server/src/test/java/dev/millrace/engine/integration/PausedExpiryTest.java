@@ -1,11 +1,11 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
-import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -15,27 +15,26 @@ import org.junit.jupiter.api.Timeout;
  * delete the key before it runs the write.
  */
 @Timeout(60)
-@Tag("server")
 class PausedExpiryTest {
+  @Simulated
   @Test
   void l5_keyExpiryShouldReplicateEvenAfterClientPauseInTheSameTransaction() {
-    try (InProcessServer master = InProcessServer.start("--repl-diskless-sync-delay", "0");
-        InProcessServer replica = InProcessServer.start()) {
-      replica.follow(master.port());
-      Followers.awaitLink(replica);
+    try (SimulatedServer master = SimulatedServer.start("repl-diskless-sync-delay 0");
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
+      replica.awaitLink();
       RespClient client = master.client();
       client.text("DEBUG", "SET-ACTIVE-EXPIRE", 0);
       client.text("SET", "written", 5, "PX", 1);
       client.text("SET", "read", 5, "PX", 1);
-      long expired = System.currentTimeMillis() + 2;
-      await().until(() -> System.currentTimeMillis() > expired);
+      sleepMillis(2);
 
       client.text("MULTI");
       client.text("CLIENT", "PAUSE", 60_000, "WRITE");
       client.text("INCR", "written");
       assertThat(client.text("EXEC")).isEqualTo("[OK, 1]");
 
-      Followers.awaitOffset(master, replica);
+      replica.awaitOffset(master);
       assertThat(replica.client().text("GET", "written")).isEqualTo("1");
       assertThat(client.text("GET", "read")).isEqualTo("(nil)");
       assertThat(client.text("DBSIZE")).as("the pause only hides").isEqualTo("2");

@@ -1,8 +1,12 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedMaster;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RawReplica;
@@ -204,11 +208,12 @@ class RdbChannelTest {
     }
   }
 
+  @Simulated
   @Test
   void losingTheMainChannelShouldNotRestartTheSync() {
     CountDownLatch hold = new CountDownLatch(1);
     try (ScriptedMaster master =
-            ScriptedMaster.start(
+            SimulatedMaster.start(
                 link -> {
                   link.handshake();
                   link.send("+RDBCHANNELSYNC 77\r\n");
@@ -221,24 +226,25 @@ class RdbChannelTest {
                   link.send("+CONTINUE\r\n");
                   link.readUntilClosed();
                 });
-        InProcessServer replica = InProcessServer.start(directory)) {
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 2);
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
+      eventually(() -> master.syncRequests().size() == 2);
       hold.countDown();
-      await().atMost(TIMEOUT).until(() -> master.syncRequests().size() == 3);
+      eventually(() -> master.syncRequests().size() == 3);
       assertThat(master.syncRequests().get(2)).isEqualTo("PSYNC " + ID + " " + (OFFSET + 27 + 1));
-      await().atMost(TIMEOUT).until(() -> isUp(replica));
+      eventually(() -> isUp(replica));
       assertThat(replica.client().text("GET", "counter")).isEqualTo("101");
       assertThat(replica.offset()).isEqualTo(OFFSET + 27);
     }
   }
 
+  @Simulated
   @Test
   void losingTheRdbChannelShouldRestartTheSync() {
     CountDownLatch open = new CountDownLatch(0);
     AtomicLong sent = new AtomicLong();
     try (ScriptedMaster master =
-            ScriptedMaster.start(
+            SimulatedMaster.start(
                 streaming(new AtomicLong(), 10),
                 link -> {
                   link.handshake();
@@ -246,10 +252,10 @@ class RdbChannelTest {
                 },
                 streaming(sent, 10),
                 base(open));
-        InProcessServer replica = InProcessServer.start(directory)) {
+        SimulatedServer replica = SimulatedServer.start()) {
       replica.client().text("SET", "old", "data");
-      replica.follow(master.port());
-      await().atMost(TIMEOUT).until(() -> replica.offset() == OFFSET + sent.get() && isUp(replica));
+      replica.beginToFollow(master.address());
+      eventually(() -> replica.offset() == OFFSET + sent.get() && isUp(replica));
       assertThat(replica.client().text("GET", "counter")).isEqualTo("110");
       assertThat(replica.client().text("EXISTS", "old")).isEqualTo("0");
     }

@@ -1,5 +1,6 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -34,6 +35,15 @@ class StaleReplicaTest {
     return InProcessServer.start(all.toArray(String[]::new));
   }
 
+  private static SimulatedServer replicaOf(SimulatedServer master) {
+    return SimulatedServer.start(
+        master.replicaOf(), "replica-max-staleness 2", "replica-serve-stale-data no");
+  }
+
+  private static void awaitField(SimulatedServer server, String field, LongPredicate condition) {
+    eventually(() -> condition.test(server.infoNumber("replication", field)));
+  }
+
   private static void awaitField(Peer server, String field, LongPredicate condition) {
     await()
         .atMost(Followers.TIMEOUT)
@@ -50,22 +60,23 @@ class StaleReplicaTest {
     await().atMost(Followers.TIMEOUT).until(() -> server.client().wire(command).startsWith(prefix));
   }
 
+  @Simulated
   @Test
   void aLaggingReplicaAndItsSubReplicaAreStale() {
-    try (InProcessServer master =
-            InProcessServer.start("--replica-max-staleness", "2", "--min-replicas-max-lag", "2");
-        SlowLink link = SlowLink.to(master.port(), FAST);
-        InProcessServer replica = replicaOf(link.port());
-        InProcessServer subReplica = replicaOf(replica.port())) {
-      awaitCurrent(master, replica);
-      awaitCurrent(master, subReplica);
-
-      link.speed(SLOW);
-      Traffic.set(master.port(), "key", 4000, 1000, GAP_BYTES);
+    try (SimulatedServer master =
+            SimulatedServer.start("replica-max-staleness 2", "min-replicas-max-lag 2");
+        SimulatedServer replica = replicaOf(master);
+        SimulatedServer subReplica = replicaOf(replica)) {
+      for (SimulatedServer each : List.of(replica, subReplica)) {
+        each.awaitOffset(master);
+        awaitField(each, AGE, age -> age >= 0 && age < 1500);
+      }
+      master.routeTo(replica).bandwidth(SLOW);
+      Traffic.set(master.client(), "key", 4000, 1000, GAP_BYTES);
       master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
-      awaitReply(master, "-NOREPLICAS", "SET", "a", 1);
+      eventually(() -> master.client().wire("SET", "a", 1).startsWith("-NOREPLICAS"));
 
-      for (Peer stale : List.of(replica, subReplica)) {
+      for (SimulatedServer stale : List.of(replica, subReplica)) {
         awaitField(stale, AGE, age -> age > 3000);
         assertThat(stale.client().wire("GET", "a")).startsWith("-MASTERDOWN");
         assertThat(stale.info("replication"))
@@ -76,14 +87,14 @@ class StaleReplicaTest {
       assertThat(master.info("replication")).containsEntry("min_slaves_good_slaves", "0");
       assertThat(master.client().wire("FAILOVER")).contains("is not ready", "FORCE");
       awaitField(replica, "master_catch_up_seconds", seconds -> seconds > 0);
-      try (InProcessServer late = replicaOf(replica.port())) {
-        Followers.awaitLink(late);
+      try (SimulatedServer late = replicaOf(replica)) {
+        late.awaitLink();
         assertThat(late.client().wire("GET", "a")).startsWith("-MASTERDOWN");
       }
 
-      link.speed(FAST);
-      awaitReply(master, "+OK", "SET", "a", 2);
-      awaitReply(subReplica, "$1\r\n2", "GET", "a");
+      master.routeTo(replica).bandwidth(Long.MAX_VALUE);
+      eventually(() -> master.client().wire("SET", "a", 2).startsWith("+OK"));
+      eventually(() -> subReplica.client().wire("GET", "a").startsWith("$1\r\n2"));
       awaitField(replica, "master_catch_up_seconds", seconds -> seconds == 0);
     }
   }
@@ -175,12 +186,12 @@ class StaleReplicaTest {
         SimulatedServer.start(
             "replica-max-staleness 2", "replica-serve-stale-data no", "repl-apply-delay 3600");
     replica.follow(master);
-    SimulatedServer.eventually(() -> replica.infoNumber("replication", AGE) >= 0);
+    eventually(() -> replica.infoNumber("replication", AGE) >= 0);
     assertThat(replica.infoNumber("replication", AGE)).isLessThan(1500);
     master.client().text("SET", "a", 1);
     master.client().text("CONFIG", "SET", "min-replicas-to-write", 1);
 
-    SimulatedServer.eventually(() -> replica.infoNumber("replication", AGE) > 4000);
+    eventually(() -> replica.infoNumber("replication", AGE) > 4000);
 
     assertThat(replica.client().wire("GET", "a")).startsWith("$-1");
     assertThat(master.client().wire("SET", "a", 2)).startsWith("+OK");

@@ -1,8 +1,10 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
 import dev.millrace.engine.testing.RealRedis;
@@ -24,18 +26,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(180)
 @Tag("server")
 class UnrelatedMasterTest {
-  private static List<Path> replaced(InProcessServer server) throws IOException {
-    try (Stream<Path> files = Files.list(server.directory())) {
+  private static List<Path> replaced(Path directory) throws IOException {
+    try (Stream<Path> files = Files.list(directory)) {
       return files.filter(file -> file.toString().contains("/replaced-")).toList();
     }
   }
 
-  private static void awaitRefusal(Peer replica, String text) {
-    await()
-        .atMost(Followers.TIMEOUT)
-        .until(
-            () -> replica.info("replication").getOrDefault("master_link_down_reason", ""),
-            reason -> reason.contains(text));
+  private static void awaitRefusal(SimulatedServer replica, String text) {
+    eventually(() ->
+        replica.info("replication").getOrDefault("master_link_down_reason", "").contains(text));
   }
 
   /**
@@ -62,8 +61,8 @@ class UnrelatedMasterTest {
       replica.follow(master.port());
       Followers.awaitEqual(master, replica);
 
-      assertThat(replaced(replica)).hasSize(1);
-      Files.copy(replaced(replica).getFirst(), elsewhere.resolve("dump.rdb"));
+      assertThat(replaced(replica.directory())).hasSize(1);
+      Files.copy(replaced(replica.directory()).getFirst(), elsewhere.resolve("dump.rdb"));
       try (RealRedis redis = RealRedis.startIn(elsewhere, "--enable-debug-command", "yes")) {
         assertThat(redis.digest()).isEqualTo(digest);
       }
@@ -87,80 +86,86 @@ class UnrelatedMasterTest {
       Followers.awaitOffset(master, replica);
 
       assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(2);
-      assertThat(replaced(replica)).isEmpty();
+      assertThat(replaced(replica.directory())).isEmpty();
     }
   }
 
+  @Simulated
   @Test
   void l7_onlyTheLargestAndNewestBackupsAreKept() throws IOException {
-    try (InProcessServer master = InProcessServer.start();
-        InProcessServer replica = InProcessServer.start("--repl-keep-replaced-datasets", "2")) {
+    try (SimulatedServer master = SimulatedServer.start();
+        SimulatedServer replica = SimulatedServer.start("repl-keep-replaced-datasets 2")) {
       replica
           .client()
           .text("EVAL", "for i = 1, 100 do redis.call('SET', i, i) end return 'done'", 0);
       String largest = replica.infoField("replication", "master_replid");
       master.client().text("SET", "second", 1);
-      replica.follow(master.port());
-      Followers.awaitEqual(master, replica);
+      replica.beginToFollow(master.address());
+      replica.awaitEqual(master);
       becomeUnrelated(master, "third");
-      Followers.awaitEqual(master, replica);
+      replica.awaitEqual(master);
       String newest = master.infoField("replication", "master_replid");
 
       becomeUnrelated(master, "fourth");
-      Followers.awaitEqual(master, replica);
+      replica.awaitEqual(master);
 
-      assertThat(replaced(replica))
+      assertThat(replaced(replica.directory()))
           .extracting(file -> String.valueOf(file.getFileName()).split("-", -1)[1])
           .containsExactlyInAnyOrder(largest, newest);
     }
   }
 
+  @Simulated
   @Test
   void theBackupOfADelayedReplicaIncludesPendingWrites() throws IOException {
-    try (InProcessServer master = InProcessServer.start();
-        InProcessServer replica =
-            InProcessServer.start("--appendonly", "yes", "--repl-apply-delay", "3600")) {
+    try (SimulatedServer master = SimulatedServer.start();
+        SimulatedServer replica =
+            SimulatedServer.start("appendonly yes", "repl-apply-delay 3600")) {
       master.client().text("SET", "applied", 1);
-      replica.follow(master.port());
-      Followers.awaitOffset(master, replica);
+      replica.beginToFollow(master.address());
+      replica.awaitOffset(master);
       master.client().text("SET", "pending", 1);
-      Followers.awaitOffset(master, replica);
+      replica.awaitOffset(master);
 
       becomeUnrelated(master, "theirs");
       awaitRefusal(replica, "delayed replica");
       replica.client().text("MILLRACE", "APPLY", "CATCHUP");
-      Followers.awaitEqual(master, replica);
+      replica.awaitEqual(master);
 
-      assertThat(Files.readString(replaced(replica).getFirst(), StandardCharsets.ISO_8859_1))
+      assertThat(
+              Files.readString(
+                  replaced(replica.directory()).getFirst(), StandardCharsets.ISO_8859_1))
           .contains("pending");
     }
   }
 
+  @Simulated
   @Test
   void theReplicaRefusesTheFullSyncIfItCannotBackUpItsDataset() throws IOException {
-    try (InProcessServer master = InProcessServer.start();
-        InProcessServer replica = InProcessServer.start("--appendonly", "yes", "--save", "")) {
+    try (SimulatedServer master = SimulatedServer.start();
+        SimulatedServer replica = SimulatedServer.start("appendonly yes", "save \"\"")) {
       replica.client().text("SET", "ours", 1);
       String id = replica.infoField("replication", "master_replid");
       String name = "replaced-" + id + "-" + replica.offset() + "-dump.rdb";
       Files.createDirectories(replica.directory().resolve(name).resolve("in-the-way"));
 
-      replica.follow(master.port());
+      replica.beginToFollow(master.address());
       awaitRefusal(replica, "CONFIG SET repl-keep-replaced-datasets 0");
       assertThat(replica.client().text("GET", "ours")).isEqualTo("1");
 
       replica.client().text("CONFIG", "SET", "repl-keep-replaced-datasets", 0);
-      Followers.awaitEqual(master, replica);
+      replica.awaitEqual(master);
     }
   }
 
+  @Simulated
   @Test
   void underSentinelTheReplicaKeepsItsDataAndWaitsForAFailover() {
-    try (InProcessServer master = InProcessServer.start();
-        InProcessServer replica = InProcessServer.start()) {
+    try (SimulatedServer master = SimulatedServer.start();
+        SimulatedServer replica = SimulatedServer.start()) {
       master.client().text("SET", "ours", 1);
-      replica.follow(master.port());
-      Followers.awaitEqual(master, replica);
+      replica.beginToFollow(master.address());
+      replica.awaitEqual(master);
       replica.client().text("MILLRACE", "GUARD", 600_000);
 
       becomeUnrelated(master, "theirs");

@@ -1,10 +1,14 @@
 package dev.millrace.engine.integration;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
-import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.command.CommandRunner;
+import dev.millrace.engine.simulation.machine.Host;
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedMaster;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.ScriptedMaster;
@@ -53,7 +57,7 @@ class UnsupportedCommandTest {
   }
 
   private static ScriptedMaster sending(String commands) {
-    return ScriptedMaster.start(link -> {
+    return SimulatedMaster.start(link -> {
       link.handshake();
       link.send("+FULLRESYNC " + ID + " " + START + "\r\n");
       link.sendDataset(emptyRdb);
@@ -62,13 +66,14 @@ class UnsupportedCommandTest {
     });
   }
 
-  private static void replicateUntilStuck(InProcessServer replica, ScriptedMaster master) {
-    replica.follow(master.port());
-    await().until(() -> replica.info("replication").containsKey("repl_stuck"));
+  private static void replicateUntilStuck(SimulatedServer replica, ScriptedMaster master) {
+    replica.beginToFollow(master.address());
+    eventually(() -> replica.info("replication").containsKey("repl_stuck"));
     assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
-    await().until(() -> replica.infoField("replication", "master_link_status").equals("down"));
+    eventually(() -> replica.infoField("replication", "master_link_status").equals("down"));
   }
 
+  @Simulated
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -78,7 +83,7 @@ class UnsupportedCommandTest {
       })
   void l5_aReplicaShouldStopAtAnUnsupportedCommand(String commands) {
     try (ScriptedMaster master = sending(GOOD + ";" + commands + ";SET k later");
-        InProcessServer replica = InProcessServer.start()) {
+        SimulatedServer replica = SimulatedServer.start()) {
       replicateUntilStuck(replica, master);
 
       assertThat(replica.infoField("replication", "repl_stuck_reason")).contains("'SET'");
@@ -89,8 +94,8 @@ class UnsupportedCommandTest {
     }
   }
 
+  @Simulated
   @Test
-  @Tag("long")
   void l5_anUnsupportedCommandShouldNotBeSkippedIfItMayChangeTheDataset() {
     String skipped =
         GOOD
@@ -100,7 +105,7 @@ class UnsupportedCommandTest {
     for (String command :
         new String[] {"FT.DROPINDEX i DD", "_FT.DROP i", "FT.DEL i k", "OTHER.WRITE k"}) {
       try (ScriptedMaster master = sending(skipped + ";" + command);
-          InProcessServer replica = InProcessServer.start("--skip-unsupported-types", "yes")) {
+          SimulatedServer replica = SimulatedServer.start("skip-unsupported-types yes")) {
         replicateUntilStuck(replica, master);
 
         assertThat(replica.offset()).isEqualTo(START + bytes(skipped).length);
@@ -110,6 +115,7 @@ class UnsupportedCommandTest {
     }
   }
 
+  @Simulated
   @Test
   void anUnsupportedTypeShouldAbortAFullSync() {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();
@@ -118,31 +124,33 @@ class UnsupportedCommandTest {
     rdb.writeBytes(new byte[] {28, 1, 'k', 0, 0, (byte) 0xff, 0, 0, 0, 0, 0, 0, 0, 0});
     ScriptedMaster.Script[] attempts = new ScriptedMaster.Script[100];
     Arrays.fill(attempts, ScriptedMaster.fullSync(ID, START, rdb.toByteArray()));
-    try (ScriptedMaster master = ScriptedMaster.start(attempts);
-        InProcessServer replica = InProcessServer.start()) {
+    try (ScriptedMaster master = SimulatedMaster.start(attempts);
+        SimulatedServer replica = SimulatedServer.start()) {
       replica.client().call("SET", "ours", "kept");
-      replica.follow(master.port());
+      replica.beginToFollow(master.address());
 
-      await()
-          .untilAsserted(() ->
-              assertThat(replica.info("replication").get("master_link_down_reason"))
-                  .contains("sparse array", "in key \"k\"", "Delete or convert the keys"));
+      String reason = "master_link_down_reason";
+      eventually(
+          () -> replica.info("replication").getOrDefault(reason, "").contains("sparse array"));
+      assertThat(replica.infoField("replication", reason))
+          .contains("in key \"k\"", "Delete or convert the keys");
 
       assertThat(replica.client().text("GET", "ours")).isEqualTo("kept");
     }
   }
 
+  @Simulated
   @Test
   void l5_anUnsupportedCommandShouldStillBlockReplicationAfterARestart() {
-    try (InProcessServer replica = InProcessServer.start()) {
-      int port;
+    try (SimulatedServer replica = SimulatedServer.start()) {
+      String address;
       try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION)) {
-        port = master.port();
+        address = master.address();
         replicateUntilStuck(replica, master);
         replica.stop();
       }
       replica.restart();
-      replica.follow(port);
+      replica.beginToFollow(address);
 
       assertThat(replica.info("replication")).containsEntry("slave_priority", "0");
       assertThat(replica.infoField("replication", "repl_stuck_reason")).contains("'SET'");
@@ -150,34 +158,36 @@ class UnsupportedCommandTest {
       replica.client().text("REPLICAOF", "NO", "ONE");
       replica.stop();
       replica.restart();
-      replica.follow(port);
+      replica.beginToFollow(address);
       assertThat(replica.info("replication")).doesNotContainKey("repl_stuck");
     }
   }
 
+  @Simulated
   @Test
   void l5_aDelayedReplicaShouldNotStoreAnUnsupportedCommand() {
     try (ScriptedMaster master = sending(GOOD + ";" + LATER_OPTION);
-        InProcessServer replica = InProcessServer.start("--repl-apply-delay", "3600")) {
+        SimulatedServer replica = SimulatedServer.start("repl-apply-delay 3600")) {
       replicateUntilStuck(replica, master);
 
       assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
     }
   }
 
+  @Simulated
   @Test
   void l5_aPartiallyAppliedTransactionShouldDisableReadsUntilAFullSync() {
     // Send a transaction that fails halfway: SET succeeds, and then XCLAIM fails on the unknown
     // option NEW. The replica first dry-runs XCLAIM on an empty dataset, but that does not reveal
     // the error. XCLAIM parses its options only if the consumer group exists.
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
-        InProcessServer replica = InProcessServer.start()) {
+        SimulatedServer replica = SimulatedServer.start()) {
       replicateUntilStuck(replica, master);
       assertThat(replica.offset()).isEqualTo(START + bytes(GOOD).length);
       assertThat(replica.client().wire("GET", "k")).startsWith("-MASTERDOWN");
 
       master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
-      Followers.awaitLink(replica);
+      replica.awaitLink();
 
       assertThat(master.syncRequests().getLast()).isEqualTo("PSYNC ? -1");
       assertThat(replica.info("replication"))
@@ -186,10 +196,11 @@ class UnsupportedCommandTest {
     }
   }
 
+  @Simulated
   @Test
   void l5_anRdbWithAHalfAppliedTransactionShouldNotAllowPartialResync() {
     try (ScriptedMaster master = sending(GOOD + ";MULTI;SET k half;XCLAIM s g c 0 1-1 NEW;EXEC");
-        InProcessServer replica = InProcessServer.start("--appendonly", "no")) {
+        SimulatedServer replica = SimulatedServer.start("appendonly no")) {
       replicateUntilStuck(replica, master);
       replica.client().text("SAVE");
       replica.stop();
@@ -236,38 +247,40 @@ class UnsupportedCommandTest {
     }
   }
 
+  @Simulated
   @Test
   void l5_aFailedReplicatedWriteShouldPreventPromotion() {
     try (ScriptedMaster master = sending(GOOD + ";INCR k;SET k later");
-        InProcessServer replica = InProcessServer.start()) {
-      replica.follow(master.port());
-      await().until(() -> replica.client().wire("GET", "k").contains("later"));
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
+      eventually(() -> replica.client().wire("GET", "k").contains("later"));
       assertThat(replica.infoNumber("persistence", "skipped_failed_writes")).isEqualTo(1);
       assertThat(replica.infoNumber("replication", "slave_priority")).isZero();
 
       master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
       replica.client().call("CLIENT", "KILL", "TYPE", "master");
 
-      await().until(() -> replica.infoNumber("replication", "slave_priority") == 100);
+      eventually(() -> replica.infoNumber("replication", "slave_priority") == 100);
       assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
       assertThat(replica.info("persistence")).doesNotContainKey("skipped_failed_writes");
     }
   }
 
+  @Simulated
   @Test
   void l5_aFailedReplicatedWriteShouldForceAFullSyncEvenAfterARestart() {
     try (ScriptedMaster master = sending(GOOD + ";INCR k;SET k later");
-        InProcessServer replica = InProcessServer.start(directory)) {
-      replica.follow(master.port());
-      await().until(() -> replica.client().wire("GET", "k").contains("later"));
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
+      eventually(() -> replica.client().wire("GET", "k").contains("later"));
       replica.stop();
 
       master.then(ScriptedMaster.fullSync(ID, 5000, emptyRdb));
-      replica.restart("--replicaof", "127.0.0.1", "" + master.port());
+      replica.restart("replicaof " + master.address() + " " + Host.PORT);
 
-      await().until(() -> replica.infoNumber("replication", "slave_repl_offset") == 5000);
+      eventually(() -> replica.infoNumber("replication", "slave_repl_offset") == 5000);
       assertThat(master.syncRequests()).containsExactly("PSYNC ? -1", "PSYNC ? -1");
-      await().until(() -> Files.notExists(directory.resolve("appendonlydir.differs")));
+      eventually(() -> Files.notExists(replica.directory().resolve("appendonlydir.differs")));
     }
   }
 

@@ -1,8 +1,12 @@
 package dev.millrace.engine.server;
 
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
@@ -23,18 +27,19 @@ import org.junit.jupiter.params.provider.ValueSource;
 class PauseTest {
   @TempDir Path directory;
 
+  @Simulated
   @Test
   void shouldHideExpiredKeysAndDeleteThemAfterThePause() {
-    try (InProcessServer server = InProcessServer.start(directory, "--appendonly", "no")) {
+    try (SimulatedServer server = SimulatedServer.start("appendonly no")) {
       RespClient client = server.client();
       client.call("SET", "gone", "v", "PX", "1");
       client.call("CLIENT", "PAUSE", "100000", "WRITE");
-      client.call("DEBUG", "SLEEP", "0.2");
+      sleepMillis(200);
 
       assertThat(client.call("GET", "gone")).isNull();
       assertThat(client.text("INFO", "stats")).contains("expired_keys:0\r\n");
       client.call("CLIENT", "UNPAUSE");
-      await().atMost(Duration.ofSeconds(10)).until(() -> (Long) client.call("DBSIZE") == 0);
+      eventually(() -> (Long) client.call("DBSIZE") == 0);
     }
   }
 

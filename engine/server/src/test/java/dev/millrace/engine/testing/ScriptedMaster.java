@@ -15,6 +15,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ThreadFactory;
 
 /**
  * A fake master whose behaviour the test defines with a queue of scripts. Each new connection takes
@@ -147,6 +148,8 @@ public final class ScriptedMaster implements AutoCloseable {
     }
   }
 
+  private final String address;
+  private final ThreadFactory threads;
   private final ServerSocket serverSocket;
   private final Queue<Script> scripts = new ConcurrentLinkedQueue<>();
   private final List<String> received = new CopyOnWriteArrayList<>();
@@ -154,17 +157,25 @@ public final class ScriptedMaster implements AutoCloseable {
   private final List<Socket> open = new CopyOnWriteArrayList<>();
   private final List<Thread> serving = new CopyOnWriteArrayList<>();
 
-  private ScriptedMaster() throws IOException {
-    serverSocket = new ServerSocket(0, 16, InetAddress.getLoopbackAddress());
-    thread = Thread.ofPlatform().daemon().name("scripted-master").start(this::serve);
+  /** Starts a master that listens at this IP address. */
+  public ScriptedMaster(
+      String address, ServerSocket serverSocket, ThreadFactory threads, Script... scripts) {
+    this.address = address;
+    this.serverSocket = serverSocket;
+    this.threads = threads;
+    then(scripts);
+    thread = threads.newThread(this::serve);
+    thread.start();
   }
 
   /** Starts a master. Each script serves one connection. */
   public static ScriptedMaster start(Script... scripts) {
     try {
-      ScriptedMaster master = new ScriptedMaster();
-      master.then(scripts);
-      return master;
+      return new ScriptedMaster(
+          "127.0.0.1",
+          new ServerSocket(0, 16, InetAddress.getLoopbackAddress()),
+          Thread.ofPlatform().daemon().name("scripted").factory(),
+          scripts);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
@@ -187,7 +198,11 @@ public final class ScriptedMaster implements AutoCloseable {
     scripts.addAll(List.of(more));
   }
 
-  /** The listening port on 127.0.0.1. */
+  public String address() {
+    return address;
+  }
+
+  /** The listening port. In a simulation, use {@code Host.PORT} instead. */
   public int port() {
     return serverSocket.getLocalPort();
   }
@@ -207,7 +222,8 @@ public final class ScriptedMaster implements AutoCloseable {
       try {
         Socket socket = serverSocket.accept();
         open.add(socket);
-        serving.add(Thread.ofPlatform().daemon().name("scripted").start(() -> serve(socket)));
+        serving.add(threads.newThread(() -> serve(socket)));
+        serving.getLast().start();
       } catch (IOException e) {
         // The test is over.
       }

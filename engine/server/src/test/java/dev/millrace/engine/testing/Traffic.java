@@ -21,23 +21,29 @@ public final class Traffic {
    * @return how many writes were acknowledged
    */
   public static long set(int port, String prefix, int keys, int valueBytes, long totalBytes) {
+    try (RespClient client = RespClient.connect(port)) {
+      return set(client, prefix, keys, valueBytes, totalBytes);
+    }
+  }
+
+  /** The same on an open connection. */
+  public static long set(
+      RespClient client, String prefix, int keys, int valueBytes, long totalBytes) {
     SplittableRandom random = new SplittableRandom(prefix.hashCode());
     byte[] value = new byte[valueBytes];
     long writes = Math.ceilDiv(totalBytes, valueBytes);
-    try (RespClient client = RespClient.connect(port)) {
-      for (long done = 0; done < writes; done += BATCH) {
-        int batch = (int) Math.min(BATCH, writes - done);
-        ByteArrayOutputStream request = new ByteArrayOutputStream(batch * (valueBytes + 64));
-        for (int i = 0; i < batch; i++) {
-          random.nextBytes(value);
-          appendSet(request, prefix + ":" + (done + i) % keys, value);
-        }
-        client.sendRaw(request.toByteArray());
-        for (int i = 0; i < batch; i++) {
-          Object reply = client.read();
-          if (!"OK".equals(reply)) {
-            throw new IllegalStateException("SET was answered with " + RespClient.render(reply));
-          }
+    for (long done = 0; done < writes; done += BATCH) {
+      int batch = (int) Math.min(BATCH, writes - done);
+      ByteArrayOutputStream request = new ByteArrayOutputStream(batch * (valueBytes + 64));
+      for (int i = 0; i < batch; i++) {
+        random.nextBytes(value);
+        appendSet(request, prefix + ":" + (done + i) % keys, value);
+      }
+      client.sendRaw(request.toByteArray());
+      for (int i = 0; i < batch; i++) {
+        Object reply = client.read();
+        if (!"OK".equals(reply)) {
+          throw new IllegalStateException("SET was answered with " + RespClient.render(reply));
         }
       }
     }

@@ -138,6 +138,9 @@ final class MountProvider extends FileSystemProvider {
     if (options.length == 0 && find(to) != null) {
       throw new FileAlreadyExistsException(to.toString());
     }
+    if (inode instanceof RegularFile && find(to) instanceof Directory) {
+      throw new FileSystemException(from.toString(), to.toString(), "Is a directory");
+    }
     if (parentOf(from).equals(parentOf(to))) {
       parentOf(from).rename(nameOf(from), nameOf(to));
     } else {

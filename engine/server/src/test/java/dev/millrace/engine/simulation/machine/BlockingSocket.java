@@ -123,6 +123,12 @@ final class BlockingSocket extends Socket {
     };
   }
 
+  /** There is no half-close, but a simulated close also delivers all that was written. */
+  @Override
+  public void shutdownOutput() {
+    close();
+  }
+
   @Override
   public void close() {
     isClosed = true;

@@ -1,5 +1,7 @@
 package dev.millrace.engine.simulation.machine;
 
+import static org.assertj.core.api.Assertions.assertThat;
+
 import dev.millrace.engine.simulation.disk.Device;
 import dev.millrace.engine.simulation.disk.SimulatedDisk;
 import dev.millrace.engine.testing.Peer;
@@ -19,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * A server with its own host and disk, for a {@link Simulated} test. It behaves like {@code
  * LiveServer}, but starts in milliseconds, and waiting for it costs no real time.
  */
-public final class SimulatedServer implements Peer {
+public final class SimulatedServer implements Peer, AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String DIRECTORY = "/data";
 
@@ -92,8 +94,37 @@ public final class SimulatedServer implements Peer {
 
   /** Makes this server a replica of {@code master} and waits until the link is up. */
   public void follow(SimulatedServer master) {
-    client().text("REPLICAOF", master.host.address(), master.port());
-    eventually(() -> infoField("replication", "master_link_status").equals("up"));
+    beginToFollow(master.address());
+    awaitLink();
+  }
+
+  /** Makes this server a replica of the one at this IP address, and returns at once. */
+  public void beginToFollow(String address) {
+    assertThat(client().text("REPLICAOF", address, Host.PORT)).startsWith("OK");
+  }
+
+  public void awaitLink() {
+    eventually(this::isLinkUp);
+  }
+
+  /** Waits until this replica's link is up and its offset equals the master's. */
+  public void awaitOffset(SimulatedServer master) {
+    eventually(
+        () -> isLinkUp() && infoNumber("replication", "slave_repl_offset") == master.offset());
+  }
+
+  /** As {@link #awaitOffset}, and then compares the datasets. */
+  public void awaitEqual(SimulatedServer master) {
+    awaitOffset(master);
+    assertThat(digest()).isEqualTo(master.digest());
+  }
+
+  private boolean isLinkUp() {
+    return infoField("replication", "master_link_status").equals("up");
+  }
+
+  public String address() {
+    return host.address();
   }
 
   @Override
@@ -131,6 +162,10 @@ public final class SimulatedServer implements Peer {
     return directory;
   }
 
+  public Path logDirectory() {
+    return directory.resolve("appendonlydir");
+  }
+
   public boolean isAlive() {
     return runs.getLast().isRunning();
   }
@@ -159,5 +194,11 @@ public final class SimulatedServer implements Peer {
   public void stop() {
     terminate();
     awaitCleanExit();
+  }
+
+  /** Checks that the server can stop cleanly. A server that is not closed ends with its world. */
+  @Override
+  public void close() {
+    stop();
   }
 }
