@@ -301,7 +301,7 @@ class EngineArchitectureTest {
    * Classes that simulations do not run: TLS, process control, kernel probes and external links.
    */
   private static final String OUTSIDE_THE_SIMULATION =
-      ".*\\.(tls\\..*|process\\.(?!StopSignals).*|admin\\.migrate\\..*|Tls.*|Handshake.*|CertificateWatch"
+      ".*\\.(tls\\..*|process\\.(?!StopSignals).*|Tls.*|Handshake.*|CertificateWatch"
           + "|MillraceServer.*|WarmUp|Probe|CoreAffinity|Transit)";
 
   private static final String DIRECT_USES =

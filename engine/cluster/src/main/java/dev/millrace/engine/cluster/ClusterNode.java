@@ -127,7 +127,8 @@ final class ClusterNode implements Membership, AutoCloseable {
     }
     Copies copies = new Copies(server.keyspace(), server.commands());
     Imports imports = new Imports(cluster, server, copies, KeySlots::new);
-    MigrationCommand migration = new MigrationCommand(cluster, imports);
+    MigrationCommand migration =
+        new MigrationCommand(cluster, imports, server.machine().environment().newRandom());
     OpenSlotsFeed openSlots = new OpenSlotsFeed(cluster, server);
     Bus bus = new Bus(server, cluster);
     BackgroundThread writer =

@@ -158,7 +158,9 @@ final class CommandGroups {
         config.persistence.rdbcompression::value,
         new BackgroundThread(core.environment(), core.requests()::submit),
         new MigrateConnections(
-            server.entrances().tls().layer(config.tls.cluster), core.statistics().migrateSockets()),
+            server.entrances().machine(),
+            server.entrances().tls().layer(config.tls.cluster),
+            core.statistics().migrateSockets()),
         new OwnClient(core.dataset(), core.commands()),
         config.cluster.enabled.value());
   }

@@ -8,7 +8,6 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.ConcurrentLinkedQueue;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +24,7 @@ final class Delivery {
   private static final int BATCHES = 8;
 
   /** The retry interval while batches are held back because the journal or replicas lag. */
-  private static final long POLL_MILLIS = 1;
+  private static final long POLL_NANOS = 1_000_000;
 
   /**
    * A queue entry: either a command batch, or a source replication offset to record once the
@@ -62,7 +61,7 @@ final class Delivery {
     add(new Step(batch, 0));
     while (true) {
       requireSuccess();
-      RequestBuffer next = waiting(() -> free.poll(POLL_MILLIS, TimeUnit.MILLISECONDS));
+      RequestBuffer next = waiting(() -> target.environment().poll(free, POLL_NANOS));
       if (next != null) {
         next.clear();
         return next;
@@ -118,7 +117,7 @@ final class Delivery {
       submit();
       Boolean _ =
           waiting(() -> {
-            TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
+            target.environment().sleep(POLL_NANOS);
             return true;
           });
     }

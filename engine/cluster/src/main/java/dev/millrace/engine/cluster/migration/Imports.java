@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.migration;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.command.Call;
@@ -32,6 +33,7 @@ public final class Imports {
 
   private final Cluster cluster;
   private final PartContext server;
+  private final Environment environment;
   private final Supplier<SlotFinder> finders;
   private final MasterLinkSettings settings;
   private final Copies copies;
@@ -48,8 +50,9 @@ public final class Imports {
   public Imports(Cluster cluster, PartContext server, Copies copies, Supplier<SlotFinder> finders) {
     this.cluster = cluster;
     this.server = server;
+    environment = server.machine().environment();
     this.finders = finders;
-    settings = new SourceSettings(server.config(), server.toServers());
+    settings = new SourceSettings(server.machine(), server.config(), server.toServers());
     this.copies = copies;
     leftovers = new Leftovers(cluster, copies, server.executor());
     copies.onForget(this::failImportOf);
@@ -66,7 +69,7 @@ public final class Imports {
         && tasks.getFirst().slots().get(slot)) {
       String why = "slot " + slot + " is being migrated with MIGRATE";
       LOG.warn("Migration of slots {} to this node failed: {}", tasks.getFirst().ranges(), why);
-      tasks.getFirst().end(Stage.FAILED, why, System.currentTimeMillis());
+      tasks.getFirst().end(Stage.FAILED, why, environment.currentTimeMillis());
       end();
     }
   }
@@ -99,7 +102,7 @@ public final class Imports {
   }
 
   private void cancel(Task task, String why) {
-    task.end(Stage.CANCELED, why, System.currentTimeMillis());
+    task.end(Stage.CANCELED, why, environment.currentTimeMillis());
     end();
   }
 
@@ -135,14 +138,16 @@ public final class Imports {
     }
     end();
     leftovers.moving(slots);
-    Task task = new Task(newId.get(), slots, source.id(), System.currentTimeMillis());
+    Task task = new Task(newId.get(), slots, source.id(), environment.currentTimeMillis());
     tasks.addFirst(task);
     if (tasks.size() > RETAINED_TASKS) {
       tasks.removeLast();
     }
     TargetNode target = new TargetNode(cluster, server, copies, fromReplica);
     current = target;
-    Thread.ofVirtual().name("slot-import").start(new Move(task, target, finders.get(), settings));
+    environment
+        .newVirtualThread("slot-import", new Move(task, target, finders.get(), settings))
+        .start();
     call.reply().bulk(task.id());
   }
 

@@ -29,12 +29,13 @@ public final class MigrationCommand implements CommandHandler {
 
   private final Cluster cluster;
   private final Imports imports;
-  private final SplittableRandom random = new SplittableRandom();
+  private final SplittableRandom random;
 
   /** Creates the handler, which serves both the source and the target of a migration. */
-  public MigrationCommand(Cluster cluster, Imports imports) {
+  public MigrationCommand(Cluster cluster, Imports imports, SplittableRandom random) {
     this.cluster = cluster;
     this.imports = imports;
+    this.random = random;
   }
 
   @Override

@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.migration;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.migration.TargetNode.Source;
 import dev.millrace.engine.cluster.state.Handoffs;
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
@@ -9,7 +10,6 @@ import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
@@ -62,7 +62,8 @@ final class Move implements Runnable {
   private final TargetNode target;
   private final MasterLinkSettings settings;
   private final SourceFeed feed;
-  private final Retries retries = new Retries(nowMillis());
+  private final Environment environment;
+  private final Retries retries;
   private @Nullable Source source;
   private @Nullable MasterLink link;
   private @Nullable SourceControl control;
@@ -73,6 +74,8 @@ final class Move implements Runnable {
     this.target = target;
     this.settings = settings;
     this.feed = new SourceFeed(task.slots(), finder, target);
+    this.environment = target.environment();
+    this.retries = new Retries(nowMillis());
   }
 
   @Override
@@ -113,14 +116,14 @@ final class Move implements Runnable {
 
   private void fail(String why) {
     LOG.warn("Migration of slots {} to this node failed: {}", task.ranges(), why);
-    task.end(Stage.FAILED, why, System.currentTimeMillis());
+    task.end(Stage.FAILED, why, environment.currentTimeMillis());
   }
 
   private void retry(String why) throws InterruptedException {
     LOG.info("Retrying the migration of slots {}: {}", task.ranges(), why);
     task.retry(why);
     closeControl();
-    Thread.sleep(ThreadLocalRandom.current().nextLong(POLL_MILLIS, RETRY_MILLIS_MAX));
+    sleep(environment.newRandom().nextLong(POLL_MILLIS, RETRY_MILLIS_MAX));
   }
 
   /** Returns a link to the current owner of the slots. */
@@ -180,7 +183,7 @@ final class Move implements Runnable {
     RuntimeException failure = feed.failure();
     if (failure != null && open.isConnected()) {
       open.disconnect(String.valueOf(failure.getMessage()));
-      Thread.sleep(POLL_MILLIS);
+      sleep(POLL_MILLIS);
       return;
     }
     // Wait until the link is up and the source's snapshot is copied. Offsets cannot be compared
@@ -190,7 +193,7 @@ final class Move implements Runnable {
         retries.progressed(nowMillis());
       }
       task.stage(feed.hasBase() ? Stage.FOLLOWING : Stage.COPYING);
-      Thread.sleep(POLL_MILLIS);
+      sleep(POLL_MILLIS);
       return;
     }
     if (target.wasFlushed(task.slots())) {
@@ -202,7 +205,7 @@ final class Move implements Runnable {
       task.stage(Stage.TAKING_OVER);
       takeOver(owner, connection);
     } else {
-      Thread.sleep(POLL_MILLIS);
+      sleep(POLL_MILLIS);
     }
   }
 
@@ -252,13 +255,13 @@ final class Move implements Runnable {
     return awaitCondition(deadlineMillis, () -> target.isReplicated(offset));
   }
 
-  private static boolean awaitCondition(long deadlineMillis, BooleanSupplier condition)
+  private boolean awaitCondition(long deadlineMillis, BooleanSupplier condition)
       throws InterruptedException {
     while (!condition.getAsBoolean()) {
       if (nowMillis() > deadlineMillis) {
         return false;
       }
-      Thread.sleep(1);
+      sleep(1);
     }
     return true;
   }
@@ -318,7 +321,7 @@ final class Move implements Runnable {
         task.ranges(),
         task.writesHeldMillis());
     task.waitsFor("");
-    task.end(Stage.COMPLETED, "", System.currentTimeMillis());
+    task.end(Stage.COMPLETED, "", environment.currentTimeMillis());
   }
 
   /**
@@ -345,8 +348,12 @@ final class Move implements Runnable {
     return pausedUntil;
   }
 
-  private static long nowMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(System.nanoTime());
+  private void sleep(long millis) throws InterruptedException {
+    environment.sleep(TimeUnit.MILLISECONDS.toNanos(millis));
+  }
+
+  private long nowMillis() {
+    return TimeUnit.NANOSECONDS.toMillis(environment.nanoTime());
   }
 
   private void resumeWrites(SourceControl connection) {

@@ -4,7 +4,6 @@ import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -43,7 +42,7 @@ final class SourceControl implements AutoCloseable {
     this.slots = slots;
     connection =
         new MasterConnection(
-            Machine.SYSTEM,
+            settings.machine(),
             source,
             settings.sourceAddress(),
             () -> TIMEOUT_SECONDS,

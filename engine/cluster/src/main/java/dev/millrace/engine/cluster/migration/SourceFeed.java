@@ -13,7 +13,6 @@ import dev.millrace.engine.value.ModuleTypes;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.BitSet;
-import java.util.SplittableRandom;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
@@ -35,7 +34,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   private final Delivery delivery;
   private final CommandWriter out;
   private final StreamFilter stream;
-  private ReplicationId history = ReplicationId.random(new SplittableRandom());
+  private ReplicationId history;
   private final AtomicInteger fullSyncs = new AtomicInteger();
   private volatile boolean hasBase;
   private volatile @Nullable RuntimeException fatalError;
@@ -43,6 +42,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   SourceFeed(BitSet slots, SlotFinder finder, TargetNode target) {
     this.slots = slots;
     this.target = target;
+    this.history = ReplicationId.random(target.environment().newRandom());
     this.delivery = new Delivery(target);
     this.out = new CommandWriter(target.lookup(), delivery.restart(), delivery::enqueue);
     this.stream =
@@ -160,7 +160,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
   }
 
   private void loadRdb(ReadableByteChannel rdb) throws IOException {
-    long start = System.nanoTime();
+    long start = target.environment().nanoTime();
     try (BaseFilter filter = new BaseFilter(slots, out, target.config().encodings);
         RdbReader reader = new RdbReader(rdb, 1, target.config().persistence.rdbchecksum.value())) {
       target.begin(slots);
@@ -170,7 +170,7 @@ final class SourceFeed implements MasterLink.Follower, AutoCloseable {
       LOG.info(
           "Copied {} keys of the migrating slots in {} ms",
           filter.keys(),
-          (System.nanoTime() - start) / 1_000_000);
+          (target.environment().nanoTime() - start) / 1_000_000);
     } catch (RdbFormatException e) {
       throw new UnloadableRdbException(String.valueOf(e.getMessage()), e);
     } catch (TargetNode.OutOfRoomException e) {

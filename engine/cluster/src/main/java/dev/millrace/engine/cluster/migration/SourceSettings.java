@@ -2,6 +2,7 @@ package dev.millrace.engine.cluster.migration;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.ConfiguredLink;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 
 /**
@@ -9,8 +10,16 @@ import dev.millrace.engine.net.SocketLayer;
  * sync-less}, because an import always needs the source's RDB. Any thread.
  */
 final class SourceSettings extends ConfiguredLink {
-  SourceSettings(Config config, SocketLayer layer) {
+  private final Machine machine;
+
+  SourceSettings(Machine machine, Config config, SocketLayer layer) {
     super(config, layer);
+    this.machine = machine;
+  }
+
+  @Override
+  public Machine machine() {
+    return machine;
   }
 
   /**

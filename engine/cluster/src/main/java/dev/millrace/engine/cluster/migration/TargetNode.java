@@ -1,5 +1,6 @@
 package dev.millrace.engine.cluster.migration;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.cluster.state.Cluster;
 import dev.millrace.engine.cluster.state.Handoffs.Outcome;
 import dev.millrace.engine.cluster.state.Node;
@@ -16,7 +17,6 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.concurrent.CancellationException;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -65,6 +65,10 @@ final class TargetNode {
    * @param stream the node that serves the RDB and the stream: the master or one of its replicas
    */
   record Source(String id, ReplicaOf address, ReplicaOf stream) {}
+
+  Environment environment() {
+    return server.machine().environment();
+  }
 
   Config config() {
     return server.config();
@@ -233,10 +237,10 @@ final class TargetNode {
   private void runSlice(Runnable work) {
     long nanos = ask(() -> timed(work));
     while (nanos == NO_ROOM) {
-      LockSupport.parkNanos(NO_ROOM_NANOS);
+      environment().parkNanos(NO_ROOM_NANOS);
       nanos = ask(() -> timed(work));
     }
-    LockSupport.parkNanos(nanos);
+    environment().parkNanos(nanos);
   }
 
   private long timed(Runnable work) {
@@ -244,9 +248,9 @@ final class TargetNode {
       return NO_ROOM;
     }
     requireUnclaimed();
-    long start = System.nanoTime();
+    long start = environment().nanoTime();
     work.run();
-    return System.nanoTime() - start;
+    return environment().nanoTime() - start;
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.millrace.engine.admin.migrate;
 
+import dev.millrace.backlog.Environment;
 import dev.millrace.engine.client.BlockingClient;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -24,22 +25,27 @@ final class MigrateConnection implements AutoCloseable {
     TIMED_OUT
   }
 
+  private final Environment environment;
   private final BlockingClient client;
   private final long timeoutMillis;
   private final Runnable whenClosed;
   private State state = State.OPEN;
   private long deadlineNanos;
 
-  private MigrateConnection(BlockingClient client, long timeoutMillis, Runnable whenClosed) {
+  private MigrateConnection(
+      Environment environment, BlockingClient client, long timeoutMillis, Runnable whenClosed) {
+    this.environment = environment;
     this.client = client;
     this.timeoutMillis = timeoutMillis;
     this.whenClosed = whenClosed;
   }
 
-  static MigrateConnection watched(BlockingClient client, long timeoutMillis, Runnable whenClosed) {
-    MigrateConnection connection = new MigrateConnection(client, timeoutMillis, whenClosed);
+  static MigrateConnection watched(
+      Environment environment, BlockingClient client, long timeoutMillis, Runnable whenClosed) {
+    MigrateConnection connection =
+        new MigrateConnection(environment, client, timeoutMillis, whenClosed);
     connection.progressed();
-    Thread.ofVirtual().name("migrate-watchdog").start(connection::watch);
+    environment.newVirtualThread("migrate-watchdog", connection::watch).start();
     return connection;
   }
 
@@ -70,13 +76,13 @@ final class MigrateConnection implements AutoCloseable {
   }
 
   private synchronized void setDeadline(long millis) {
-    deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
+    deadlineNanos = environment.nanoTime() + TimeUnit.MILLISECONDS.toNanos(millis);
   }
 
   private synchronized void watch() {
     try {
-      while (state == State.OPEN && System.nanoTime() - deadlineNanos < 0) {
-        wait(POLL_MILLIS);
+      while (state == State.OPEN && environment.nanoTime() - deadlineNanos < 0) {
+        environment.waitOn(this, TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

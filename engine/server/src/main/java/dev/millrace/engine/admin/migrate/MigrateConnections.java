@@ -4,6 +4,7 @@ import dev.millrace.engine.client.BlockingClient;
 import dev.millrace.engine.client.Endpoint;
 import dev.millrace.engine.client.ReplyLimits;
 import dev.millrace.engine.client.Transport;
+import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -29,6 +30,7 @@ public final class MigrateConnections {
   record Target(
       String host, String port, int timeoutMillis, List<String> credentials, long database) {}
 
+  private final Machine machine;
   private final SocketLayer layer;
   private final AtomicInteger open;
   private final SequencedMap<Target, MigrateConnection> cached = new LinkedHashMap<>();
@@ -39,7 +41,8 @@ public final class MigrateConnections {
    * @param layer TLS or plain TCP
    * @param open a counter that this class keeps equal to the number of open connections
    */
-  public MigrateConnections(SocketLayer layer, AtomicInteger open) {
+  public MigrateConnections(Machine machine, SocketLayer layer, AtomicInteger open) {
+    this.machine = machine;
     this.layer = layer;
     this.open = open;
   }
@@ -57,11 +60,11 @@ public final class MigrateConnections {
     BlockingClient client =
         BlockingClient.connect(
             new Endpoint(address, timeout),
-            Transport.over(layer, BUFFER_BYTES).withReadTimeout(timeout),
+            Transport.over(layer, BUFFER_BYTES).withReadTimeout(timeout).on(machine),
             "the target instance",
             ReplyLimits.SMALL);
     open.incrementAndGet();
-    return MigrateConnection.watched(client, timeout, open::decrementAndGet);
+    return MigrateConnection.watched(machine.environment(), client, timeout, open::decrementAndGet);
   }
 
   /** Caches a connection, which must have no outstanding replies. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.sun.management.ThreadMXBean;
 import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.net.Machine;
 import java.lang.management.ManagementFactory;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -21,7 +22,7 @@ class MigrateExchangeTest {
     try (Region value = new Region(VALUE_BYTES);
         MigrateExchange exchange =
             new MigrateExchange(
-                new MigrateConnections(connected -> connected, new AtomicInteger()),
+                new MigrateConnections(Machine.SYSTEM, connected -> connected, new AtomicInteger()),
                 new MigrateConnections.Target("127.0.0.1", "1", 1000, List.of(), 0),
                 false)) {
       long before = threads.getCurrentThreadAllocatedBytes();
