@@ -1,7 +1,7 @@
 /**
  * The cluster state machine. Time, randomness, connections and nodes.conf are injected ({@link
  * dev.millrace.engine.cluster.state.World}), as is the server ({@link
- * dev.millrace.engine.cluster.state.Host}), so that thousands of clusters can be simulated.
+ * dev.millrace.engine.cluster.state.Host}), so that its rules can be tested without a server.
  *
  * <p>Start with {@code Cluster} (wiring), {@code Rounds} (periodic work) and {@code PacketHandler}
  * (incoming packets).
