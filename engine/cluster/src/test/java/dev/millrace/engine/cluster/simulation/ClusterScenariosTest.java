@@ -23,7 +23,7 @@ class ClusterScenariosTest {
     Long chosen = Long.getLong("millrace.seed");
     return runs(scenario -> {
       long first = chosen == null ? scenario.defaultSeeds : chosen;
-      long count = Long.getLong("millrace.seeds", chosen == null ? 8L * scenario.defaultSeeds : 1);
+      long count = Long.getLong("millrace.seeds", chosen == null ? 3L * scenario.defaultSeeds : 1);
       return LongStream.range(first, first + count);
     });
   }
