@@ -47,6 +47,17 @@ class LaterCommandsTest {
   }
 
   @Test
+  void shouldPropagateTheLowestCountOfLremAsOneThatLaterServersAccept() {
+    check(
+        """
+        RPUSH l a b a b | :4
+        LREM l -9223372036854775808 a | :2 | LREM l 0 a
+        LREM l -9223372036854775808 a | :0 |
+        LREM l -1 b | :1 | LREM l -1 b
+        """);
+  }
+
+  @Test
   void shouldPropagateAConditionalSetAsAPlainSet() {
     check(
         """

@@ -144,6 +144,14 @@ final class EditCommands implements CommandGroup {
       call.changed(removed);
       call.keyChanged(1);
       call.notify(KeyspaceEvents.LIST, "lrem", 1);
+      if (count == Long.MIN_VALUE) {
+        // A replica that runs Redis 8 or Valkey would refuse this count, and keep the elements.
+        call.effect(4)
+            .argument("LREM")
+            .argument(call.address(1), call.length(1))
+            .argument(0)
+            .argument(call.address(3), call.length(3));
+      }
     }
     if (left == 0) {
       call.notify(KeyspaceEvents.GENERIC, "del", 1);
