@@ -8,6 +8,7 @@ import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.simulation.scenario.MutatingLoader;
+import dev.millrace.engine.simulation.scenario.MutatingLoader.Mutation;
 import dev.millrace.engine.simulation.scenario.Restores;
 import dev.millrace.tools.store.LocalFiles;
 import java.io.ByteArrayOutputStream;
@@ -105,19 +106,27 @@ class RestoreSimulationTest {
   @Tag("long")
   void theDefaultSeedsShouldFindThatAnAbsentBaseIsTakenForAnEmptyStart()
       throws ReflectiveOperationException {
-    Runnable mutated =
-        (Runnable)
-            new MutatingLoader(
-                    List.of(
-                        new MutatingLoader.Mutation(
-                            "tools.aof.DirectoryBranch",
-                            "beganEmpty",
-                            code -> code.iconst_1().ireturn())))
-                .loadClass(DefaultSeeds.class.getName())
-                .getConstructor(Path.class)
-                .newInstance(scratch);
-
-    assertThatThrownBy(mutated::run)
+    Mutation mistake =
+        new Mutation("tools.aof.DirectoryBranch", "beganEmpty", code -> code.iconst_1().ireturn());
+    assertThatThrownBy(defaultSeedsWith(mistake)::run)
         .hasMessageContainingAll("a restore to", "other data than the model: 0/migrated");
+  }
+
+  @Test
+  @Tag("long")
+  void theDefaultSeedsShouldFindThatIndirectSourcesOfAKeyAreIgnored()
+      throws ReflectiveOperationException {
+    Mutation mistake =
+        new Mutation("engine.offline.NeededKeys", "isSource", code -> code.iconst_0().ireturn());
+    assertThatThrownBy(defaultSeedsWith(mistake)::run)
+        .hasMessageContainingAll("a restore to", "the single key");
+  }
+
+  private Runnable defaultSeedsWith(Mutation mistake) throws ReflectiveOperationException {
+    return (Runnable)
+        new MutatingLoader(List.of(mistake))
+            .loadClass(DefaultSeeds.class.getName())
+            .getConstructor(Path.class)
+            .newInstance(scratch);
   }
 }

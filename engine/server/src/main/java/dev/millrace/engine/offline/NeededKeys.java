@@ -117,11 +117,15 @@ final class NeededKeys {
     for (Dependency dependency : dependencies.reversed()) {
       if (dependency.keys.isEmpty()) {
         allNeededUpTo = Math.max(allNeededUpTo, dependency.offset);
-      } else if (dependency.keys.stream()
-          .anyMatch(key -> chosen.contains(key) || neededUpTo.containsKey(key))) {
+      } else if (dependency.keys.stream().anyMatch(key -> chosen.contains(key) || isSource(key))) {
         dependency.keys.forEach(key -> neededUpTo.putIfAbsent(key, dependency.offset));
       }
     }
+  }
+
+  /** Whether a later command makes a selected key depend on this one. */
+  private boolean isSource(ByteBuffer key) {
+    return neededUpTo.containsKey(key);
   }
 
   /**

@@ -119,7 +119,7 @@ public final class StreamApplier {
       long startNanos = environment.nanoTime();
       int index = batch.next();
       long leftNanos = nanosMax;
-      while (index < end && (leftNanos > 0 || client.transaction().isOpen())) {
+      while (index < end && (leftNanos > 0 || !mayEndTurn())) {
         int groupEnd = Math.min(end, index + StreamLookAhead.GROUP);
         if (groupEnd - index > 1) {
           lookAhead.load(batch, index, groupEnd, client.database());
@@ -132,6 +132,10 @@ public final class StreamApplier {
       reply.truncate(0);
       keyspace.expiryMode(before);
     }
+  }
+
+  private boolean mayEndTurn() {
+    return !client.transaction().isOpen();
   }
 
   /** Returns the index of the first command that was not applied. */
@@ -161,7 +165,7 @@ public final class StreamApplier {
         keyspace.expiryMode(ExpiryMode.IGNORE);
         nowNanos = environment.nanoTime();
       }
-      if (nowNanos - startNanos > nanosMax && !client.transaction().isOpen()) {
+      if (nowNanos - startNanos > nanosMax && mayEndTurn()) {
         return i;
       }
     }

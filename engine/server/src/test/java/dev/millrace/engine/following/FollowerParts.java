@@ -71,7 +71,7 @@ public final class FollowerParts implements AutoCloseable {
           commands,
           () -> new CommandTrial(Environment.SYSTEM, config, on -> table -> {}),
           () -> false);
-  final MasterStream applier;
+  public final MasterStream applier;
   public final Delay delay;
   public final ReplicaCondition condition = core.condition();
   public final CurrentLink link = new CurrentLink(condition);

@@ -147,7 +147,7 @@ final class MountProvider extends FileSystemProvider {
       parentOf(to).link(nameOf(to), inode);
       parentOf(from).unlink(nameOf(from));
     }
-    disk().recount();
+    disk().renamed(nameOf(to));
   }
 
   @Override

@@ -11,6 +11,7 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
@@ -32,6 +33,7 @@ public final class SimulatedDisk {
   private final long capacityBytes;
   private final Directory root = new Directory();
   private final List<DiskChannel> open = new ArrayList<>();
+  private Consumer<String> renameListener = _ -> {};
   private long foreignBytes;
   private long usedBytes;
   private long minFreeBytes;
@@ -45,6 +47,16 @@ public final class SimulatedDisk {
 
   public Device device() {
     return device;
+  }
+
+  /** Sets the listener that gets the new name of each renamed file. */
+  public void onRename(Consumer<String> listener) {
+    renameListener = listener;
+  }
+
+  void renamed(String name) {
+    recount();
+    renameListener.accept(name);
   }
 
   /** Creates a file system view for one process. Closing the view closes that process's files. */

@@ -53,6 +53,14 @@ public final class RespClient implements AutoCloseable {
     requests.flush();
   }
 
+  /** Sends a pipeline with as few writes to the socket as possible. */
+  public void sendAll(List<List<String>> commands) throws IOException {
+    for (List<String> command : commands) {
+      requests.command(StandardCharsets.ISO_8859_1, command);
+    }
+    requests.flush();
+  }
+
   public Reply read() throws IOException {
     return replies.read();
   }

@@ -57,7 +57,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
         .orElse(writtenOffset());
   }
 
-  private long newestBase() {
+  long newestBase() {
     NavigableMap<Long, SimulatedDisk.Length> bases = byOffset("base");
     return bases.isEmpty() ? 0 : bases.lastKey();
   }
@@ -83,10 +83,12 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
    * segment.
    */
   long lastUnitEnd(Member member) {
-    long start = byOffset("stream").lastKey();
-    return start
-        + Wire.unitsEnd(
-            member.disk.read(Member.AOF_DIRECTORY, "stream-%020d.aof".formatted(start)));
+    return byOffset("stream").lastKey()
+        + Wire.unitsEnd(member.disk.read(Member.AOF_DIRECTORY, newestSegment()));
+  }
+
+  String newestSegment() {
+    return "stream-%020d.aof".formatted(byOffset("stream").lastKey());
   }
 
   /**

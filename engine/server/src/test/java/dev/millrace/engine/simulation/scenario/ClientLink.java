@@ -3,22 +3,40 @@ package dev.millrace.engine.simulation.scenario;
 import dev.millrace.engine.simulation.machine.SimulatedSocket;
 import dev.millrace.engine.simulation.machine.Tap;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.NavigableMap;
 import java.util.Optional;
+import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Pattern;
 
 /** A server's socket to a client. Reports each write when the socket gets its reply's last byte. */
 final class ClientLink implements Tap {
   /** A write that the server has executed, and the replication offset after it. */
   record Write(long offset, long executedNanos, boolean isFlushAll) {}
 
+  /** Effects that need no write: expiry, eviction, a message, and the cache of PFCOUNT. */
+  private static final Pattern SIDE_EFFECT = commands("DEL|UNLINK|HDEL|PUBLISH|PFCOUNT|MULTI|EXEC");
+
+  /** Requests that write even if they have no other effects than those. */
+  private static final Pattern DELETION = commands(".*DEL|UNLINK|H?PEXPIRE|H?GETEX|EXEC|EVAL");
+
+  private static final Pattern NOT_EXECUTED = Pattern.compile("-|\\+QUEUED|\\*-1");
+
+  /** The last effect before a reply, and whether any was more than a side effect. */
+  private record Pending(Write write, boolean isWrite) {}
+
   private final SimulatedSocket socket;
   private final Consumer<Write> onReply;
 
   /** The writes, by the number of output bytes up to the end of their replies. */
-  private final NavigableMap<Long, Write> unanswered = new TreeMap<>();
+  private final NavigableMap<Long, Pending> unanswered = new TreeMap<>();
+
+  private final Queue<String> requests = new ArrayDeque<>();
+  private final RespFrames input = new RespFrames((request, _) -> requests.add(request));
+  private final RespFrames output = new RespFrames(this::replied);
 
   private long producedBytes;
   private long sentBytes;
@@ -29,11 +47,18 @@ final class ClientLink implements Tap {
     this.onReply = onReply;
   }
 
+  private static Pattern commands(String names) {
+    return Pattern.compile("(?i)\\*\\d+\r\n\\$\\d+\r\n(" + names + ")\r");
+  }
+
   /** Records a write whose reply ends after {@code roundBytes} of the current round's output. */
-  void executed(Write write, long roundBytes) {
+  void executed(Write write, String effect, long roundBytes) {
     // Without output, the command has only expired a key and then blocked.
     if (roundBytes > 0) {
-      unanswered.put(producedBytes + roundBytes, write);
+      unanswered.merge(
+          producedBytes + roundBytes,
+          new Pending(write, !SIDE_EFFECT.matcher(effect).lookingAt()),
+          (earlier, later) -> new Pending(write, earlier.isWrite || later.isWrite));
     }
   }
 
@@ -45,7 +70,12 @@ final class ClientLink implements Tap {
   Optional<Write> oldestHeld() {
     return unanswered.isEmpty() || isClientSlow || socket.isHungUp()
         ? Optional.empty()
-        : Optional.of(unanswered.firstEntry().getValue());
+        : Optional.of(unanswered.firstEntry().getValue().write);
+  }
+
+  @Override
+  public void read(ByteBuffer bytes) {
+    input.add(bytes);
   }
 
   @Override
@@ -55,8 +85,18 @@ final class ClientLink implements Tap {
       throw new AssertionError("the simulation has missed a reply to " + socket.remote());
     }
     isClientSlow = !socket.isWritable() || (isClientSlow && sentBytes < producedBytes);
-    SortedMap<Long, Write> answered = unanswered.headMap(sentBytes, true);
-    answered.values().forEach(onReply);
+    output.add(bytes);
+  }
+
+  private void replied(String reply, long end) {
+    String request = requests.remove();
+    SortedMap<Long, Pending> answered = unanswered.headMap(end, true);
+    for (Pending each : answered.values()) {
+      if (each.isWrite
+          || (DELETION.matcher(request).lookingAt() && !NOT_EXECUTED.matcher(reply).lookingAt())) {
+        onReply.accept(each.write);
+      }
+    }
     answered.clear();
   }
 }

@@ -45,6 +45,16 @@ final class Deployment {
     return members.stream().filter(member -> member.masterAddress() != null).toList();
   }
 
+  /** The member, its master, and so on. */
+  List<Member> chainOf(Member member) {
+    List<Member> chain = new ArrayList<>(List.of(member));
+    String master = member.masterAddress();
+    if (master != null) {
+      chain.addAll(chainOf(at(master)));
+    }
+    return chain;
+  }
+
   Member at(String address) {
     return members.stream()
         .filter(member -> member.address().equals(address))

@@ -34,6 +34,7 @@ enum Event {
   EVICTS_ANY_KEY,
   BAD_LINK,
   BROKEN_LINK,
+  /** CLIENT PAUSE ALL. A pause of writes excuses nothing. */
   PAUSE,
   RECONFIGURATION,
   ROLE_CHANGE,
@@ -48,6 +49,10 @@ enum Event {
   UNSETTLED,
   /** The server has replaced its whole AOF with a new snapshot of its in-memory dataset. */
   RENEWAL,
+  /** A full sync, a rollback or a renewal is exchanging the files of the AOF. */
+  REPLACEMENT,
+  /** A client waits for the reply to an EXEC that occupies the executor for many milliseconds. */
+  LONG_TRANSACTION,
   /** The server reports that it cannot write its AOF. */
   AOF_ERROR,
   FULL_SYNC,

@@ -77,6 +77,7 @@ final class Member {
   final SimulatedDisk disk;
   final Settings settings;
   final Events events;
+  final AofIdentity aof;
   private final String name;
   private final World world;
   private final Draw draw;
@@ -107,6 +108,7 @@ final class Member {
             new Device(draw.random().split(), this::sleepNanos),
             host::currentTimeMillis,
             DISK_BYTES);
+    aof = new AofIdentity(this);
     events.begin(DOWN);
     recordSettings();
     wipe();

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -65,6 +66,7 @@ final class Model {
   private record Observation(Check check, String what, long offset, Claim claim) {}
 
   private final Tally tally;
+  private final List<Map.Entry<byte[], Consumer<Reference>>> snapshots = new ArrayList<>();
   private final Map<String, History> histories = new HashMap<>();
   private final Map<History, List<Observation>> observations = new LinkedHashMap<>();
 
@@ -129,6 +131,11 @@ final class Model {
         .add(new Observation(check, where, offset, claim));
   }
 
+  /** Queues a check of the dataset in an RDB file, which a simulated thread cannot load. */
+  void inspect(byte[] rdb, Consumer<Reference> check) {
+    snapshots.add(Map.entry(rdb, check));
+  }
+
   /**
    * Compares all replies and datasets recorded by {@link #observe} with the expected data. Call
    * this method after the simulation has ended.
@@ -137,6 +144,11 @@ final class Model {
     Expected expected = new Expected();
     try (Reference dataset = expected.dataset;
         Reference scratch = new Reference()) {
+      for (Map.Entry<byte[], Consumer<Reference>> snapshot : snapshots) {
+        scratch.clear();
+        scratch.load(snapshot.getKey());
+        snapshot.getValue().accept(scratch);
+      }
       for (Map.Entry<History, List<Observation>> each : observations.entrySet()) {
         each.getValue().sort(Comparator.comparingLong(Observation::offset));
         long offset = each.getValue().getFirst().offset;

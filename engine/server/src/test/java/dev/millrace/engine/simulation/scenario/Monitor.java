@@ -26,6 +26,7 @@ import dev.millrace.engine.simulation.scenario.Tally.Check;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
@@ -39,6 +40,18 @@ final class Monitor {
   private static final Duration RENEWAL_TIME = Duration.ofSeconds(4);
   private static final long MEMORY_SLACK_BYTES = 64 << 10;
   private static final Event[] DISK_FAULTS = {SLOW_DISK, HUNG_DISK, FAILING_DISK, DOWN};
+  private static final Event[] LINK_FAULTS = {
+    DOWN,
+    SHUTDOWN,
+    ROLE_CHANGE,
+    BAD_LINK,
+    BROKEN_LINK,
+    PAUSE,
+    HUNG_DISK,
+    FAILING_DISK,
+    SLOW_DISK,
+    REMOVAL
+  };
 
   private final World world;
   private final Deployment deployment;
@@ -208,28 +221,30 @@ final class Monitor {
    * prevents it. A full disk on the master must not prevent it.
    */
   private void checkLink(Info info) {
-    boolean isSkipped =
-        deployment.since(
-                world.nanos() - PERIOD.toNanos(),
-                BAD_LINK,
-                BROKEN_LINK,
-                DOWN,
-                SLOW_DISK,
-                HUNG_DISK,
-                PAUSE,
-                SHUTDOWN,
-                ROLE_CHANGE,
-                FILE_REMOVED)
-            || deployment.members().stream()
-                .anyMatch(any -> any.events.isOngoing(FAILING_DISK) || any.needsRestart())
-            || deployment.replicas().stream()
-                .anyMatch(replica -> replica.events.isOngoing(TIGHT_DISK));
+    String problem = "cannot establish its link";
+    List<Member> chain = deployment.chainOf(member);
+    // The time counts from the end of the last fault.
+    heldSinceNanos.computeIfPresent(
+        problem,
+        (_, since) ->
+            chain.stream().anyMatch(server -> server.events.since(since, LINK_FAULTS))
+                ? null
+                : since);
     boolean shouldCheck =
-        !info.isMaster()
-            && checks
-                .tally()
-                .shouldRun(Check.LINK_LIVENESS, isSkipped ? "a fault or an operator" : "");
-    failIfPersists("cannot establish its link", 8, shouldCheck && !info.isLinkUp());
+        !info.isMaster() && checks.tally().shouldRun(Check.LINK_LIVENESS, linkSkipReason(chain));
+    failIfPersists(problem, 8, shouldCheck && !info.isLinkUp());
+  }
+
+  private static String linkSkipReason(List<Member> chain) {
+    for (Member server : chain) {
+      if (server.events.isOngoing(LINK_FAULTS) || server.needsRestart()) {
+        return "a fault or an operator in its chain";
+      }
+      if (server.masterAddress() != null && server.events.isOngoing(TIGHT_DISK)) {
+        return "a replica's full disk";
+      }
+    }
+    return "";
   }
 
   /**

@@ -132,8 +132,11 @@ final class Operator {
   private void pause() {
     Member member = anyMember();
     Duration duration = draw.millis(50, 4000);
-    member.events.begin(PAUSE);
-    send(member, "CLIENT", "PAUSE", Long.toString(duration.toMillis()), draw.of("WRITE", "ALL"));
+    String mode = draw.of("WRITE", "ALL");
+    if (mode.equals("ALL")) {
+      member.events.begin(PAUSE);
+    }
+    send(member, "CLIENT", "PAUSE", Long.toString(duration.toMillis()), mode);
     world.sleep(duration);
     member.events.end(PAUSE);
   }

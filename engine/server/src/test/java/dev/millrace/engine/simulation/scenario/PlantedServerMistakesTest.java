@@ -90,6 +90,10 @@ class PlantedServerMistakesTest {
         "a part of a command or of a transaction",
         DEFAULT_SEEDS,
         new Mutation("engine.recovery.CommandScanner", "isInTransaction", FALSE)),
+    THE_APPLIER_ENDS_ITS_TURN_INSIDE_A_TRANSACTION(
+        "a part of a transaction|is stuck",
+        DEFAULT_SEEDS,
+        new Mutation("engine.recovery.StreamApplier", "mayEndTurn", TRUE)),
     RECOVERY_IGNORES_PROOFS(
         "has recovered .* other data than the model",
         DEFAULT_SEEDS,

@@ -15,8 +15,10 @@ import dev.millrace.engine.simulation.scenario.ClientLink.Write;
 import dev.millrace.engine.simulation.scenario.Coverage.Mechanism;
 import dev.millrace.engine.simulation.scenario.Tally.Check;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Queue;
 
 /**
  * Checks what {@code aof-write-before-reply} promises for one server process: the AOF, then the
@@ -47,6 +49,13 @@ final class ReplyRules {
   private long watchedOffset;
   private long watchedNanos;
   private long stalledNanos = Long.MIN_VALUE;
+  private long executedNanos = -1;
+
+  /** Writes that the AOF did not have yet when it was last read. */
+  private final Queue<Write> unwritten = new ArrayDeque<>();
+
+  /** When the last write ran that the AOF has. It has recovered from all earlier faults. */
+  private long recoveredNanos;
 
   ReplyRules(World world, Member member, Checks checks) {
     this.world = world;
@@ -64,30 +73,35 @@ final class ReplyRules {
 
   void executed(Write write) {
     links.forEach(link -> link.executed(write));
-    links.stream().filter(link -> link.keepsUpSince(world.nanos())).forEach(this::checkNotAhead);
+    // Neither the disk nor a socket changes between the effects of one transaction.
+    if (write.executedNanos() != executedNanos && member.settings.is("appendonly", "yes")) {
+      executedNanos = write.executedNanos();
+      unwritten.add(write);
+      links.stream().filter(link -> link.keepsUpSince(world.nanos())).forEach(this::checkNotAhead);
+    }
   }
 
   /** A replica that is ahead of the AOF would need a full sync after a crash of its master. */
   private void checkNotAhead(ReplicaLink link) {
-    boolean mayBeAhead =
-        member.events.since(
-            member.startedNanos(),
-            SLOW_DISK,
-            HUNG_DISK,
-            TIGHT_DISK,
-            FAILING_DISK,
-            FILE_REMOVED,
-            NO_AOF,
-            Event.CORRUPTION,
-            Event.PAUSE);
-    if (member.settings.is("appendonly", "yes")
-        && checks
-            .tally()
-            .shouldRun(Check.AOF_BEFORE_REPLICA, mayBeAhead ? "a fault of the disk" : "")) {
-      member.require(
-          link.sentOffset() <= AofFiles.of(member).writtenOffset(),
-          "sends a replica what the AOF does not have");
+    long written = AofFiles.of(member).writtenOffset();
+    while (!unwritten.isEmpty() && unwritten.element().offset() <= written) {
+      recoveredNanos = unwritten.remove().executedNanos();
     }
+    long sinceNanos = recoveredNanos - NOTICE_NANOS;
+    String excuse =
+        member.events.since(sinceNanos, NO_AOF, FILE_REMOVED, Event.REPLACEMENT)
+            ? "a new AOF, or a removed file"
+            : diskExcuse(sinceNanos);
+    if (checks.tally().shouldRun(Check.AOF_BEFORE_REPLICA, excuse)) {
+      member.require(link.sentOffset() <= written, "sends a replica what the AOF does not have");
+    }
+  }
+
+  private String diskExcuse(long sinceNanos) {
+    if (member.events.since(sinceNanos, TIGHT_DISK, FAILING_DISK)) {
+      return "a full or failing disk";
+    }
+    return stalledNanos >= sinceNanos ? "a stalled disk" : "";
   }
 
   /** Notes a stalled AOF. The sockets do not show it, because senders stop waiting for it. */
@@ -141,11 +155,8 @@ final class ReplyRules {
 
   private String autoExcuse(long sinceNanos) {
     boolean hasAof = member.settings.is("appendonly", "yes");
-    if (hasAof && member.events.since(sinceNanos, TIGHT_DISK, FAILING_DISK)) {
-      return "a full or failing disk";
-    }
-    if (hasAof && stalledNanos >= sinceNanos) {
-      return "a stalled disk";
+    if (hasAof && !diskExcuse(sinceNanos).isEmpty()) {
+      return diskExcuse(sinceNanos);
     }
     if (links.stream()
         .noneMatch(link -> (hasAof || link.mayBeCompressed()) && link.wasLateSince(sinceNanos))) {
@@ -173,7 +184,7 @@ final class ReplyRules {
     return member.settings.is(SETTING, "auto")
         && !write.isFlushAll() // It waits for its RDB file.
         && !(member.settings.is("appendfsync", "always") && member.settings.is("appendonly", "yes"))
-        && !member.events.since(write.executedNanos(), RECONFIGURATION);
+        && !member.events.since(write.executedNanos(), RECONFIGURATION, Event.LONG_TRANSACTION);
   }
 
   private void countPromptReply() {
@@ -190,6 +201,7 @@ final class ReplyRules {
   /** Starts over, because the offsets of an earlier term as master may have been rolled back. */
   void promoted() {
     dismissed.clear();
+    unwritten.clear();
     acknowledgedOffset = 0;
   }
 

@@ -14,11 +14,14 @@ import java.nio.file.Path;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Checks point-in-time recovery against the {@link Model}. At random moments it copies a server's
- * directory, and restores the dataset and one key at a random offset. The result must equal the
+ * directory, and restores the dataset and single keys at a random offset. The result must equal the
  * model. A refusal is allowed only before the oldest offset that the server reports, or if files
  * were lost.
  *
@@ -26,6 +29,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Restores {
   private static final int MIGRATED_KEYS = 20;
+
+  /** Values that reach a key by way of others, which random keys rarely do between two bases. */
+  private static final PluginWorkload CHAINS =
+      new PluginWorkload(
+          List.of(
+              "APPEND s:a $m ; COPY s:a s:b REPLACE ; RENAME s:b s:c",
+              "RPUSH l:a $m ; LMOVE l:a l:b LEFT RIGHT ; LMOVE l:b l:c LEFT RIGHT",
+              "SADD e:a $m ; SUNIONSTORE e:b e:a @e ; SDIFFSTORE e:c e:b @e"),
+          List.of());
 
   /** The tool under test, which is in a later module. */
   public interface Tool {
@@ -42,6 +54,7 @@ public final class Restores {
   public enum Outcome {
     FROM_MASTER,
     FROM_REPLICA,
+    SINGLE_KEY,
     REFUSED
   }
 
@@ -54,7 +67,7 @@ public final class Restores {
 
   /** Runs one seed, with all faults and checks. */
   public void simulate(long seed) {
-    ServerScenario.run(seed, new Coverage(), PluginWorkload.NONE, this::attach);
+    ServerScenario.run(seed, new Coverage(), CHAINS, this::attach);
   }
 
   /** How often each outcome has occurred in all runs. */
@@ -110,14 +123,13 @@ public final class Restores {
     }
 
     void roundEnded(Insight server) {
-      SegmentedLog log = server.storage().store().log().log();
-      // While the AOF is being replaced, its history is not the one that the server names.
       if (world.nanos() < dueNanos
-          || log == null
-          || log.writtenOffset() == 0
-          || server.storage().keptLog().durableOffset() < 0
-          || !server.storage().keeper().maySendBase()
+          || member.events.isOngoing(Event.NO_AOF, Event.REPLACEMENT)
           || member.events.since(0, Event.CORRUPTION)) {
+        return;
+      }
+      SegmentedLog log = server.storage().store().log().log();
+      if (log == null || log.writtenOffset() == 0) {
         return;
       }
       dueNanos = world.nanos() + draw.millis(1000, 8000).toNanos();
@@ -127,9 +139,10 @@ public final class Restores {
       long oldest = reported == -1 ? log.held().start() : reported;
       long from = draw.of(List.of(0L, log.held().start(), oldest));
       long offset = draw.oneIn(6) ? from : draw.random().nextLong(from, log.writtenOffset() + 1);
+      AofFiles files = AofFiles.of(member);
       SimulatedDisk copy = member.disk.snapshot();
       boolean mayRefuse =
-          offset < oldest
+          offset < Math.min(oldest, files.newestBase())
               || member.events.since(0, Event.REMOVAL)
               || mayLackRecordOfEmptyStart(log, offset);
       if (draw.oneIn(4) && !log.bases().isEmpty()) {
@@ -141,10 +154,10 @@ public final class Restores {
           server.storage().store().stream().isFollowing()
               ? Outcome.FROM_REPLICA
               : Outcome.FROM_MASTER;
-      String id = server.storage().store().position().history().id().hex();
+      String id = member.aof.id();
       model.observe(
           Tally.Check.RESTORE,
-          "a restore to %d from %s with %s has".formatted(offset, member, AofFiles.of(member)),
+          "a restore to %d from %s with %s has".formatted(offset, member, files),
           id,
           model.lastBoundary(id, offset),
           claim(copy.mount().getPath(Member.AOF_DIRECTORY), offset, source, mayRefuse));
@@ -163,8 +176,8 @@ public final class Restores {
           Map<String, String> all = load(tool.restore(directory, offset, null), scratch);
           outcomes.merge(source, 1, Integer::sum);
           String difference = expected.differenceTo(all, ignoresLocal);
-          return difference.isEmpty() && !all.isEmpty()
-              ? checkOneKey(directory, offset, all, scratch)
+          return difference.isEmpty()
+              ? checkSingleKeys(directory, offset, all, scratch)
               : difference;
         } catch (IOException refusal) {
           outcomes.merge(Outcome.REFUSED, 1, Integer::sum);
@@ -173,13 +186,29 @@ public final class Restores {
       };
     }
 
-    private String checkOneKey(
-        Path directory, long offset, Map<String, String> all, Reference scratch)
-        throws IOException {
-      String key = nameOf(draw.of(List.copyOf(all.keySet())));
-      all.keySet().removeIf(other -> !nameOf(other).equals(key));
-      Map<String, String> found = load(tool.restore(directory, offset, key), scratch);
-      return found.equals(all) ? "" : "the single key " + found + " instead of " + all;
+    /** A restore is too slow for all keys, so this takes the end of each chain, and two others. */
+    private String checkSingleKeys(
+        Path directory, long offset, Map<String, String> all, Reference scratch) {
+      List<String> names = all.keySet().stream().map(Restores::nameOf).toList();
+      Set<String> chosen =
+          new TreeSet<>(names.stream().filter(name -> name.endsWith(":c")).toList());
+      if (!names.isEmpty()) {
+        chosen.addAll(List.of(draw.of(names), draw.of(names)));
+      }
+      for (String key : chosen) {
+        Map<String, String> expected = new TreeMap<>(all);
+        expected.keySet().removeIf(other -> !nameOf(other).equals(key));
+        try {
+          Map<String, String> found = load(tool.restore(directory, offset, key), scratch);
+          if (!found.equals(expected)) {
+            return "the single key " + found + " instead of " + expected;
+          }
+        } catch (IOException refusal) {
+          return "the whole dataset, but not the single key " + key + ": " + refusal;
+        }
+        outcomes.merge(Outcome.SINGLE_KEY, 1, Integer::sum);
+      }
+      return "";
     }
   }
 

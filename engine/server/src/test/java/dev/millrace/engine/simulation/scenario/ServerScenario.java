@@ -94,6 +94,10 @@ final class ServerScenario {
     new Workload(world, deployment, draw.split(), duration, plugins).start(pacer::isActive);
     DirtyReads dirtyReads = new DirtyReads(world, deployment, checks, draw.split());
     var _ = world.spawn("dirty reads", () -> dirtyReads.run(pacer));
+    if (!deployment.replicas().isEmpty() && draw.oneIn(6)) {
+      LongTransaction transaction = LongTransaction.drawn(world, deployment, checks, draw.split());
+      tasks.add(world.spawn("long transaction", () -> transaction.run(pacer)));
+    }
     Future<?> writing = world.spawn("witness", witness::run);
     world.sleep(duration);
 

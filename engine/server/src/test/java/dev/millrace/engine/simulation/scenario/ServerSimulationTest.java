@@ -68,6 +68,8 @@ class ServerSimulationTest {
             .as("how often %s has judged", check)
             .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, runs.tally.timesSkipped(check) / 20));
       }
+      assertThat(List.of(Tally.Check.LINK_LIVENESS, Tally.Check.AOF_BEFORE_REPLICA))
+          .allMatch(check -> runs.tally.timesRun(check) > runs.tally.timesSkipped(check));
     }
   }
 

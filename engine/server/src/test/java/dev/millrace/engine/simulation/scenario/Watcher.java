@@ -3,9 +3,12 @@ package dev.millrace.engine.simulation.scenario;
 import static dev.millrace.engine.simulation.scenario.Event.CORRUPTION;
 import static dev.millrace.engine.simulation.scenario.Event.FAILING_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.FILE_REMOVED;
+import static dev.millrace.engine.simulation.scenario.Event.FULL_SYNC;
 import static dev.millrace.engine.simulation.scenario.Event.LOCAL_WRITE;
 import static dev.millrace.engine.simulation.scenario.Event.NO_AOF;
 import static dev.millrace.engine.simulation.scenario.Event.REMOVAL;
+import static dev.millrace.engine.simulation.scenario.Event.REPLACEMENT;
+import static dev.millrace.engine.simulation.scenario.Event.ROLE_CHANGE;
 import static dev.millrace.engine.simulation.scenario.Event.TIGHT_DISK;
 import static dev.millrace.engine.simulation.scenario.Event.UNSAVED_SHUTDOWN;
 import static dev.millrace.engine.simulation.scenario.Event.UNSETTLED;
@@ -36,13 +39,16 @@ final class Watcher {
 
   private static final long SAMPLE_EVERY_BYTES = 128 << 10;
 
+  /** A rollback is logged just after it has begun. */
+  private static final long LOGGING_NANOS = Duration.ofMillis(50).toNanos();
+
   /**
    * The state of a server after its latest executor loop iteration.
    *
-   * @param isAofStable whether the AOF matched the dataset and was not being replaced
+   * @param id the replication ID of the AOF
    * @param durable the offset reported as fsynced, or -1
    */
-  private record LastRound(String id, boolean isAofStable, long durable, long written) {}
+  private record LastRound(long nanos, String id, long durable, long written) {}
 
   private final World world;
   private final Deployment deployment;
@@ -101,7 +107,7 @@ final class Watcher {
       return;
     } else if (member.events.isOngoing(NO_AOF, FILE_REMOVED)) {
       promiseNothing("a new AOF, or a removed file");
-    } else if (!round.isAofStable) {
+    } else if (member.events.since(round.nanos, REPLACEMENT)) {
       promiseNothing("the AOF was being replaced");
       if (end != Member.End.POWER_CUT) {
         checkStockDoesNotStartEmpty();
@@ -191,6 +197,7 @@ final class Watcher {
     private long seenRestarts;
     private long seenOffset;
     private long endBefore;
+    private long unsettledNanos = world.nanos();
 
     Run(Insight server) {
       this.server = server;
@@ -251,16 +258,24 @@ final class Watcher {
       boolean isAtItsOffset = !isLoading && !server.core().condition().isDiverged();
       if (isAtItsOffset) {
         member.events.end(UNSETTLED);
-      } else {
+      } else if (!member.events.isOngoing(UNSETTLED)) {
         member.events.begin(UNSETTLED);
+        unsettledNanos = world.nanos();
+      } else if (world.nanos() - unsettledNanos > LOGGING_NANOS) {
+        // This suspends other checks, so the server's word for it is not enough.
+        member.require(
+            member.events.since(member.startedNanos(), FULL_SYNC, ROLE_CHANGE)
+                || member.hasLogged("rolling back"),
+            "distrusts its dataset without a full sync, a rollback or a promotion");
       }
       String id = position.history().id().hex();
       SegmentedLog log = server.storage().store().log().log();
-      long durable = server.storage().keptLog().durableOffset();
-      boolean isAofStable = log != null && durable >= 0 && server.storage().keeper().maySendBase();
       last =
           new LastRound(
-              id, isAofStable, durable, log == null ? -1 : ages.roundEndUpTo(log.writtenOffset()));
+              world.nanos(),
+              member.aof.id(),
+              log == null ? -1 : log.durableOffset(),
+              log == null ? -1 : ages.roundEndUpTo(log.writtenOffset()));
       if (isAtItsOffset || !stream.isFollowing()) {
         sampleDataset(id);
       }

@@ -1,8 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
 import dev.millrace.engine.command.Client;
-import dev.millrace.engine.command.Command;
-import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -82,20 +80,7 @@ final class Wiretap {
     ClientLink.Write write =
         new ClientLink.Write(stream.offset(), world.nanos(), name.contains("FLUSHALL"));
     rules.executed(write);
-    if (isClientsWrite(client, name)) {
-      linkOf(client).ifPresent(link -> link.executed(write, client.reply().bytesPending()));
-    }
-  }
-
-  /**
-   * The stream also carries messages, the side effects of reads, and evictions before a command
-   * that is then refused. No reply acknowledges those.
-   */
-  private static boolean isClientsWrite(Client client, String effect) {
-    Command command = client.lastCommand();
-    boolean isRead = command != null && command.has(CommandFlag.READONLY);
-    boolean isEviction = effect.contains("\nDEL\r") && !client.sawData();
-    return !effect.contains("PUBLISH") && !isRead && !isEviction;
+    linkOf(client).ifPresent(link -> link.executed(write, name, client.reply().bytesPending()));
   }
 
   private void roundEnded() {
