@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
+import java.util.stream.IntStream;
 
 /** Compares the outcomes of episodes with those on Redis. */
 final class Comparison implements AutoCloseable {
@@ -26,14 +27,12 @@ final class Comparison implements AutoCloseable {
           # Replies that depend on time.
           | ^xinfo\\sstream.*=>\\s[*%].*(seen-time|iids-added..:[1-9])
           | ^xreadgroup.*CLAIM.*=>\\s[*%].*<>\\s[*%]
-          # The end of a relative TTL, on both sides. Drawn absolute times are round, and must be equal.
-          | ^h?p?expiretime.*=>.*:(?![34]0{9})\\d{10}.*<>.*:(?![34]0{9})\\d{10}
           # Orders that Redis leaves undefined.
           | ^(sort.*BY.*ALPHA | sort\\S*\\s\\S*}set.*BY | z.*(lex|LEX)) .*=>\\s[*:].*<>\\s[*:]
           # Valkey's options.
           | ^geosearch.*BYPOLYGON | ^hsetex.*\\s[NX]X | ^zscan.*NOSCORES | ^bitcount.*<>.*syntax
           # Calls that only Redis 7.0 accepts.
-          | ^lrem.*-9223372036854775808 | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
+          | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
           # A value that has expired is not parsed.
           | ^restore.*(ABSTTL|9223372036854775807).*=>.*OK.*<>.*Bad\\sdata
           # A field's expiry needs memory.
@@ -48,10 +47,15 @@ final class Comparison implements AutoCloseable {
   /** The commands for which Redis, as documented, can treat an expired field as present. */
   static final String USES_EXPIRED_FIELDS = "hm?set|hsetex|hdel|hp?expire(at)?";
 
+  /** The end of a relative TTL. Drawn absolute times are round or near a power of two. */
+  private static final Pattern RELATIVE_END =
+      Pattern.compile(":(?![34]0{9}|214748364[78]|4294967296)\\d{10,}");
+
   private final Peer redis;
   private final Player player;
   private final Map<Command, Boolean> known = new HashMap<>();
   private final Map<String, String> differences = new TreeMap<>();
+  private long lastPlayedMillis = System.currentTimeMillis();
   private int played;
   private int compared;
 
@@ -65,6 +69,9 @@ final class Comparison implements AutoCloseable {
    */
   void add(Episode episode, List<Outcome> ours) {
     List<Outcome> theirs = player.play(episode, Step::forRedis);
+    // Both servers have played this episode since Redis finished the previous one.
+    long toleranceMillis = System.currentTimeMillis() - lastPlayedMillis;
+    lastPlayedMillis += toleranceMillis;
     played += theirs.size();
     List<Step> steps = episode.all();
     if (!ours.getFirst().equals(theirs.getFirst())
@@ -79,7 +86,8 @@ final class Comparison implements AutoCloseable {
       // After a TTL of a few milliseconds, the outcomes depend on time.
       boolean isShort = setsTtl && !Collections.disjoint(step.request(), RequestDraw.SMALL);
       boolean isEqual =
-          normal(step, our).equals(normal(step, their))
+          (normal(step, our).equals(normal(step, their))
+                  || isSameExpiry(step, our, their, toleranceMillis))
               && (i == 0 || events(step, our).equals(events(step, their)));
       // A short TTL can end while the command runs.
       boolean hasEnded =
@@ -102,6 +110,27 @@ final class Comparison implements AutoCloseable {
         return;
       }
     }
+  }
+
+  /** Whether the replies differ only because Redis was given a relative TTL later. */
+  private static boolean isSameExpiry(Step step, Outcome our, Outcome their, long toleranceMillis) {
+    String name = step.command().name();
+    long tolerance =
+        name.contains("pexpire") ? toleranceMillis : Math.ceilDiv(toleranceMillis, 1000);
+    List<String> ours = our.reply().lines().toList();
+    List<String> theirs = their.reply().lines().toList();
+    return name.endsWith("expiretime")
+        && ours.size() == theirs.size()
+        && IntStream.range(0, ours.size())
+            .allMatch(i -> isWithin(ours.get(i), theirs.get(i), tolerance));
+  }
+
+  private static boolean isWithin(String our, String their, long tolerance) {
+    if (!RELATIVE_END.matcher(our).matches() || !RELATIVE_END.matcher(their).matches()) {
+      return our.equals(their);
+    }
+    long later = Long.parseLong(their.substring(1)) - Long.parseLong(our.substring(1));
+    return later >= 0 && later <= tolerance;
   }
 
   private static List<String> events(Step step, Outcome outcome) {

@@ -3,6 +3,7 @@ package dev.millrace.tools.requests;
 import static dev.millrace.tools.requests.RequestDraw.words;
 
 import dev.millrace.engine.command.Command;
+import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.stream.Stream;
@@ -31,9 +32,16 @@ record Step(Command command, List<String> request, Context context) {
     };
   }
 
-  /** A retried ONCE must do what one plain request does on Redis. */
+  /**
+   * A retried ONCE must do what one plain request does on Redis. The lowest count of LREM, which
+   * only Redis 7.0 accepts, must do what the next one does.
+   */
   Step forRedis() {
-    return context == Context.ONCE ? new Step(command, request, Context.CLIENT) : this;
+    List<String> same = new ArrayList<>(request);
+    if (command.name().equals("lrem") && same.indexOf(Long.toString(Long.MIN_VALUE)) == 2) {
+      same.set(2, Long.toString(Long.MIN_VALUE + 1));
+    }
+    return new Step(command, same, context == Context.ONCE ? Context.CLIENT : context);
   }
 
   private List<String> after(String prefix) {
