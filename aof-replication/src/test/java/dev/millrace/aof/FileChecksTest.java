@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -230,6 +231,21 @@ class FileChecksTest {
     assertThat(log.checks().badFiles()).isZero();
     assertThat(store.get(fileOf(5))).isEqualTo(stream.bytes(start, stream.end()));
     assertThat(store.files()).contains("appendonly.aof.manifest");
+  }
+
+  @Test
+  void l2_anFsyncShouldCoverARecreatedSegment() throws IOException {
+    fixture.writer.roll(0);
+    store.delete(fileOf(5));
+    scrub.step(0);
+    byte[] command = stream.next();
+
+    fixture.write(command);
+    fixture.writer.sync();
+
+    for (int seed = 0; seed < 20; seed++) {
+      assertThat(store.afterPowerCut(new SplittableRandom(seed)).get(fileOf(5))).isEqualTo(command);
+    }
   }
 
   @Test

@@ -155,6 +155,27 @@ class RetentionTest {
   }
 
   @Test
+  void l3_aTransferKeepsItsSegmentsUntilItIsClosed() throws IOException {
+    TestStream stream = new TestStream(1);
+    LogFixture fixture = filled(stream, NOTHING_KEPT);
+
+    try (SegmentSource _ = Check.present(fixture.log.openTransfer(0), "held")) {
+      adoptBase(fixture, stream.end());
+      assertThat(fixture.log.held().start()).isZero();
+    }
+    fixture.log.retire();
+
+    assertThat(fixture.log.held().start()).isEqualTo(stream.end());
+  }
+
+  @Test
+  void l3_aPinCannotGoBackToBytesThatMayBeDeleted() throws IOException {
+    Pin pin = Check.present(filled(new TestStream(1), NOTHING_KEPT).log.pin(5), "held");
+
+    assertThatThrownBy(() -> pin.advance(4)).hasMessageContaining("cannot go back");
+  }
+
+  @Test
   void l3_aFullDiskShouldAbortASlowTransfer() throws IOException {
     TestStream stream = new TestStream(1);
     LogFixture fixture = filled(stream, NOTHING_KEPT);

@@ -54,6 +54,18 @@ class StockBarrierTest {
   }
 
   @Test
+  void aSegmentShouldBeMarkedAlsoIfItIsFlaggedAfterItsFirstWrite() throws IOException {
+    LogFixture fixture = LogFixture.threeSegments(stream);
+    fixture.writer.deferred.raiseBarrier();
+    long misread = fixture.log.openSegmentStart();
+
+    fixture.log.stockBarrier().misreadAt(misread);
+    fixture.writer.deferred.raiseBarrier();
+
+    assertThat(manifest(fixture.store)).endsWith(Manifest.misreadLine(misread));
+  }
+
+  @Test
   void startupShouldRemoveAPartlyWrittenManifestLine() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
     String whole = manifest(fixture.store);

@@ -54,6 +54,37 @@ class BacklogTest {
   }
 
   @Test
+  void l2_afterARestartReadersSeeOnlyTheNewStream() {
+    try (Backlog backlog = new Backlog(9000, 10 * BLOCK, BLOCK, 20 * BLOCK)) {
+      append(backlog, "old");
+      backlog.publish();
+
+      backlog.restartAt(100);
+
+      assertThat(backlog.publishedOffset()).isEqualTo(100);
+      assertThat(backlog.openReader(9000)).isNull();
+      append(backlog, "new");
+      backlog.publish();
+      try (BacklogReader reader = requireNonNull(backlog.openReader(100))) {
+        assertThat(read(reader, 10)).isEqualTo("new");
+      }
+    }
+  }
+
+  @Test
+  void l3_aLateReaderCannotRetainABlockThatWasFreedOrReused() {
+    Block block = new Block(BLOCK);
+    block.begin(1);
+    assertThat(block.tryReclaim()).isTrue();
+    assertThat(block.tryRetain(1)).isFalse();
+
+    block.begin(2);
+    assertThat(block.tryRetain(1)).isFalse();
+    assertThat(block.references()).isEqualTo(1);
+    block.abandon();
+  }
+
+  @Test
   void shouldNotShowBytesBeforeTheyArePublished() {
     try (Backlog backlog = new Backlog(0, 10 * BLOCK, BLOCK, 20 * BLOCK);
         BacklogReader reader = requireNonNull(backlog.openReader(0))) {

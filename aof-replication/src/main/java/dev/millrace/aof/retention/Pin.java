@@ -25,7 +25,6 @@ public final class Pin implements AutoCloseable {
   private final PinSet set;
   private final Holder holder;
   private volatile long offset;
-  private volatile boolean closed;
   private volatile @Nullable RetentionLimit revokedBy;
 
   Pin(PinSet set, Holder holder, long offset) {
@@ -68,14 +67,9 @@ public final class Pin implements AutoCloseable {
     return holder;
   }
 
-  boolean isClosed() {
-    return closed;
-  }
-
   /** Releases the pin; closing again does nothing. Never blocks. */
   @Override
   public void close() {
-    closed = true;
     set.remove(this);
   }
 }

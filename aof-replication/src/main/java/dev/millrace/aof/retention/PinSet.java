@@ -34,9 +34,7 @@ public final class PinSet {
   public long leastOffset() {
     long least = Long.MAX_VALUE;
     for (Pin pin : all()) {
-      if (!pin.isClosed()) {
-        least = Math.min(least, pin.offset());
-      }
+      least = Math.min(least, pin.offset());
     }
     return least;
   }
