@@ -71,6 +71,7 @@ public final class BaseRequests implements Slice {
   private final Set<Cause> queue = EnumSet.noneOf(Cause.class);
   private final Cooldown retry = new Cooldown(RETRY_MILLIS);
   private boolean isClosed;
+  private boolean isGrowthPostponed;
   private long count;
 
   /**
@@ -186,6 +187,16 @@ public final class BaseRequests implements Slice {
   /** Whether a base snapshot was requested and has not started yet. */
   boolean isBaseQueued() {
     return !Collections.disjoint(FOR_BASE, queue);
+  }
+
+  /** Records whether an automatic rewrite is due, but waits for the end of a write peak. */
+  void postponeGrowth(boolean waits) {
+    isGrowthPostponed = waits;
+  }
+
+  /** Whether a base snapshot will start without a further request or write. */
+  boolean isBaseScheduled() {
+    return isBaseQueued() || (isGrowthPostponed && !bases.isInProgress());
   }
 
   /** Whether a base snapshot is queued or being written. */

@@ -27,6 +27,7 @@ record DueSnapshots(
   @Override
   public void tick(long nowMillis) {
     peak.sample(store.position().offset(), nowMillis);
+    requests.postponeGrowth(false);
     if (snapshots.isRunning()
         || saves.retry(nowMillis)
         || (!settings.appendonly.value() && saves.start(nowMillis))) {
@@ -34,10 +35,27 @@ record DueSnapshots(
     }
     // Check for an AOF rewrite even with "appendonly no". There may still be an AOF that serves
     // replicas, and it would otherwise grow forever.
-    if (requests.mayAddAutomatic() && !requests.isBaseQueued() && hasGrown(store.log().require())) {
-      requests.add(BaseRequests.Cause.GROWTH);
-      requests.startBase(nowMillis);
+    if (requests.mayAddAutomatic() && !requests.isBaseQueued()) {
+      rewriteIfDue(store.log().require(), nowMillis);
     }
+  }
+
+  private void rewriteIfDue(SegmentedLog log, long nowMillis) {
+    long baseBytes = store.log().baseBytes();
+    long total = store.log().bytesToRead(store.position().offset());
+    if (log.isInMemory() || !hasGrown(log, baseBytes, total)) {
+      return;
+    }
+    if (mayWait(log, total - baseBytes)) {
+      requests.postponeGrowth(true);
+      return;
+    }
+    LOG.info(
+        "writing a new AOF base: a restart would read {} bytes, and the last base has {} bytes",
+        total,
+        baseBytes);
+    requests.add(BaseRequests.Cause.GROWTH);
+    requests.startBase(nowMillis);
   }
 
   /**
@@ -58,9 +76,7 @@ record DueSnapshots(
         && settings.autoAofRewriteMinSize.isDefault();
   }
 
-  private boolean hasGrown(SegmentedLog log) {
-    long baseBytes = store.log().baseBytes();
-    long total = store.log().bytesToRead(store.position().offset());
+  private boolean hasGrown(SegmentedLog log, long baseBytes, long total) {
     BaseRule rule =
         new BaseRule(
             settings.autoAofRewritePercentage.value(), settings.autoAofRewriteMinSize.value());
@@ -69,16 +85,7 @@ record DueSnapshots(
       // A rewrite that has given way to a peak must not postpone the next beyond this size.
       duringBytes = Math.min(duringBytes, (log.retention().autoBytes() - baseBytes) / 2);
     }
-    if (log.isInMemory()
-        || mayWait(log, total - baseBytes)
-        || !rule.isDue(
-            baseBytes, duringBytes, total, snapshots.datasetBytes(), log.retention().roomBytes())) {
-      return false;
-    }
-    LOG.info(
-        "writing a new AOF base: a restart would read {} bytes, and the last base has {} bytes",
-        total,
-        baseBytes);
-    return true;
+    return rule.isDue(
+        baseBytes, duringBytes, total, snapshots.datasetBytes(), log.retention().roomBytes());
   }
 }

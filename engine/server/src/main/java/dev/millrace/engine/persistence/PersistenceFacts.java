@@ -125,7 +125,7 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public boolean isBaseScheduled() {
-    return baseRequests.isBaseQueued()
+    return baseRequests.isBaseScheduled()
         || (baseRequests.isStartingForRestart() && snapshots.isRunning());
   }
 

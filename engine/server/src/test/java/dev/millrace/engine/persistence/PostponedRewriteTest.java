@@ -49,11 +49,13 @@ class PostponedRewriteTest {
     try (LiveServer server = withBase("auto-aof-rewrite-min-size", "64mb")) {
       write(server, 800);
       assertThat(rewrites(server)).isEqualTo(1);
+      assertThat(server.infoNumber("persistence", "aof_rewrite_scheduled")).isEqualTo(1);
       write(server, 250);
       assertThat(rewrites(server)).isEqualTo(2);
       write(server, 150);
 
       awaitRewrites(server, 3);
+      assertThat(server.infoNumber("persistence", "aof_rewrite_scheduled")).isZero();
 
       assertThat(server.infoNumber("everything", "log_oldest_restorable_offset"))
           .isBetween(0L, MEGA);
