@@ -1,6 +1,6 @@
 /**
- * The framework for multi-server simulations: a single thread, virtual time, processes that can
- * crash at any point, and network partitions.
+ * Real servers in virtual time. {@code machine} and {@code disk} are the simulated world; {@code
+ * scenario} and {@code failover} inject faults into it and check the outcome.
  */
 @NullMarked
 package dev.millrace.engine.simulation;

@@ -1,7 +1,6 @@
 package dev.millrace.engine.sentinel.simulation;
 
 import dev.millrace.engine.client.Reply;
-import dev.millrace.engine.simulation.Writes;
 import dev.millrace.engine.simulation.machine.Host;
 import java.io.IOException;
 import java.util.ArrayList;

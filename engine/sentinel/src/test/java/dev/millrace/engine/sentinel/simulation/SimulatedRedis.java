@@ -2,7 +2,6 @@ package dev.millrace.engine.sentinel.simulation;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.net.BindName;
-import dev.millrace.engine.simulation.Writes;
 import dev.millrace.engine.simulation.machine.Host;
 import dev.millrace.engine.simulation.machine.ModelProcess;
 import dev.millrace.engine.simulation.machine.World;

@@ -3,7 +3,6 @@ package dev.millrace.engine.sentinel.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.engine.simulation.Writes;
 import dev.millrace.engine.simulation.machine.RespClient;
 import dev.millrace.engine.simulation.machine.World;
 import java.io.EOFException;

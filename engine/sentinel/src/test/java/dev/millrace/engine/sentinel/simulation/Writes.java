@@ -1,4 +1,4 @@
-package dev.millrace.engine.simulation;
+package dev.millrace.engine.sentinel.simulation;
 
 import java.util.Arrays;
 
@@ -7,7 +7,7 @@ import java.util.Arrays;
  * diverged. Each write has an ID and points to the write before it, so the writes form a tree, like
  * Git commits. A dataset is identified by the ID of its last write. The empty dataset has the ID 0.
  */
-public final class Writes {
+final class Writes {
   private int[] parents = new int[256];
   private int[] sizes = new int[256];
   private int count;
@@ -16,7 +16,7 @@ public final class Writes {
    * Records a new write on top of the given dataset. Returns the ID of the write, which also
    * identifies the resulting dataset.
    */
-  public int write(int dataset) {
+  int write(int dataset) {
     if (++count == parents.length) {
       parents = Arrays.copyOf(parents, 2 * count);
       sizes = Arrays.copyOf(sizes, 2 * count);
@@ -27,7 +27,7 @@ public final class Writes {
   }
 
   /** How many writes a dataset has. */
-  public int size(int dataset) {
+  int size(int dataset) {
     return sizes[dataset];
   }
 
@@ -35,7 +35,7 @@ public final class Writes {
    * Returns whether a dataset includes a write. Both arguments are write IDs, because a dataset is
    * identified by its last write.
    */
-  public boolean has(int dataset, int write) {
+  boolean has(int dataset, int write) {
     int at = dataset;
     while (at > write) {
       at = parents[at];
