@@ -38,6 +38,12 @@ public final class WholeFile {
    * @param temporary the temporary file, in the same directory
    */
   public static void write(Path file, Path temporary, byte[] content) throws IOException {
+    prepare(temporary, content);
+    replace(file, temporary);
+  }
+
+  /** Writes and fsyncs the temporary file for {@link #replace}. */
+  public static void prepare(Path temporary, byte[] content) throws IOException {
     try (FileChannel out =
         FileChannel.open(
             temporary,
@@ -50,7 +56,6 @@ public final class WholeFile {
       }
       out.force(true);
     }
-    replace(file, temporary);
   }
 
   /** Renames an already fsynced file over {@code file} and fsyncs the directory. */

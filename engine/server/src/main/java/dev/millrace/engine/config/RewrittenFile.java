@@ -47,14 +47,20 @@ public final class RewrittenFile {
    * directory.
    */
   public static void write(Path file, Path temp, byte[] content) throws IOException {
+    boolean isPrepared = false;
     try {
       if (Files.exists(file) && Files.exists(temp)) {
         Files.setPosixFilePermissions(temp, Files.getPosixFilePermissions(file));
       }
-      WholeFile.write(file, temp, content);
+      WholeFile.prepare(temp, content);
+      isPrepared = true;
+      WholeFile.replace(file, temp);
     } catch (IOException replaceFailure) {
       if (Files.isRegularFile(temp)) {
         Files.delete(temp);
+      } else if (isPrepared) {
+        // The rename is done but not durable, which no write to the file can change.
+        throw replaceFailure;
       }
       overwriteInPlace(file, content, replaceFailure);
     }
