@@ -704,6 +704,65 @@
       </build>
     </profile>
     <profile>
+      <!-- Mutation testing by PIT, outside CI: see TESTING.md. -->
+      <id>mutants</id>
+      <properties>
+        <targetClasses>*.Backlog,*.Block,*.ReplicationHistory,*.LogWriter,*.SegmentedLog,*.Pin,*.Hold,*.LogRecovery,*.FileChecks,*.SegmentSource,*.ReplicationStream,*.Bases,*.FullSyncs,*.Executor,*.Slices,*.Outbox,*.BufferBudget,*.ReplyPool,*.StreamApplier,*.ReplyGate,*.ReplyOrder,*.Leadership,*.Register,*.InSync,*.member.Member,*.PromotionRule,*.ReplicaChoice,*.Votes,*.Candidacy</targetClasses>
+        <targetTests>dev.millrace.*Test,dev.millrace.*Test$*</targetTests>
+        <millrace.mutantsPerClass>4</millrace.mutantsPerClass>
+        <millrace.defaultSeeds>30</millrace.defaultSeeds>
+      </properties>
+      <build>
+        <plugins>
+          <plugin>
+            <groupId>org.apache.maven.plugins</groupId>
+            <artifactId>maven-surefire-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>default-test</id>
+                <phase>none</phase>
+              </execution>
+            </executions>
+          </plugin>
+          <plugin>
+            <groupId>org.pitest</groupId>
+            <artifactId>pitest-maven</artifactId>
+            <version>1.30.2</version>
+            <dependencies>
+              <dependency>
+                <groupId>org.pitest</groupId>
+                <artifactId>pitest-junit5-plugin</artifactId>
+                <version>1.2.3</version>
+              </dependency>
+            </dependencies>
+            <configuration>
+              <jvm>${millrace.jdk}/bin/java</jvm>
+              <parseSurefireConfig>false</parseSurefireConfig>
+              <argLine>${millrace.test.jvm} -Dmillrace.build.directory=${millrace.build.directory} -Dmillrace.defaultSeeds=${millrace.defaultSeeds}</argLine>
+              <excludedGroups>server,long</excludedGroups>
+              <!-- Slow tests of other subjects. -->
+              <excludedTestClasses>*ArchitectureTest,*.engine.net.*,*.engine.command.*,*.engine.snapshot.*,*.engine.tls.*,*.engine.config.*,*.engine.acl.*,*.engine.glob.*</excludedTestClasses>
+              <features>+CLASSLIMIT(limit[${millrace.mutantsPerClass}])</features>
+              <failWhenNoMutations>false</failWhenNoMutations>
+              <!-- PIT counts a timeout as a detection, so a test that is merely slow in a new JVM must not reach it. -->
+              <timeoutConstant>45000</timeoutConstant>
+              <timeoutFactor>3</timeoutFactor>
+              <outputFormats>HTML,XML</outputFormats>
+            </configuration>
+            <executions>
+              <execution>
+                <!-- In an earlier phase, PIT would take the server's tests for those of each plugin. -->
+                <phase>package</phase>
+                <goals>
+                  <goal>mutationCoverage</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
+        </plugins>
+      </build>
+    </profile>
+    <profile>
       <!-- If Maven runs on JDK 25, javac runs in-process and is warm after the first module (.mvn/jvm.config). -->
       <id>maven-on-25</id>
       <activation>
