@@ -14,4 +14,10 @@ public interface KeptLog {
    * not recover it at all.
    */
   long durableOffset();
+
+  /**
+   * Whether the AOF is written up to the offset, and under {@code appendfsync always} also fsynced.
+   * True if a restart would load no AOF.
+   */
+  boolean hasStored(long offset);
 }

@@ -186,6 +186,12 @@ public final class LogKeeper implements KeptLog {
     return isReadAtStart() && settled.hasJournal() ? acknowledgeableOffset() : -1;
   }
 
+  @Override
+  public boolean hasStored(long offset) {
+    boolean needsFsync = isReadAtStart() && disk.require().options().fsync() == FsyncPolicy.ALWAYS;
+    return offset <= (needsFsync ? acknowledgeableOffset() : crashSafeOffset());
+  }
+
   /**
    * Returns the offset up to which the AOF is fsynced. Replies that need an fsync wait for this
    * offset. Returns {@link Long#MAX_VALUE} if the AOF only serves replicas.

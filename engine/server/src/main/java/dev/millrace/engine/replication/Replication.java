@@ -218,6 +218,11 @@ public final class Replication implements Periodic {
     return keptLog.durableOffset();
   }
 
+  /** See {@link KeptLog#hasStored}. */
+  public boolean hasStored(long offset) {
+    return keptLog.hasStored(offset);
+  }
+
   /** The offset range held in the backlog. */
   public OffsetRange backlogRange() {
     return feeds.backlog().held();

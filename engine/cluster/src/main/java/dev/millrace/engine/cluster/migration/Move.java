@@ -58,6 +58,8 @@ final class Move implements Runnable {
       "a replica of this node has not acknowledged the imported keys; repair it, or remove it with"
           + " CLUSTER FORGET";
 
+  private static final String AOF_BEHIND = "the AOF of this node has not stored the imported keys";
+
   private final Task task;
   private final TargetNode target;
   private final MasterLinkSettings settings;
@@ -273,6 +275,7 @@ final class Move implements Runnable {
    */
   private void takeOver(Source owner, SourceControl connection)
       throws IOException, InterruptedException {
+    awaitDurableCopy();
     target.saveNodeFile();
     long epoch = target.reserveEpochs();
     if (!awaitCondition(nowMillis() + QUORUM_MILLIS, target::hasEpochs)) {
@@ -288,6 +291,9 @@ final class Move implements Runnable {
       if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);
       }
+      if (!awaitCondition(start + CLAIM_MILLIS, () -> target.hasStored(copied))) {
+        throw new IOException(AOF_BEHIND);
+      }
       connection.reserve(epoch, PAUSE_MILLIS);
       CompletableFuture<Outcome> decided = target.claim(task.slots(), owner, copied);
       if (decided == null) {
@@ -296,6 +302,14 @@ final class Move implements Runnable {
       finish(decided, connection, start);
     } finally {
       resumeWrites(connection);
+    }
+  }
+
+  /** The source has had most keys on disk for long, and deletes them after the handoff. */
+  private void awaitDurableCopy() throws IOException, InterruptedException {
+    long copied = target.requestFsync();
+    if (!awaitCondition(nowMillis() + Retries.STALLED_MILLIS_MAX, () -> target.isFsynced(copied))) {
+      throw new IOException(AOF_BEHIND);
     }
   }
 

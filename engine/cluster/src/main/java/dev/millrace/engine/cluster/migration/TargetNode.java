@@ -296,6 +296,26 @@ final class TargetNode {
     });
   }
 
+  /** Starts an fsync of the AOF, and returns the offset to wait for. */
+  long requestFsync() {
+    long offset = ask(server.replication()::offset);
+    if (!isFsynced(offset)) {
+      runSlice(server.replication()::requestFsync);
+    }
+    return offset;
+  }
+
+  /** True also if a restart would load no AOF. */
+  boolean isFsynced(long offset) {
+    long durable = ask(server.replication()::durableOffset);
+    return durable < 0 || durable >= offset;
+  }
+
+  /** Whether the AOF is as safe up to an offset as {@code appendfsync} requires of new writes. */
+  boolean hasStored(long offset) {
+    return ask(() -> server.replication().hasStored(offset));
+  }
+
   /** Whether all replicas have acknowledged an offset. */
   boolean isReplicated(long offset) {
     return ask(() -> cluster.handoffs().isReplicated(offset));

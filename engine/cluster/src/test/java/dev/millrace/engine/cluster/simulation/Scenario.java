@@ -14,6 +14,7 @@ public enum Scenario implements LongFunction<Trace> {
   MIGRATIONS(1, world -> new Elections(world).crashDuringMigrations()),
   IMPORTS(3, world -> new SlotImports(world, 0).play()),
   IMPORTS_WITH_REPLICAS(1, world -> new SlotImports(world, 1).play()),
+  IMPORT_WITH_A_LATE_AOF(2, world -> new SlotImports(world, 0).loseImporterWhoseAofLags()),
   SHUFFLED_ADDRESSES(Replacements::shuffleAddresses),
   EXCHANGED_ADDRESSES(Replacements::exchangeAddresses),
   LOST_VOLUME(Replacements::loseVolume),

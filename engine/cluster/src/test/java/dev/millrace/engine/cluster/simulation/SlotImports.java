@@ -44,6 +44,23 @@ final class SlotImports extends Run implements Member.Observer {
     recover();
   }
 
+  /** One fsync of the target's AOF takes seconds, while nodes.conf is saved quickly. */
+  void loseImporterWhoseAofLags() {
+    writers.checkSafeWrites();
+    writers.pauseUpTo(30);
+    writers.start();
+    Member target = nodes.getFirst();
+    int slot = writers.keys.getLast().slot();
+    target.service.disk.device().slowDown(5_000);
+    cluster.sleep(1_000);
+    target.service.disk.device().repair();
+
+    startImport(target, slot);
+    cluster.await("the source keeps the slot", () -> !nodes.getLast().self().slots().get(slot));
+    target.service.cutPower();
+    recover();
+  }
+
   private static void startImport(Member target, int slot) {
     target.call("CLUSTER MIGRATION IMPORT " + slot + " " + slot);
   }
