@@ -275,6 +275,7 @@ final class Outage implements Callable<Integer> {
       Thread.sleep(Contest.SETTLE_MILLIS);
       Map<String, String> persistence = master.info("persistence");
       if (PlainClient.number(persistence, "rdb_bgsave_in_progress") == 0
+          && PlainClient.number(persistence, "aof_rewrite_scheduled") == 0
           && PlainClient.number(persistence, "aof_rewrite_in_progress") == 0) {
         return;
       }
