@@ -171,7 +171,7 @@ final class Consumer implements AutoCloseable {
                 .filter(write ->
                     !write.startsWith("APPEND ")
                         && !write.startsWith("FUNCTION LOAD ")
-                        && !write.contains(NewTypes.KEY_PREFIX)
+                        && !write.contains(PluginKeys.KEY_PREFIX)
                         && !(write.matches("DEL \\S+") && Writer.deletes(write))))
         .as("changes that no client made, and that are not marked as a migration")
         .isEmpty();

@@ -6,6 +6,7 @@ import dev.millrace.tools.LiveServer;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
@@ -59,18 +60,44 @@ class RollingUpgradeTest {
       Operator operator = new Operator(deployment, workload, trace, random.split());
       workload.start();
 
+      List<PluginKeys> keys = new ArrayList<>(writePluginKeys(deployment, "previous"));
       site.install(site.jvm);
       restartAll(deployment, operator, workload);
       assertThat(deployment.servers()).noneMatch(previous::isRunBy);
-      deployment.shards.forEach(NewTypes::write);
+      keys.forEach(written -> deployment.shards.forEach(written::check));
 
-      deployment.shards.forEach(NewTypes::remove);
+      keys.addAll(writePluginKeys(deployment, "current"));
       site.install(previous);
       restartAll(deployment, operator, workload);
       assertThat(deployment.servers()).allMatch(previous::isRunBy);
+      keys.forEach(written -> deployment.shards.forEach(written::check));
 
       workload.check(trace.secondsToRestore());
     }
+  }
+
+  /** Writes keys that the next start loads from a base, and others that it replays. */
+  private static List<PluginKeys> writePluginKeys(Deployment deployment, String release) {
+    PluginKeys inBase = new PluginKeys(release + "-base");
+    PluginKeys inSegment = new PluginKeys(release + "-segment");
+    for (Deployment.Shard shard : deployment.shards) {
+      inBase.write(shard);
+      shard.nodes().forEach(RollingUpgradeTest::rewrite);
+      inSegment.write(shard);
+    }
+    return List.of(inBase, inSegment);
+  }
+
+  private static void rewrite(Server node) {
+    node.run("BGREWRITEAOF");
+    Waits.until(
+        node + " has a new base",
+        () ->
+            assertThat(node.run("INFO", "persistence"))
+                .contains(
+                    "aof_rewrite_scheduled:0",
+                    "aof_rewrite_in_progress:0",
+                    "aof_last_bgrewrite_status:ok"));
   }
 
   /**
