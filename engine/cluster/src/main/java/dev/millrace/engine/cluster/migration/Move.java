@@ -239,11 +239,17 @@ final class Move implements Runnable {
       task.waitsFor("this node has not caught up with the source's writes");
       return false;
     }
-    if (!isReplicated(target.requestAcks(), nowMillis() + REPLICAS_MILLIS)) {
+    long copied = target.requestAcks();
+    if (!isReplicated(copied, nowMillis() + REPLICAS_MILLIS)) {
       task.waitsFor(REPLICAS_BEHIND);
       if (target.isSyncingReplica()) {
         retries.progressed(nowMillis());
       }
+      return false;
+    }
+    // A disk that is too slow for the handoff would make every attempt pause the source in vain.
+    if (!isStored(copied, nowMillis() + CLAIM_MILLIS)) {
+      task.waitsFor(AOF_BEHIND);
       return false;
     }
     return true;
@@ -255,6 +261,10 @@ final class Move implements Runnable {
 
   private boolean isReplicated(long offset, long deadlineMillis) throws InterruptedException {
     return awaitCondition(deadlineMillis, () -> target.isReplicated(offset));
+  }
+
+  private boolean isStored(long offset, long deadlineMillis) throws InterruptedException {
+    return awaitCondition(deadlineMillis, () -> target.hasStored(offset));
   }
 
   private boolean awaitCondition(long deadlineMillis, BooleanSupplier condition)
@@ -291,7 +301,7 @@ final class Move implements Runnable {
       if (!isReplicated(copied, start + CLAIM_MILLIS)) {
         throw new IOException(REPLICAS_BEHIND);
       }
-      if (!awaitCondition(start + CLAIM_MILLIS, () -> target.hasStored(copied))) {
+      if (!isStored(copied, start + CLAIM_MILLIS)) {
         throw new IOException(AOF_BEHIND);
       }
       connection.reserve(epoch, PAUSE_MILLIS);
@@ -367,7 +377,7 @@ final class Move implements Runnable {
   }
 
   private long nowMillis() {
-    return TimeUnit.NANOSECONDS.toMillis(environment.nanoTime());
+    return environment.monotonicMillis();
   }
 
   private void resumeWrites(SourceControl connection) {

@@ -61,6 +61,30 @@ final class SlotImports extends Run implements Member.Observer {
     recover();
   }
 
+  /** While fsyncs are too slow for a handoff, the target says so and attempts none. */
+  void importOntoSlowDisk() {
+    writers.checkSafeWrites();
+    // Between rarer writes, a handoff could find everything fsynced.
+    writers.pauseUpTo(6);
+    writers.start();
+    Member target = nodes.getFirst();
+    int slot = writers.keys.getLast().slot();
+    target.service.disk.device().delayFsyncs(Duration.ofMillis(900));
+
+    startImport(target, slot);
+    String status = "";
+    for (int poll = 0; poll < 100; poll++) {
+      cluster.sleep(100);
+      status = target.call("CLUSTER MIGRATION STATUS ALL").toString();
+      unless(!status.contains("taking-over"), "a handoff has begun: %s", status);
+    }
+    unless(status.contains("the AOF of this node"), "the cause is not named: %s", status);
+
+    target.service.disk.device().repair();
+    cluster.await("the import does not complete", () -> target.self().slots().get(slot));
+    recover();
+  }
+
   private static void startImport(Member target, int slot) {
     target.call("CLUSTER MIGRATION IMPORT " + slot + " " + slot);
   }

@@ -3,6 +3,7 @@ package dev.millrace.engine.simulation.disk;
 import java.io.IOException;
 import java.nio.file.FileSystemException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.EnumSet;
 import java.util.Set;
 import java.util.function.LongConsumer;
@@ -32,6 +33,7 @@ public final class Device {
   private final LongConsumer sleepNanos;
   private final Set<Operation> failing = EnumSet.noneOf(Operation.class);
   private int slowdown = 1;
+  private Duration fsyncDelay = Duration.ZERO;
   private boolean hasDescriptors = true;
   private long changesUntilHang = Long.MAX_VALUE;
 
@@ -47,6 +49,11 @@ public final class Device {
   /** Multiplies the latency of every operation by {@code factor}. */
   public void slowDown(int factor) {
     slowdown = factor;
+  }
+
+  /** Adds a fixed time to every fsync. */
+  public void delayFsyncs(Duration delay) {
+    fsyncDelay = delay;
   }
 
   /** Makes operations of this kind fail with EIO. */
@@ -88,6 +95,7 @@ public final class Device {
     failing.clear();
     hasDescriptors = true;
     slowdown = 1;
+    fsyncDelay = Duration.ZERO;
     changesUntilHang = Long.MAX_VALUE;
   }
 
@@ -99,7 +107,8 @@ public final class Device {
         sleepNanos.accept(HUNG_POLL_NANOS);
       }
     }
-    sleepNanos.accept(random.nextLong(1, operation.nanosMax * slowdown));
+    long delayNanos = operation == Operation.FSYNC ? fsyncDelay.toNanos() : 0;
+    sleepNanos.accept(delayNanos + random.nextLong(1, operation.nanosMax * slowdown));
     if (failing.contains(operation)) {
       throw new IOException("Input/output error");
     }
