@@ -143,6 +143,15 @@ class SeriesKeysTest {
   }
 
   @Test
+  void aStockMastersDefaultsShouldBeStoredAsEarlierReleasesReadThem() throws Exception {
+    Map<String, String> changed =
+        Map.of("ts-ignore-max-val-diff", "+1e+2", "ts-compaction-policy", "avg:1h:0;:max::10m:1h:");
+
+    assertThat(new SourceDefaults().of(directive -> changed.getOrDefault(directive, "")))
+        .isEqualTo("ts-ignore-max-val-diff=1e+2,ts-compaction-policy=avg:1h:0m;max:10m:1h");
+  }
+
+  @Test
   void l6_aSeriesShouldBeginSmallAndBeFreedInSlices() {
     long before = series.runner.memory().usedBytes();
     series.play("TS.ADD one 1 1");
