@@ -111,6 +111,11 @@ public final class SkippedData {
     return tallies.computeIfAbsent(category, _ -> new Tally());
   }
 
+  /** Whether anything was skipped because of its type. A write that failed does not count. */
+  public boolean hasUnsupportedTypes() {
+    return tallies.keySet().stream().anyMatch(each -> each.kind() != Kind.FAILED_WRITES);
+  }
+
   /** Whether nothing was skipped. */
   public boolean isEmpty() {
     return tallies.isEmpty();

@@ -179,7 +179,7 @@ public final class FullSyncs implements Slice {
 
   /** Whether this server is a replica that has skipped data which its master has. */
   boolean lacksSkippedData() {
-    return stream.isFollowing() && skipped.isAllowed() && !skipped.isEmpty();
+    return stream.isFollowing() && skipped.isAllowed() && skipped.hasUnsupportedTypes();
   }
 
   /** Whether a replica needs the running base, or the snapshot after it. */

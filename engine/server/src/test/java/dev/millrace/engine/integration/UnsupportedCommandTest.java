@@ -11,6 +11,7 @@ import dev.millrace.engine.simulation.machine.SimulatedMaster;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.ScriptedMaster;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -25,6 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests unsupported commands that come from a newer Redis master or its AOF. */
@@ -244,6 +246,21 @@ class UnsupportedCommandTest {
           .contains(
               "kind=failed_writes,type=incr,count=1,examples=k",
               "kind=commands,type=arrays,count=1,examples=series");
+    }
+  }
+
+  @Simulated
+  @ParameterizedTest
+  @CsvSource({"INCR k, +FULLRESYNC", "ARSET series 1 1, -NOMASTERLINK"})
+  void onlyASkippedTypeShouldPreventTheFullSyncOfAStockReplica(String write, String reply) {
+    try (ScriptedMaster master = sending(GOOD + ";" + write + ";SET k later");
+        SimulatedServer relay = SimulatedServer.start("skip-unsupported-types yes");
+        RespClient stock = relay.connect()) {
+      relay.beginToFollow(master.address());
+      eventually(() -> relay.client().wire("GET", "k").contains("later"));
+      stock.call("REPLCONF", "listening-port", 7000);
+
+      assertThat(stock.wire("PSYNC", "?", -1)).startsWith(reply);
     }
   }
 
