@@ -40,6 +40,11 @@ record PluginKeys(String name) {
     }
   }
 
+  void delete(Shard shard) {
+    Server master = shard.master();
+    SAMPLES.forEach(sample -> run(master, sample, "DEL %s"));
+  }
+
   private String run(Server master, Sample sample, String request) {
     return master.run((Object[]) request.replace("%s", key(master, sample)).split(" "));
   }

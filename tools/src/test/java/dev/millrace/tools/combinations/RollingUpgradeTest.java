@@ -72,6 +72,7 @@ class RollingUpgradeTest {
       assertThat(deployment.servers()).allMatch(previous::isRunBy);
       keys.forEach(written -> deployment.shards.forEach(written::check));
 
+      keys.forEach(written -> deployment.shards.forEach(written::delete));
       workload.check(trace.secondsToRestore());
     }
   }
