@@ -710,6 +710,7 @@
         <targetClasses>*.Backlog,*.Block,*.ReplicationHistory,*.LogWriter,*.SegmentedLog,*.Pin,*.Hold,*.LogRecovery,*.FileChecks,*.SegmentSource,*.ReplicationStream,*.Bases,*.FullSyncs,*.Executor,*.Slices,*.Outbox,*.BufferBudget,*.ReplyPool,*.StreamApplier,*.ReplyGate,*.ReplyOrder,*.Leadership,*.Register,*.InSync,*.member.Member,*.PromotionRule,*.ReplicaChoice,*.Votes,*.Candidacy</targetClasses>
         <targetTests>dev.millrace.*Test,dev.millrace.*Test$*</targetTests>
         <millrace.mutantsPerClass>4</millrace.mutantsPerClass>
+        <millrace.mutants.excludedTags>server,long</millrace.mutants.excludedTags>
         <millrace.defaultSeeds>30</millrace.defaultSeeds>
       </properties>
       <build>
@@ -738,10 +739,11 @@
             <configuration>
               <jvm>${millrace.jdk}/bin/java</jvm>
               <parseSurefireConfig>false</parseSurefireConfig>
-              <argLine>${millrace.test.jvm} -Dmillrace.build.directory=${millrace.build.directory} -Dmillrace.defaultSeeds=${millrace.defaultSeeds}</argLine>
-              <excludedGroups>server,long</excludedGroups>
+              <!-- PIT also counts a heap that is 90 % full as a detection, even if it holds only garbage. -->
+              <argLine>${millrace.test.jvm} -Xmx4g -Dmillrace.build.directory=${millrace.build.directory} -Dmillrace.defaultSeeds=${millrace.defaultSeeds}</argLine>
+              <excludedGroups>${millrace.mutants.excludedTags}</excludedGroups>
               <!-- Slow tests of other subjects. -->
-              <excludedTestClasses>*ArchitectureTest,*.engine.net.*,*.engine.command.*,*.engine.snapshot.*,*.engine.tls.*,*.engine.config.*,*.engine.acl.*,*.engine.glob.*</excludedTestClasses>
+              <excludedTestClasses>*ArchitectureTest,*.NetworkServerTest*,*.engine.net.transport.*,*.engine.command.*,*.engine.snapshot.*,*.engine.tls.*,*.engine.config.*,*.engine.acl.*,*.engine.glob.*</excludedTestClasses>
               <features>+CLASSLIMIT(limit[${millrace.mutantsPerClass}])</features>
               <failWhenNoMutations>false</failWhenNoMutations>
               <!-- PIT counts a timeout as a detection, so a test that is merely slow in a new JVM must not reach it. -->
