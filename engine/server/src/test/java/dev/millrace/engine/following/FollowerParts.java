@@ -5,6 +5,7 @@ import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Command;
+import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.transaction.TransactionCommands;
@@ -109,6 +110,7 @@ public final class FollowerParts implements AutoCloseable {
             List.of());
     dataset.dispatching.setServing(dispatcher);
     commands.add(Command.named("note").arity(2).handledBy(call -> applied.add(call.text(1))));
+    commands.add(Command.named("write").arity(2).flags(CommandFlag.WRITE).handledBy(_ -> {}));
     commands.addAll(new TransactionCommands(dispatcher.transactions()));
     Client client = dataset.newInternalClient(1);
     applier =

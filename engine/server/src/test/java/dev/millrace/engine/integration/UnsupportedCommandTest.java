@@ -266,6 +266,21 @@ class UnsupportedCommandTest {
 
   @Simulated
   @Test
+  void anErrorDuringAReplicasHandshakeShouldNotCountAsUnexpected() {
+    try (SimulatedServer master = SimulatedServer.start();
+        RespClient replica = master.connect()) {
+      assertThat(replica.wire("REPLCONF", "unknown", 1)).startsWith("-ERR");
+      replica.call("PSYNC", "?", -1);
+
+      replica.send("UNKNOWN");
+
+      eventually(() -> master.log().contains("Replica generated a reply"));
+      assertThat(master.infoNumber("stats", "unexpected_error_replies")).isOne();
+    }
+  }
+
+  @Simulated
+  @Test
   void l5_aFailedReplicatedWriteShouldPreventPromotion() {
     try (ScriptedMaster master = sending(GOOD + ";INCR k;SET k later");
         SimulatedServer replica = SimulatedServer.start()) {

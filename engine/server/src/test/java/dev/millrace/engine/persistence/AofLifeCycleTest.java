@@ -150,6 +150,20 @@ class AofLifeCycleTest {
 
   @Test
   @Simulated
+  void aMasterWithAFullDiskShouldServeAFullSyncFromMemory() {
+    SimulatedServer master = SimulatedServer.start();
+    master.disk.fillUpTo(0);
+    assertThat(writeUntilRefused(master)).contains("MISCONF");
+    SimulatedServer replica = SimulatedServer.start();
+
+    replica.follow(master);
+
+    replica.awaitEqual(master);
+    assertThat(master.log()).contains("for a full sync to memory");
+  }
+
+  @Test
+  @Simulated
   void aPromotedReplicaShouldRefuseWritesOnAFullDisk() {
     SimulatedServer replica = writableReplicaOf(SimulatedServer.start());
     replica.disk.fillUpTo(0);

@@ -67,6 +67,39 @@ class CandidacyTest {
   }
 
   @Test
+  void shouldAnnounceItsOffsetToItsSiblingsBeforeTheElection() {
+    Member candidate = new Member("a");
+    Node failed = candidate.master("b", 1, 1);
+    Node sibling = candidate.replica("c", failed);
+    candidate.roles.follow(failed);
+    candidate.durable.run();
+    int sentBefore = candidate.sentTo(sibling).size();
+
+    failed.set(NodeFlag.FAILED, true);
+    candidate.candidacy.advance();
+
+    assertThat(candidate.sentTo(sibling)).hasSize(sentBefore + 1).endsWith(PacketType.PONG);
+  }
+
+  @Test
+  void aNodeThatForgotItsPromotionShouldResumeWithoutAnElectionUnlessItIsStuck() {
+    Member restored = new Member("a");
+    Node former = restored.master("b", 1, 1);
+    restored.roles.follow(former);
+    restored.receiveReplicaPong(former, restored.self, 2, 1);
+    restored.world.advance(3_000);
+    restored.host.stuck = true;
+    restored.candidacy.advance();
+    assertThat(restored.self.isReplica()).isTrue();
+
+    restored.host.stuck = false;
+    restored.candidacy.advance();
+
+    assertThat(restored.known.slots.owner(1)).isEqualTo(restored.self);
+    assertThat(restored.self.configEpoch()).isEqualTo(2);
+  }
+
+  @Test
   void shouldNotPromoteAStuckReplica() {
     member.host.stuck = true;
 

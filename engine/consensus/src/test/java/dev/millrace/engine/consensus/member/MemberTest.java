@@ -12,8 +12,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Tests one node against fake voters that reply immediately. */
@@ -21,25 +19,8 @@ class MemberTest {
   private static final Leader OTHER = new Leader("other", 1, "there:1");
 
   private final StubHost host = new StubHost();
-  private final Register register = new Register();
-  private boolean votersReachable = true;
-
-  /** If not null, the voters return this stale reply to queries, as a lagging voter would. */
-  private @Nullable Answer staleReply;
-
-  private final Voters voters =
-      new Voters() {
-        @Override
-        public void poll(String group, Consumer<@Nullable Answer> then) {
-          Answer now = new Answer(true, register.find(group));
-          then.accept(votersReachable ? Objects.requireNonNullElse(staleReply, now) : null);
-        }
-
-        @Override
-        public void propose(Proposal proposal, Consumer<@Nullable Answer> then) {
-          then.accept(votersReachable ? register.decide(proposal) : null);
-        }
-      };
+  private final StubVoters voters = new StubVoters();
+  private final Register register = voters.register;
 
   private Member node(String group) {
     return new Member("g", 1_000, new NodeIdentity("self", 1, group, 0), host, voters);
@@ -126,6 +107,32 @@ class MemberTest {
             "Following there:1, the leader for epoch 1",
             "Lost contact with leader there:1: this node is now a candidate",
             "This node is the leader for epoch 2");
+  }
+
+  @Test
+  void aNewLeaderShouldAnnounceItselfToTheFormerOne() {
+    followOther();
+    Member member = node("id");
+    confirm(member);
+    ticks(member, 50);
+
+    assertThat(host.lastSent)
+        .containsEntry("there:1", new Message.Notice(Message.Kind.ELECTED, "id", 2, "self"));
+  }
+
+  @Test
+  void aPossibleCloneOfTheLeaderShouldNotStandBeforeItsCheckHasEnded() {
+    propose(new Proposal.Lead("g", "id", 1, new Leader("self", 1, "there:1"), false));
+    List<Runnable> replies = new ArrayList<>();
+    host.network = replies::add;
+    host.verdict = Verdict.NOT_LEADER;
+    Member member = restarted(50);
+    ticks(member, 30);
+    assertThat(group().epoch()).isOne();
+
+    replies.getFirst().run();
+    ticks(member, 30);
+    assertThat(host.leads).isTrue();
   }
 
   @Test
@@ -391,7 +398,7 @@ class MemberTest {
     followOther();
     Member member = node("id");
     ticks(member, 3);
-    votersReachable = false;
+    voters.areReachable = false;
     ticks(member, 50);
     assertThat(member.state()).isEqualTo(Member.State.FOLLOWING);
     assertThat(host.followed).isEqualTo("there:1");
@@ -414,7 +421,7 @@ class MemberTest {
   @Test
   void shouldNotFollowAStaleLeaderAfterARestart() {
     followOther();
-    staleReply = new Answer(true, register.find("g"));
+    voters.staleReply = new Answer(true, register.find("g"));
     propose(new Proposal.Lead("g", "id", 2, new Leader("third", 1, "elsewhere:1"), true));
     ticks(node("id"), 5);
     assertThat(host.followed).isEqualTo("elsewhere:1");

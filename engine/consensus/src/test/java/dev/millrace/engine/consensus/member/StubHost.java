@@ -2,7 +2,10 @@ package dev.millrace.engine.consensus.member;
 
 import dev.millrace.engine.config.ConsensusSettings.DismissSlow;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
@@ -19,6 +22,12 @@ class StubHost implements Host {
   String followed = "";
   boolean leads;
   Verdict verdict = Verdict.UNRELATED;
+  int earlyTicks;
+
+  /** Delivers the replies to messages. */
+  Executor network = Runnable::run;
+
+  final Map<String, Message> lastSent = new HashMap<>();
   final List<Follower> followers = new ArrayList<>();
   final List<String> logLines = new ArrayList<>();
 
@@ -103,7 +112,9 @@ class StubHost implements Host {
   public void failHeldReplies() {}
 
   @Override
-  public void tickSoon() {}
+  public void tickSoon() {
+    earlyTicks++;
+  }
 
   @Override
   public String replicationId() {
@@ -127,7 +138,8 @@ class StubHost implements Host {
 
   @Override
   public void send(String address, Message message, Consumer<Verdict> then) {
-    then.accept(verdict);
+    lastSent.put(address, message);
+    network.execute(() -> then.accept(verdict));
   }
 
   @Override

@@ -49,6 +49,24 @@ class ReplicaChoiceTest {
   }
 
   @Test
+  void shouldRankAReplicaWithoutARunIdLast() {
+    first.runId = "";
+    assertThat(chosen()).isSameAs(second);
+  }
+
+  @Test
+  void shouldWaitOnePingPeriodForTheOffsetOfASilentReplica() {
+    world.advance(15_000);
+    third.isSilent = true;
+    world.call("failover", "m");
+    world.advance(500);
+    assertThat(world.events).noneMatch(event -> event.startsWith("+selected-slave"));
+
+    world.advance(1_000);
+    assertThat(world.events).anyMatch(event -> event.startsWith("+selected-slave"));
+  }
+
+  @Test
   void shouldRankByPriorityBeforeOffset() {
     second.offset = 1_001;
     third.extraInfo = "slave_priority:10\r\n";
@@ -79,8 +97,8 @@ class ReplicaChoiceTest {
   @Test
   void shouldPreferTheMostCommonReplicationIdIfNoReplicaMatchesTheMaster() {
     master.replicationId = "0".repeat(40);
-    second.replicationId = "c".repeat(40);
-    second.offset = 9_000_000;
+    first.replicationId = "c".repeat(40);
+    first.offset = 9_000_000;
     third.offset = 1_001;
     assertThat(chosen()).isSameAs(third);
   }

@@ -1,0 +1,67 @@
+package dev.millrace.engine.pipeline;
+
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
+import dev.millrace.engine.testing.RespClient;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class ReplyGateTest {
+  /** The client would otherwise cache the old value for good. */
+  @Simulated
+  @Test
+  void anInvalidationShouldNotOvertakeAReplyThatWaitsForAnFsync() {
+    try (SimulatedServer server = SimulatedServer.start("appendfsync always");
+        RespClient reader = server.connect();
+        RespClient first = server.connect();
+        RespClient second = server.connect()) {
+      reader.call("HELLO", 3);
+      reader.call("CLIENT", "TRACKING", "ON");
+      server.disk.device().delayFsyncs(Duration.ofMillis(100));
+
+      first.send("SET", "k", "old");
+      sleepMillis(10);
+      reader.send("GET", "k");
+      sleepMillis(10);
+      second.send("SET", "k", "new");
+
+      assertThat(reader.readWire()).isEqualTo("$3\r\nold\r\n");
+      assertThat(reader.readWire()).contains("invalidate");
+    }
+  }
+
+  @Simulated
+  @Test
+  void l7_aReplyThatWasHeldShouldNotCountAsOutputOnceItIsSent() {
+    try (SimulatedServer server = SimulatedServer.start("appendfsync always")) {
+      server.client().call("SET", "k", "v");
+      sleepMillis(10);
+
+      assertThat(server.client().text("CLIENT", "INFO")).contains(" omem=0 ");
+    }
+  }
+
+  @Simulated
+  @Test
+  void aReplyShouldWaitOnlyBrieflyForAReplicaWhileTheDiskHangs() {
+    try (SimulatedServer master = SimulatedServer.start();
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.follow(master);
+      master.client().call("SET", "k", "before");
+      sleepMillis(2_000);
+      master.disk.device().hangAfter(0);
+
+      master.client().send("SET", "k", "v");
+      sleepMillis(ReplyOrder.LATE_MILLIS / 2);
+      assertThat(master.client().hasInput()).isFalse();
+      sleepMillis(2 * ReplyOrder.LATE_MILLIS);
+      assertThat(master.client().hasInput()).isTrue();
+
+      master.disk.device().repair();
+      assertThat(master.client().readWire()).isEqualTo("+OK\r\n");
+    }
+  }
+}
