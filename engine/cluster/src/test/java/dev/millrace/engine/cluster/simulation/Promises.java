@@ -105,7 +105,12 @@ final class Promises implements Member.Observer {
     Row self = now.self();
     if (self.isMaster()) {
       Long earlier = savedMasterEpochs.put(node, self.epoch());
-      unless(earlier == null || self.epoch() >= earlier, "%s saves a smaller config epoch", node);
+      // As in Redis, a replica restarts with a config epoch of 0, which CLUSTER RESET then shows.
+      boolean isReset = before.self().isReplica() && !self.hasSlots() && self.epoch() == 0;
+      unless(
+          earlier == null || self.epoch() >= earlier || isReset,
+          "%s saves a smaller config epoch",
+          node);
     }
     if (before.self().isReplica()
         && self.hasSlots()
