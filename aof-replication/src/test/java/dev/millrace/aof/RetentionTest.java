@@ -172,6 +172,7 @@ class RetentionTest {
   void l3_aPinCannotGoBackToBytesThatMayBeDeleted() throws IOException {
     Pin pin = Check.present(filled(new TestStream(1), NOTHING_KEPT).log.pin(5), "held");
 
+    pin.advance(5);
     assertThatThrownBy(() -> pin.advance(4)).hasMessageContaining("cannot go back");
   }
 
