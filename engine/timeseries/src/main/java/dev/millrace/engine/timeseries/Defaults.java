@@ -12,6 +12,7 @@ import java.util.Set;
 import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -122,9 +123,16 @@ record Defaults(
     }
   }
 
+  /** Drops a rule's empty fields, and gives a zero its unit. */
+  static String strictRule(String text) {
+    return Stream.of(text.split(":", -1))
+        .filter(field -> !field.isEmpty())
+        .map(field -> field.matches("0+") ? "0m" : field)
+        .collect(Collectors.joining(":"));
+  }
+
   private static DefaultRule rule(String text) {
-    String[] parts =
-        Stream.of(text.split(":", -1)).filter(part -> !part.isEmpty()).toArray(String[]::new);
+    String[] parts = strictRule(text).split(":", -1);
     if (parts.length < 3 || parts.length > 4 || millis(parts[1]) == 0) {
       throw new IllegalArgumentException(text);
     }
@@ -136,9 +144,6 @@ record Defaults(
   }
 
   private static long millis(String text) {
-    if (text.matches("0+")) {
-      return 0;
-    }
     Matcher duration = DURATION.matcher(text);
     if (!duration.matches()) {
       throw new IllegalArgumentException(text);

@@ -47,16 +47,9 @@ final class SourceDefaults implements SourceFact {
     return switch (setting) {
       case IGNORE_MAX_VAL_DIFF -> value.replaceFirst("^\\+", "");
       case COMPACTION_POLICY ->
-          Stream.of(value.split(";", -1)).map(SourceDefaults::strictRule).collect(joining(";"));
+          Stream.of(value.split(";", -1)).map(Defaults::strictRule).collect(joining(";"));
       default -> value;
     };
-  }
-
-  private static String strictRule(String rule) {
-    return Stream.of(rule.split(":", -1))
-        .filter(field -> !field.isEmpty())
-        .map(field -> field.matches("0+") ? "0m" : field)
-        .collect(joining(":"));
   }
 
   @Override
