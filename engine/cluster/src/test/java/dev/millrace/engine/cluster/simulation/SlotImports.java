@@ -23,9 +23,7 @@ final class SlotImports extends Run implements Member.Observer {
 
   void play() {
 
-    writers.checkSafeWrites();
-    writers.pauseUpTo(30);
-    writers.start();
+    startWriters(30);
     cluster.sleep(500);
     if (nodes.size() > MASTERS) {
       loseImporterWhoseReplicaLags();
@@ -46,9 +44,7 @@ final class SlotImports extends Run implements Member.Observer {
 
   /** One fsync of the target's AOF takes seconds, while nodes.conf is saved quickly. */
   void loseImporterWhoseAofLags() {
-    writers.checkSafeWrites();
-    writers.pauseUpTo(30);
-    writers.start();
+    startWriters(30);
     Member target = nodes.getFirst();
     int slot = writers.keys.getLast().slot();
     target.service.disk.device().slowDown(5_000);
@@ -63,10 +59,8 @@ final class SlotImports extends Run implements Member.Observer {
 
   /** While fsyncs are too slow for a handoff, the target says so and attempts none. */
   void importOntoSlowDisk() {
-    writers.checkSafeWrites();
     // Between rarer writes, a handoff could find everything fsynced.
-    writers.pauseUpTo(6);
-    writers.start();
+    startWriters(6);
     Member target = nodes.getFirst();
     int slot = writers.keys.getLast().slot();
     target.service.disk.device().delayFsyncs(Duration.ofMillis(900));
@@ -83,6 +77,12 @@ final class SlotImports extends Run implements Member.Observer {
     target.service.disk.device().repair();
     cluster.await("the import does not complete", () -> target.self().slots().get(slot));
     recover();
+  }
+
+  private void startWriters(int pauseMillisMax) {
+    writers.checkSafeWrites();
+    writers.pauseUpTo(pauseMillisMax);
+    writers.start();
   }
 
   private static void startImport(Member target, int slot) {
