@@ -13,64 +13,98 @@ encode() {
   }' "$@"
 }
 
-# rehearse LINES PORT DIRECTORY: sends a server a mix of commands with a replica attached, then requests
-# a partial resync from an offset that is only on disk.
+# How long a slow or busy machine may take for each step.
+patience_seconds=300
+
+# rehearse LINES DIRECTORY PORT: sends a server a mix of commands with a replica attached, then requests
+# a partial resync from an offset that is only on disk. Fails unless all of that has happened.
 rehearse() {
   local lines=$1 round reader id offset
   {
     cat "$lines/once.txt"
     awk '{ line[NR] = $0 } END { for (i = 0; i < 1500; i++) for (j = 1; j <= NR; j++) print line[j] }' "$lines/often.txt"
     echo QUIT
-  } | encode >"$3/requests"
+  } | encode >"$2/requests" || return 1
   for round in 1 2; do
-    exec 3<>"/dev/tcp/127.0.0.1/$2" || return 0
-    timeout 30 cat <&3 >/dev/null &
+    exec 3<>"/dev/tcp/127.0.0.1/$3" || return 1
+    timeout "$patience_seconds" cat <&3 >/dev/null &
     reader=$!
-    cat "$3/requests" >&3
-    wait "$reader" || true
+    timeout "$patience_seconds" cat "$2/requests" >&3 || return 1
+    wait "$reader" || return 1
     exec 3>&-
     if [ "$round" = 1 ]; then
-      ask_to_follow "$2" '? -1' || return 0
-      read -r -t 5 _ id offset <&4 || return 0
-      timeout 20 cat <&4 >/dev/null &
+      ask_to_follow "$3" '? -1' || return 1
+      # A master sends empty lines while it prepares a full sync.
+      while [ -z "${id:-}" ]; do read -r -t "$patience_seconds" _ id offset <&4 || return 1; done
+      cat <&4 >/dev/null &
     fi
   done
   exec 4>&-
-  ask_to_follow "$2" "$id $((${offset%$'\r'} + 1))" || return 0
+  ask_to_follow "$3" "$id $((${offset%$'\r'} + 1))" || return 1
+  read -r -t "$patience_seconds" _ <&4 || return 1
   timeout 2 cat <&4 >/dev/null || true
   exec 4>&-
   kill %% 2>/dev/null || true
+  accepts_a_write "$2" "$3"
 }
 
 # ask_to_follow PORT FROM: sends PSYNC as a replica would; the reply arrives on descriptor 4.
 ask_to_follow() {
   exec 4<>"/dev/tcp/127.0.0.1/$1" || return 1
   printf 'REPLCONF capa eof capa psync2\r\n' >&4
-  IFS= read -r -t 5 _ <&4 || true
+  IFS= read -r -t "$patience_seconds" _ <&4 || return 1
   printf 'PSYNC %s\r\n' "$2" >&4
 }
 
+# accepts_a_write DIRECTORY PORT
+accepts_a_write() {
+  local reply
+  exec 3<>"/dev/tcp/127.0.0.1/$2" || return 1
+  printf 'SET trial run\r\n' >&3
+  read -r -t "$patience_seconds" reply <&3 && [ "$reply" = $'+OK\r' ]
+}
+
+# run_server CLIENT SERVER_COMMAND …: starts a server in a temporary directory, calls `CLIENT DIRECTORY PORT` once it is
+# ready, and stops it. Fails unless the client succeeds and the server exits with status 0, and then prints the server log's end.
+run_server() (
+  scratch=$(mktemp -d) || exit 1
+  # Below the ports that the kernel gives to outgoing connections.
+  port=$((20000 + RANDOM % 12000))
+  "${@:2}" --port "$port" --bind 127.0.0.1 --dir "$scratch" >"$scratch/log" 2>&1 9>&- &
+  server=$!
+  trap '[ -z "$server" ] || kill -9 "$server" 2>/dev/null; rm -rf "$scratch"' EXIT
+  fail() {
+    tail -n 5 "$scratch/log" | cut -c1-200 >&2
+    exit 1
+  }
+  deadline=$((SECONDS + patience_seconds))
+  until grep -qs 'Ready to accept' "$scratch/log"; do
+    kill -0 "$server" 2>/dev/null && [ "$SECONDS" -lt "$deadline" ] || fail
+    sleep 0.1
+  done
+  ("$1" "$scratch" "$port") 2>/dev/null && kill "$server" 2>/dev/null || fail
+  stopped=$server server=
+  wait "$stopped" || fail
+)
+
 # make_cache LINES JAVA FLAGS LIB CACHE: runs a server once under load, so that the JVM writes the classes it
 # has loaded and linked to the AOT cache. Later starts take a third of the time, and the first snapshot, the
-# first replica and the first resync from disk find their classes ready. The cache is optional. Method profiles
+# first replica and the first resync from disk find their classes ready. Method profiles
 # are left out, because they would keep the JIT compiler busy during startup. So is machine code, which
 # would crash on a processor that has fewer instructions than this one.
+#
+# The JVM also writes a cache if the run is cut short, and such a cache can crash every later start. So CACHE appears
+# only after a complete run and a trial start. Otherwise this fails; a server needs no cache.
 make_cache() {
-  local scratch port server tries=0
-  scratch=$(mktemp -d)
-  port=$((20000 + RANDOM % 20000))
-  rm -f "$5"
-  "$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags" -XX:AOTCacheOutput="$5" \
-    -XX:+UnlockDiagnosticVMOptions -XX:-AOTRecordTraining -XX:-AOTAdapterCaching -XX:-AOTStubCaching -cp "$4/*" \
-    dev.millrace.engine.server.MillraceServer --port "$port" --bind 127.0.0.1 --dir "$scratch" \
-    --repl-backlog-size 16kb >"$scratch/log" 2>&1 9>&- &
-  server=$!
-  while ! grep -qs 'Ready to accept' "$scratch/log" && kill -0 "$server" 2>/dev/null && [ "$tries" -lt 100 ]; do
-    sleep 0.1
-    tries=$((tries + 1))
-  done
-  (rehearse "$1" "$port" "$scratch") 2>/dev/null || true
-  kill "$server" 2>/dev/null || true
-  wait "$server" 2>/dev/null || true
-  rm -rf "$scratch"
+  local training_lines=$1 draft=$5.draft status=0
+  local jvm=("$2" "@$3/jvm.flags" "@$3/program.flags" "@$3/server.flags" "-XX:ErrorFile=$draft.crash")
+  local program=(-cp "$4/*" dev.millrace.engine.server.MillraceServer)
+  train() { rehearse "$training_lines" "$@"; }
+  rm -f "$5" "$draft"*
+  run_server train "${jvm[@]}" "-XX:AOTCacheOutput=$draft" -XX:+UnlockDiagnosticVMOptions \
+    -XX:-AOTRecordTraining -XX:-AOTAdapterCaching -XX:-AOTStubCaching "${program[@]}" --repl-backlog-size 16kb &&
+    run_server accepts_a_write "${jvm[@]}" "-XX:AOTCache=$draft" -XX:AOTMode=on "${program[@]}" &&
+    sync "$draft" && mv "$draft" "$5" || status=1
+  rm -f "$draft"*
+  return "$status"
 }
