@@ -2,6 +2,7 @@ package dev.millrace.engine.memory;
 
 import dev.millrace.backlog.Mappings;
 import dev.millrace.backlog.SystemCall;
+import java.lang.foreign.Arena;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
@@ -28,15 +29,14 @@ public final class Pages {
   private static final int MADV_HUGEPAGE = 14;
   private static final int MADV_NOHUGEPAGE = 15;
   private static final long NO_MEMORY = -12;
-  private static final int PRIO_PROCESS = 0;
   private static final int CALLING_THREAD = 0;
-  private static final int NICE_MAX = 19;
+  private static final int SCHED_BATCH = 3;
 
   private static final SystemCall MMAP = SystemCall.returningLong("mmap");
   private static final SystemCall MUNMAP = SystemCall.returningInt("munmap");
   private static final SystemCall MADVISE = SystemCall.returningInt("madvise");
   private static final SystemCall MREMAP = SystemCall.returningLong("mremap");
-  private static final SystemCall SETPRIORITY = SystemCall.returningInt("setpriority");
+  private static final SystemCall SET_SCHEDULER = SystemCall.returningInt("sched_setscheduler");
   private static final LongAdder MAPPED_BYTES = new LongAdder();
 
   private Pages() {}
@@ -191,10 +191,15 @@ public final class Pages {
     }
   }
 
-  /** Gives the calling thread the lowest priority; setpriority is per-thread on Linux. */
-  static void lowerThreadPriority() {
-    long result = SETPRIORITY.call(PRIO_PROCESS, CALLING_THREAD, NICE_MAX);
-    assert result == 0 : "setpriority: " + SystemCall.describe(result);
+  /**
+   * Keeps the calling thread from preempting others when it wakes; its share of a core stays the
+   * same. Only a hint.
+   */
+  static void scheduleAsBatch() {
+    try (Arena arena = Arena.ofConfined()) {
+      // A sched_param with priority 0.
+      long _ = SET_SCHEDULER.call(CALLING_THREAD, SCHED_BATCH, arena.allocate(64).address());
+    }
   }
 
   /** Bytes currently mapped through this class, process-wide. */

@@ -92,8 +92,7 @@ final class PreparedPages {
       long to = Math.min(bytes, from + TASK_BYTES);
       // Fault the pages in by writing to them. madvise could do that too, but would block the
       // allocator's mmap calls while it runs. A fault in Java code would hold up a garbage
-      // collection,
-      // and so all threads, for as long as this low-priority thread waits for a core.
+      // collection, and so all threads.
       for (long at = from; at < to && state.get() == IN_PROGRESS; at += Pages.HUGE_PAGE_BYTES) {
         long _ = MEMSET.call(address + at, 0, Math.min(Pages.HUGE_PAGE_BYTES, to - at));
       }
@@ -193,15 +192,16 @@ final class PreparedPages {
   }
 
   /**
-   * Creates the prefaulting thread. It has low priority, so that it does not take CPU time from the
-   * executor on a machine with few cores.
+   * Creates the prefaulting thread. Its wake-up must not preempt the executor. But its priority
+   * must not be low either: during a page fault it holds a kernel lock that the executor needs to
+   * map memory, also while it waits for a core.
    */
   private static Thread thread(Runnable work) {
     return Thread.ofPlatform()
         .name("prepared-pages")
         .daemon()
         .unstarted(() -> {
-          Pages.lowerThreadPriority();
+          Pages.scheduleAsBatch();
           work.run();
         });
   }
