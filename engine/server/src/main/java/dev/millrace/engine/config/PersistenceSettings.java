@@ -27,6 +27,14 @@ public final class PersistenceSettings {
     NO
   }
 
+  /** Whether an automatic rewrite waits for the end of a write peak. */
+  public enum PostponeRewrite {
+    /** While the percentage and the minimum size have their defaults. */
+    AUTO,
+    YES,
+    NO
+  }
+
   /** When the reply to a write waits for the AOF write. */
   public enum WriteBeforeReply {
     /** While a replica keeps up, and the disk does too. */
@@ -51,6 +59,7 @@ public final class PersistenceSettings {
   public final BooleanDirective noAppendfsyncOnRewrite;
   public final NumberDirective autoAofRewritePercentage;
   public final NumberDirective autoAofRewriteMinSize;
+  public final ChoiceDirective<PostponeRewrite> autoAofRewritePostpone;
   public final BooleanDirective aofLoadTruncated;
   public final BooleanDirective skipUnsupportedTypes;
   public final ChoiceDirective<WriteBeforeReply> aofWriteBeforeReply;
@@ -142,6 +151,7 @@ public final class PersistenceSettings {
     noAppendfsyncOnRewrite = declare.bool("no-appendfsync-on-rewrite", false);
     autoAofRewritePercentage = declare.integer("auto-aof-rewrite-percentage", 100, 0, INT_MAX);
     autoAofRewriteMinSize = declare.memory("auto-aof-rewrite-min-size", 64 * MEGA, 0, LONG_MAX);
+    autoAofRewritePostpone = declare.choice("auto-aof-rewrite-postpone", PostponeRewrite.AUTO);
     aofLoadTruncated = declare.bool("aof-load-truncated", true);
     skipUnsupportedTypes = declare.bool("skip-unsupported-types", false, IMMUTABLE);
     aofWriteBeforeReply = declare.choice("aof-write-before-reply", WriteBeforeReply.AUTO);

@@ -66,9 +66,17 @@ record DueSnapshots(
     long rate = peak.bytesPerSecond();
     // The next check is a second from now.
     return rate > 0
-        && hasDefaultRule()
+        && isPostponing()
         && log.retention().hasAmpleRoom(snapshots.datasetBytes())
         && bytesSinceBase + rate < log.retention().baseIntervalBytesMax(rate);
+  }
+
+  private boolean isPostponing() {
+    return switch (settings.autoAofRewritePostpone.value()) {
+      case AUTO -> hasDefaultRule();
+      case YES -> true;
+      case NO -> false;
+    };
   }
 
   private boolean hasDefaultRule() {
@@ -81,7 +89,7 @@ record DueSnapshots(
         new BaseRule(
             settings.autoAofRewritePercentage.value(), settings.autoAofRewriteMinSize.value());
     long duringBytes = bases.bytesDuringNewest(log);
-    if (hasDefaultRule()) {
+    if (hasDefaultRule() || isPostponing()) {
       // A rewrite that has given way to a peak must not postpone the next beyond this size.
       duringBytes = Math.min(duringBytes, (log.retention().autoBytes() - baseBytes) / 2);
     }

@@ -62,9 +62,21 @@ class PostponedRewriteTest {
     }
   }
 
+  @Test
+  void aRewriteShouldWaitUnderAnotherMinimumSizeIfToldTo() throws Exception {
+    try (LiveServer server = withBase("auto-aof-rewrite-min-size", "100mb")) {
+      server.client().text("CONFIG", "SET", "auto-aof-rewrite-postpone", "yes");
+      write(server, 400);
+
+      assertThat(rewrites(server)).isEqualTo(1);
+      assertThat(server.infoNumber("persistence", "aof_rewrite_scheduled")).isEqualTo(1);
+    }
+  }
+
   @ParameterizedTest
   @CsvSource({
-    "auto-aof-rewrite-min-size, 63mb",
+    "auto-aof-rewrite-postpone, no",
+    "auto-aof-rewrite-min-size, 65mb",
     "auto-aof-rewrite-percentage, 101",
     "aof-retention-size, 256mb",
     "aof-retention-time, 5"
