@@ -9,8 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Frees deleted data incrementally, so that FLUSHALL or DEL of a large value does not stall the
  * executor. Two kinds of data are queued: values with many allocations, and the tables of flushed
- * databases. Queued memory still counts as used. The queue is bounded, because it holds only memory
- * that was already in use.
+ * databases. Queued memory still counts as used.
+ *
+ * <p>The queue is bounded (law L7), because a command that allocates also frees ({@link
+ * #payForAllocations}). So memory grows only while no garbage is waiting, and live data and garbage
+ * together never need much more than live data once did. A command that only deletes pays nothing.
  *
  * <p>If a snapshot is still reading a deleted value, the value stays queued until the snapshot is
  * done with it. Deleting a value therefore never requires a copy.
@@ -22,6 +25,15 @@ public final class LazyFree {
   public static final int EAGER_EFFORT = 64;
 
   private static final int BUCKETS_PER_STEP = 8;
+
+  /** A command frees this many bytes for each that it allocates, which also covers the buckets. */
+  private static final int FREED_PER_ALLOCATED = 2;
+
+  /**
+   * What a step counts for at least. One that passes over a table's buckets frees nothing until the
+   * end of the table, and a small command must not have to get there.
+   */
+  private static final int STEP_BYTES_MIN = 512;
 
   /**
    * Data that was removed from a value and still has to be freed, while the value itself remains in
@@ -74,6 +86,9 @@ public final class LazyFree {
   private final EntryVisitor freeFlushed = this::freeFlushed;
   private @Nullable Table current;
   private long beingSavedBytes;
+
+  /** Keeps a transaction or a script from paying again for what its commands have paid. */
+  private long paidMark;
 
   LazyFree(EntryStore store, KeyspaceClock clock, KeyspaceStatistics statistics) {
     this.store = store;
@@ -152,9 +167,7 @@ public final class LazyFree {
    * @return whether more remains
    */
   public boolean slice(long budgetNanos) {
-    while (!beingSaved.isEmpty() && !store.isBeingSaved(beingSaved.peek())) {
-      entries.add(takeSaved());
-    }
+    queueSaved();
     if (isIdle()) {
       return false;
     }
@@ -163,6 +176,40 @@ public final class LazyFree {
       step();
     } while (!isIdle() && clock.nanos() - start < budgetNanos);
     return !isIdle();
+  }
+
+  /** The mark to pass to {@link #payForAllocations} after a command. */
+  public long allocationMark() {
+    return store.memory().allocatedBytes();
+  }
+
+  /**
+   * Frees garbage in proportion to what was allocated since the mark. Call between commands, which
+   * may be those of a transaction or a script.
+   */
+  public void payForAllocations(long mark) {
+    if (!isIdle() || !beingSaved.isEmpty()) {
+      long unpaidBytes = allocationMark() - Math.max(mark, paidMark);
+      paidMark = allocationMark();
+      freeBytes(FREED_PER_ALLOCATED * unpaidBytes);
+    }
+  }
+
+  private void freeBytes(long bytes) {
+    if (bytes > 0) {
+      queueSaved();
+    }
+    for (long left = bytes; left > 0 && !isIdle(); ) {
+      long used = store.memory().usedBytes();
+      step();
+      left -= Math.max(STEP_BYTES_MIN, used - store.memory().usedBytes());
+    }
+  }
+
+  private void queueSaved() {
+    while (!beingSaved.isEmpty() && !store.isBeingSaved(beingSaved.peek())) {
+      entries.add(takeSaved());
+    }
   }
 
   private long takeSaved() {

@@ -30,6 +30,7 @@ public final class SlabAllocator implements AutoCloseable {
   private PreparedPages prepared;
   private LargeBlocks large;
   private long usedBytes;
+  private long allocatedBytes;
   private long softLimitBytes = Long.MAX_VALUE;
   private boolean closed;
 
@@ -68,7 +69,9 @@ public final class SlabAllocator implements AutoCloseable {
     } else {
       block = rawAllocate(bytes, use);
     }
-    usedBytes += accountedBytes(bytes);
+    long accounted = accountedBytes(bytes);
+    usedBytes += accounted;
+    allocatedBytes += accounted;
     return block;
   }
 
@@ -83,6 +86,16 @@ public final class SlabAllocator implements AutoCloseable {
   /** Like {@link #allocateZeroed}, for randomly accessed tables, which benefit from huge pages. */
   public long allocateTable(long bytes) {
     return zeroed(allocate(bytes, BlockUse.TABLE), bytes);
+  }
+
+  /**
+   * Like {@link #allocateTable}, for a hash table's buckets, which {@link #allocatedBytes()} leaves
+   * out: one small entry can double them.
+   */
+  public long allocateBuckets(long bytes) {
+    long table = allocateTable(bytes);
+    allocatedBytes -= accountedBytes(bytes);
+    return table;
   }
 
   private static long zeroed(long block, long bytes) {
@@ -177,6 +190,7 @@ public final class SlabAllocator implements AutoCloseable {
       long change = LargeBlocks.pageBytesFor(bytes) - LargeBlocks.pageBytesOf(address);
       long moved = large.reallocate(address, bytes);
       usedBytes += change;
+      allocatedBytes += Math.max(0, change);
       return moved;
     }
     if (!wasLarge
@@ -266,6 +280,11 @@ public final class SlabAllocator implements AutoCloseable {
   /** Allocated bytes, rounded up to size classes or, for large blocks, to whole pages. */
   public long usedBytes() {
     return usedBytes;
+  }
+
+  /** All that was ever added to {@link #usedBytes()}, except {@link #allocateBuckets}. */
+  public long allocatedBytes() {
+    return allocatedBytes;
   }
 
   /** Bytes of the slabs in use and of the pages of large blocks. */

@@ -34,7 +34,7 @@ final class DictTable {
   }
 
   void allocate(SlabAllocator memory, int newLog2) {
-    set(memory.allocateTable(bytes(newLog2)), newLog2);
+    set(memory.allocateBuckets(bytes(newLog2)), newLog2);
   }
 
   /** Returns the size in bytes of a table with 2^log2 buckets. */

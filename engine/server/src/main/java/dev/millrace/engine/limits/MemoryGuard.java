@@ -91,7 +91,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
    */
   boolean wouldRefuseAsMaster() {
     return keyspace.evictionPolicy() == EvictionPolicy.NOEVICTION
-        && countedBytes() > room.bytesAsMaster();
+        && countedBytes() > room.bytesAsMaster()
+        && keyspace.lazyFree().isIdle();
   }
 
   /** Called when {@code maxmemory} changes. */
@@ -156,7 +157,8 @@ final class MemoryGuard implements Gatekeeper, Periodic, Slice {
       if (isSnapshotCongested.getAsBoolean()) {
         // The running snapshot may have to save a key before we evict it, but its buffer is full.
         // Postpone eviction until there is space. Client writes are paused meanwhile.
-        unfinished = keyspace.evictionPolicy() != EvictionPolicy.NOEVICTION;
+        unfinished =
+            keyspace.evictionPolicy() != EvictionPolicy.NOEVICTION || !keyspace.lazyFree().isIdle();
         return unfinished;
       } else if (!keyspace.lazyFree().isIdle()) {
         // Finish lazy freeing before evicting another key, because a large value counts as used

@@ -17,6 +17,7 @@ import dev.millrace.engine.command.Transaction;
 import dev.millrace.engine.command.TransactionQueues;
 import dev.millrace.engine.command.script.ScriptRunner;
 import dev.millrace.engine.command.transaction.TransactionRunner;
+import dev.millrace.engine.keyspace.LazyFree;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.pipeline.Gatekeeper.Context;
 import dev.millrace.engine.protocol.Request;
@@ -38,6 +39,7 @@ import org.jspecify.annotations.Nullable;
 public final class Dispatcher implements AutoCloseable {
   private final Environment environment;
   private final Call call;
+  private final LazyFree garbage;
   private final Effects effects;
   private final Effects.Sink sink;
   private final Admission admission;
@@ -80,6 +82,7 @@ public final class Dispatcher implements AutoCloseable {
       List<CallObserver> observers) {
     this.environment = environment;
     this.call = call;
+    this.garbage = call.keyspace().lazyFree();
     this.effects = effects;
     this.sink = sink;
     this.statistics = statistics;
@@ -330,6 +333,7 @@ public final class Dispatcher implements AutoCloseable {
     long errorsBefore = client.reply().errors();
     long replyMark = client.reply().bytesPending();
     long edits = internalErrors.edits();
+    long allocated = garbage.allocationMark();
     try {
       handler.run(call);
       // Errors inside EXEC are counted against the individual commands.
@@ -342,6 +346,7 @@ public final class Dispatcher implements AutoCloseable {
     }
     call.replyBytes(client.reply().bytesPending() - replyMark);
     call.end();
+    garbage.payForAllocations(allocated);
     return failed;
   }
 

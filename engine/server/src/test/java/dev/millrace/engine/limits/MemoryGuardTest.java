@@ -94,6 +94,17 @@ class MemoryGuardTest {
   }
 
   @Test
+  void garbageAloneShouldNotCauseAnOomReply() throws ConfigException {
+    set("maxmemory", used() * 9 / 10);
+    fixture.dataset.keyspace.flush(true);
+    assertThat(guard.wouldRefuseAsMaster()).isFalse();
+    snapshotCongested = true;
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).isNull();
+    snapshotCongested = false;
+    assertThat(guard.refusal(WRITING, Context.TO_RUN)).isNull();
+  }
+
+  @Test
   void shouldEvictInTheBackgroundWhenTheLimitIsLowered() throws ConfigException {
     set("maxmemory-policy", "allkeys-random");
     finish();
