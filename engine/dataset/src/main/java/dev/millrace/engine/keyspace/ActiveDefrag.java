@@ -5,18 +5,13 @@ import dev.millrace.engine.memory.SlabAllocator;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Starts defragmentation passes ({@link Compaction}) when slabs are fragmented, and limits them to
- * a share of the executor's time.
- *
- * <p>Defragmentation runs briefly after each iteration of the executor's loop. With a 10 % share,
- * for example, it runs for 0.1 ms if 1 ms has elapsed. Client latency therefore grows by a
- * percentage, not by a fixed pause.
+ * Starts defragmentation passes ({@link Compaction}) when slabs are fragmented, and decides which
+ * share of the time they need. A server's executor grants that share; a replay calls {@link
+ * #keepUp}.
  *
  * <p>Owned by: executor thread.
  */
 public final class ActiveDefrag {
-  private static final long SLICE_NANOS_MAX = 1_000_000;
-
   /**
    * Memory growth that triggers an extra fragmentation check. A fast client can add tens of
    * megabytes between periodic checks.
@@ -35,12 +30,6 @@ public final class ActiveDefrag {
 
   /** The percentage of executor time given to defragmentation; 0 while no pass is running. */
   private int effortPercent;
-
-  /**
-   * How long defragmentation may still run before it must pause. Negative if the last step ran
-   * over.
-   */
-  private long budgetNanos;
 
   private long lastSliceNanos;
   private long hitsBeforePass;
@@ -80,6 +69,11 @@ public final class ActiveDefrag {
     return effortPercent;
   }
 
+  /** Whether the slabs take more than {@code maxmemory}, which a pass then enforces. */
+  public boolean isBeyondMaxmemory() {
+    return policy.maxmemoryBytes() > 0 && memory.reservedBytes() > policy.maxmemoryBytes();
+  }
+
   /**
    * Measures fragmentation, and starts a pass or raises the running pass's CPU share. Called ten
    * times a second.
@@ -99,19 +93,17 @@ public final class ActiveDefrag {
       // pass ends.
       effortPercent = Math.max(effortPercent, neededEffort());
     } else if (isPassNeeded()) {
-      budgetNanos = 0;
       lastSliceNanos = clock.nanos();
       beginPass();
     }
   }
 
   /**
-   * Defragments for a percentage of the time that has passed since the last call. Called after each
-   * executor loop iteration.
+   * Continues a running pass for about the given time.
    *
    * @return the time spent, in nanoseconds
    */
-  public long slice() {
+  public long slice(long budgetNanos) {
     if (memory.reservedBytes() - checkedReservedBytes >= GROWTH_BYTES) {
       check();
     }
@@ -119,20 +111,28 @@ public final class ActiveDefrag {
       return 0;
     }
     long start = clock.nanos();
-    long elapsed = start - lastSliceNanos;
-    lastSliceNanos = start;
-    statistics.defragNanos += elapsed;
-    statistics.currentDefragNanos += elapsed;
-    budgetNanos = Math.min(SLICE_NANOS_MAX, budgetNanos + elapsed * effortPercent / 100);
-    long spent = 0;
-    while (spent < budgetNanos && effortPercent > 0) {
+    long now = start;
+    while (now - start < budgetNanos && effortPercent > 0) {
       if (!compaction.step(policy.maxScanFields())) {
         endPass();
       }
-      spent = clock.nanos() - start;
+      now = clock.nanos();
     }
-    budgetNanos -= spent;
-    return spent;
+    statistics.defragNanos += now - lastSliceNanos;
+    statistics.currentDefragNanos += effortPercent > 0 ? now - lastSliceNanos : 0;
+    lastSliceNanos = now;
+    return now - start;
+  }
+
+  /**
+   * Defragments in a replay, which has neither ticks nor background tasks. A pass takes its share
+   * of the time since the last call. Call between commands.
+   */
+  public void keepUp() {
+    check();
+    if (effortPercent > 0) {
+      slice((clock.nanos() - lastSliceNanos) * effortPercent / (100 - effortPercent));
+    }
   }
 
   private boolean isPassNeeded() {

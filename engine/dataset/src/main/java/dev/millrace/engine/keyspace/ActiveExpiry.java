@@ -7,7 +7,7 @@ import dev.millrace.engine.struct.EntryVisitor;
  * The active expiry cycle, which deletes expired keys that are never accessed. The cycle runs in
  * short time slices, each resuming where the last one stopped. It scans each database's keys with a
  * TTL in turn, and moves on once a sample contains few expired keys. {@link #isBehind} reports
- * whether a slice ran out of time, and {@link ExpiryTurns} schedules the next slice.
+ * whether a slice ran out of time.
  *
  * <p>Owned by: executor thread.
  */

@@ -35,7 +35,6 @@ public final class Keyspace implements AutoCloseable {
   private final Inspection inspection;
   private final LazyFree lazyFree;
   private final ActiveExpiry activeExpiry;
-  private final ExpiryTurns expiryTurns;
   private final Eviction eviction;
   private final ActiveDefrag defrag;
   private boolean hasLocalWrites;
@@ -88,7 +87,6 @@ public final class Keyspace implements AutoCloseable {
     this.inspection = new Inspection(store, recency);
     this.lazyFree = new LazyFree(store, clock, statistics);
     this.activeExpiry = new ActiveExpiry(this);
-    this.expiryTurns = new ExpiryTurns(this, activeExpiry);
     this.eviction = new Eviction(this);
     this.defrag = new ActiveDefrag(this);
     this.scratchDatabase = new Database(this, -1, new EntryTables(store, keys));
@@ -394,9 +392,14 @@ public final class Keyspace implements AutoCloseable {
     return expired;
   }
 
-  /** The scheduler for active expiry. */
-  public ExpiryTurns expiryTurns() {
-    return expiryTurns;
+  /** Whether the last {@link #expireSlice} ran out of time while much had expired. */
+  public boolean isExpiryBehind() {
+    return activeExpiry.isBehind();
+  }
+
+  /** The percentage of a busy executor's time that active expiry needs while it is behind. */
+  public int expirySharePercent() {
+    return activeExpiry.sharePercent();
   }
 
   /** The active defragmenter, which empties sparsely used slabs to release their memory. */

@@ -46,7 +46,7 @@ class ActiveDefragTest {
   private void runToEnd() {
     for (int round = 0; round < 100_000 && defrag.effortPercent() > 0; round++) {
       fixture.clock.advance(100);
-      defrag.slice();
+      defrag.slice(25);
     }
     assertThat(defrag.effortPercent()).isZero();
   }
@@ -55,7 +55,7 @@ class ActiveDefragTest {
   void shouldNotRunWithoutFragmentation() {
     fill();
     start(new DefragPolicy(true, 1, 0, 100, 1, 25, 16, 0));
-    assertThat(defrag.slice()).isZero();
+    assertThat(defrag.slice(25)).isZero();
     assertThat(defrag.effortPercent()).isZero();
   }
 
@@ -83,23 +83,28 @@ class ActiveDefragTest {
   }
 
   @Test
-  void l6_shouldUseTheConfiguredCpuShareInShortSteps() {
+  void l6_aSliceShouldEndAfterItsTime() {
     fill();
     deleteNineTenths();
     fixture.clock.nanosPerRead = 1_000;
     start(ON);
     assertThat(defrag.effortPercent()).isEqualTo(25);
-    long spent = 0;
-    for (int round = 0; round < 20; round++) {
-      fixture.clock.advance(30_000);
-      long slice = defrag.slice();
-      assertThat(slice).isLessThanOrEqualTo(12_000);
-      spent += slice;
+    assertThat(defrag.slice(10_000)).isEqualTo(10_000);
+  }
+
+  @Test
+  void aReplayShouldDefragmentForTheConfiguredShareOfItsTime() {
+    fill();
+    deleteNineTenths();
+    fixture.clock.nanosPerRead = 100;
+    start(ON);
+    long begin = fixture.clock.nanos();
+    for (int batch = 0; batch < 5; batch++) {
+      fixture.clock.advance(6_000);
+      defrag.keepUp();
     }
-    assertThat(100.0 * spent / statistics.currentDefragNanos()).isBetween(24.0, 26.0);
-    fixture.clock.nanosPerRead = 100_000;
-    fixture.clock.advance(60_000_000_000L);
-    assertThat(defrag.slice()).isEqualTo(1_000_000);
+    assertThat(statistics.defragHits()).isPositive();
+    assertThat(5 * 6_000.0 / (double) (fixture.clock.nanos() - begin)).isBetween(0.7, 0.76);
   }
 
   @Test
@@ -142,7 +147,7 @@ class ActiveDefragTest {
     start(ON);
     defrag.policy(DefragPolicy.OFF);
     fixture.clock.advance(1_000_000);
-    assertThat(defrag.slice()).isZero();
+    assertThat(defrag.slice(25)).isZero();
     assertThat(defrag.effortPercent()).isZero();
   }
 

@@ -161,37 +161,20 @@ class ExpiryTest {
   }
 
   @Test
-  void activeExpiryShouldUseLessCpuWhileClientsAreBusy() {
-    // Simulated costs: 10 µs to sample about 20 keys, and 150 µs for a batch of client commands.
+  void activeExpiryShouldAskForMoreTimeWhileManyKeysHaveExpired() {
     fixture.clock.nanosPerRead = 10_000;
-    for (boolean busy : new boolean[] {true, false}) {
-      for (int i = 0; i < 6_000; i++) {
-        fixture.set(i % 2, "k" + i, "v", fixture.clock.millis);
-      }
-      fixture.clock.millis++;
-      fixture.expired.clear();
-      fixture.keyspace.expiryTurns().runPeriodic();
-      long began = fixture.clock.nanos();
-      long taken = 0;
-      long longest = 0;
-      boolean more = true;
-      while (more) {
-        fixture.clock.advance(150_000);
-        long start = fixture.clock.nanos();
-        more = fixture.keyspace.expiryTurns().runIfBehind(busy);
-        long turn = fixture.clock.nanos() - start;
-        taken += turn;
-        longest = Math.max(longest, turn);
-      }
-      long percent = taken * 100 / (fixture.clock.nanos() - began);
-      assertThat(fixture.expired).hasSizeGreaterThan(5_900);
-      assertThat(longest).as("what a client may have to wait").isLessThan(700_000);
-      if (busy) {
-        assertThat(percent).as("share of the time").isBetween(20L, 60L);
-      } else {
-        assertThat(percent).as("share of the time").isGreaterThan(70);
-      }
+    for (int i = 0; i < 6_000; i++) {
+      fixture.set(i % 2, "k" + i, "v", fixture.clock.millis);
     }
+    fixture.clock.millis++;
+    assertThat(fixture.keyspace.expirySharePercent()).isEqualTo(25);
+    fixture.keyspace.activeExpireEffort(5);
+    assertThat(fixture.keyspace.expirySharePercent()).isEqualTo(33);
+    do {
+      fixture.keyspace.expireSlice(100_000);
+    } while (fixture.keyspace.isExpiryBehind());
+    assertThat(fixture.keyspace.expirySharePercent()).isEqualTo(66);
+    assertThat(fixture.expired).hasSizeGreaterThan(5_900);
   }
 
   @Test

@@ -115,6 +115,7 @@ public final class Client {
   private int repliesHeld;
 
   private long writtenOffset;
+  private boolean tookOverKey;
   private boolean executing;
   private boolean runsScript;
   private @Nullable Object replica;
@@ -445,6 +446,18 @@ public final class Client {
   /** Records the replication offset after a write by this client. */
   public void wroteUpTo(long offset) {
     this.writtenOffset = offset;
+  }
+
+  /**
+   * Whether the unsent replies acknowledge a key whose sender, such as MIGRATE, may now delete its
+   * own copy.
+   */
+  public boolean tookOverKey() {
+    return tookOverKey;
+  }
+
+  public void tookOverKey(boolean value) {
+    tookOverKey = value;
   }
 
   /** Whether blocking commands must return immediately, as inside EXEC. */

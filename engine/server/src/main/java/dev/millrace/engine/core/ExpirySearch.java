@@ -3,50 +3,47 @@ package dev.millrace.engine.core;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.admin.latency.LatencyMonitor;
 import dev.millrace.engine.command.Clients;
-import dev.millrace.engine.keyspace.ExpiryTurns;
+import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.pipeline.Share;
 import dev.millrace.engine.pipeline.Slice;
 import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
 
 /**
- * Active expiry: deletes some expired keys at each timer tick. If many keys have expired, it also
- * runs after each executor loop iteration.
+ * Active expiry: deletes some expired keys at each timer tick. If that leaves many behind, it
+ * continues as a background task.
  *
  * <p>Owned by: executor thread.
  */
-public final class ExpirySearch implements Periodic, Slice {
+public final class ExpirySearch implements Periodic, Slice, Share {
+  private static final long TICK_NANOS = 1_000_000;
+
   private final Environment environment;
-  private final ExpiryTurns turns;
+  private final Keyspace keyspace;
   private final Clients clients;
   private final BooleanSupplier streamHasRoom;
-  private final LongSupplier commands;
   private final LatencyMonitor latency;
   private final Runnable propagate;
   private boolean enabled = true;
-  private long commandsSeen;
 
   /**
    * Creates the job.
    *
    * @param streamHasRoom whether AOF writes and replicas are keeping up (law L7)
-   * @param commands the total command count, used to detect client activity
    * @param propagate appends the deletions to the replication stream. It runs right after the keys
    *     are deleted, so that no snapshot can start while the stream lacks those deletions
    */
   public ExpirySearch(
       Environment environment,
-      ExpiryTurns turns,
+      Keyspace keyspace,
       Clients clients,
       BooleanSupplier streamHasRoom,
-      LongSupplier commands,
       LatencyMonitor latency,
       Runnable propagate) {
     this.environment = environment;
-    this.turns = turns;
+    this.keyspace = keyspace;
     this.clients = clients;
     this.streamHasRoom = streamHasRoom;
-    this.commands = commands;
     this.latency = latency;
     this.propagate = propagate;
   }
@@ -60,7 +57,7 @@ public final class ExpirySearch implements Periodic, Slice {
   public void tick(long nowMillis) {
     if (mayDelete(nowMillis)) {
       long started = environment.nanoTime();
-      turns.runPeriodic();
+      keyspace.expireSlice(TICK_NANOS);
       propagate.run();
       latency.recordEvent("expire-cycle", environment.nanoTime() - started);
     }
@@ -68,15 +65,17 @@ public final class ExpirySearch implements Periodic, Slice {
 
   @Override
   public boolean run(long nowMillis) {
-    if (!mayDelete(nowMillis)) {
+    if (!keyspace.isExpiryBehind() || !mayDelete(nowMillis)) {
       return false;
     }
-    long now = commands.getAsLong();
-    boolean busy = now != commandsSeen;
-    commandsSeen = now;
-    boolean hasMore = turns.runIfBehind(busy);
+    keyspace.expireSlice(STEP_NANOS);
     propagate.run();
-    return hasMore;
+    return keyspace.isExpiryBehind();
+  }
+
+  @Override
+  public double fraction() {
+    return keyspace.expirySharePercent() / 100.0;
   }
 
   /**

@@ -1,7 +1,7 @@
 package dev.millrace.engine.limits;
 
 import dev.millrace.engine.config.MemorySettings;
-import dev.millrace.engine.keyspace.DefragPolicy;
+import dev.millrace.engine.core.Defragmentation;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
 import java.util.Objects;
@@ -47,18 +47,7 @@ final class MemoryDirectives {
   }
 
   private void applyDefrag() {
-    keyspace
-        .defrag()
-        .policy(
-            new DefragPolicy(
-                settings.activedefrag.value(),
-                settings.activeDefragIgnoreBytes.value(),
-                settings.activeDefragThresholdLower.intValue(),
-                settings.activeDefragThresholdUpper.intValue(),
-                settings.activeDefragCycleMin.intValue(),
-                settings.activeDefragCycleMax.intValue(),
-                settings.activeDefragMaxScanFields.value(),
-                settings.maxmemory.value()));
+    keyspace.defrag().policy(Defragmentation.policyOf(settings));
   }
 
   private void apply() {

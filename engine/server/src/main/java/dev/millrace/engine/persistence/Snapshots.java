@@ -27,14 +27,13 @@ import org.jspecify.annotations.Nullable;
  * entries to the snapshot thread. The scan takes at most one step per round. One snapshot runs at a
  * time.
  *
- * <p>The executor never waits (law L6): a step ends after {@value #SLICE_NANOS} ns, and does
+ * <p>The executor never waits (law L6): a step ends after {@value Slice#STEP_NANOS} ns, and does
  * nothing while the snapshot thread's queue is full. That thread wakes the executor when there is
  * room again.
  *
  * <p>Owned by: executor thread.
  */
 public final class Snapshots implements Slice {
-  private static final long SLICE_NANOS = 200_000;
   private static final int BUCKETS_PER_SLICE = 1024;
 
   private final Environment environment;
@@ -54,8 +53,6 @@ public final class Snapshots implements Slice {
   private final AtomicLong chunksWritten = new AtomicLong();
   private long lastStartPauseNanos;
   private Supplier<List<byte[]>> libraries = List::of;
-  private BooleanSupplier isAwaited = () -> true;
-  private Share share = Share.STEP;
 
   /**
    * Takes snapshots of the keyspace.
@@ -227,16 +224,6 @@ public final class Snapshots implements Slice {
     emittedByWalk = 0;
   }
 
-  /** Sets the condition under which the scan does not give way to commands. */
-  void awaitedIf(BooleanSupplier condition) {
-    isAwaited = condition;
-  }
-
-  @Override
-  public Share share() {
-    return walk == null ? Share.STEP : share;
-  }
-
   @Override
   public boolean run(long nowMillis) {
     SnapshotWalk activeWalk = walk;
@@ -252,12 +239,11 @@ public final class Snapshots implements Slice {
     if (!output.hasRoom()) {
       return false;
     }
-    share = isAwaited.getAsBoolean() ? Share.STEP : Share.SPARE;
     if (entryWriter.isWritingValues()) {
-      entryWriter.advance(environment::nanoTime, SLICE_NANOS);
+      entryWriter.advance(environment::nanoTime, STEP_NANOS);
       return true;
     }
-    if (activeWalk.advance(BUCKETS_PER_SLICE, SLICE_NANOS) || entryWriter.isWritingValues()) {
+    if (activeWalk.advance(BUCKETS_PER_SLICE, STEP_NANOS) || entryWriter.isWritingValues()) {
       return true;
     }
     emittedByWalk = activeWalk.emittedEntries();

@@ -23,7 +23,6 @@ import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.snapshot.SnapshotOutcome;
 import java.io.IOException;
-import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -157,7 +156,8 @@ public final class Storage implements StorageAtShutdown {
             config.persistence.aofWriteBeforeReply::value,
             environment::nanoTime,
             keeper::isReadAtStart,
-            keeper::writtenOffset);
+            keeper::writtenOffset,
+            requests::wake);
     gate = new ReplyGate(order, keeper::acknowledgeableOffset, core.commit());
   }
 
@@ -313,19 +313,13 @@ public final class Storage implements StorageAtShutdown {
     return true;
   }
 
-  /**
-   * Returns two background jobs for the executor. One advances the running snapshot. The other
-   * advances the creation or replacement of an AOF.
-   *
-   * @param replicasWait whether a full sync is waiting for a snapshot
-   */
-  public List<Slice> runningWork(BooleanSupplier replicasWait) {
-    snapshots.awaitedIf(() -> replicasWait.getAsBoolean() || !isSnapshotRoutine());
-    return List.of(snapshots, baseRequests);
+  /** The executor job that advances the creation or replacement of an AOF. */
+  public Slice aofChanges() {
+    return baseRequests;
   }
 
   /** Whether the running snapshot is a rewrite or a background save that nothing depends on. */
-  private boolean isSnapshotRoutine() {
+  public boolean isSnapshotRoutine() {
     SegmentedLog log = store.log().log();
     return (bases.isInProgress() || saveRequests.saves().isSaving())
         && !saveRequests.isAwaited()

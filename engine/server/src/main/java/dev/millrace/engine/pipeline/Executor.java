@@ -16,8 +16,10 @@ import dev.millrace.engine.command.Preparation;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.RequestBatch;
+import dev.millrace.engine.pipeline.Slices.Turn;
 import dev.millrace.engine.protocol.ProtocolError;
 import dev.millrace.engine.protocol.Request;
+import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
@@ -27,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The single thread that runs every command. Each loop iteration ("round") runs the request batches
- * from the I/O threads, resumes waiting clients, and runs one step of each background task. The
+ * from the I/O threads, resumes waiting clients, and lets {@link Slices} run background tasks. The
  * round then publishes its writes to the replication stream and flushes each connection's replies
  * once.
  *
@@ -50,6 +52,12 @@ public final class Executor implements Runnable {
    */
   private static final int COMMANDS_PER_ROUND = 256;
 
+  /**
+   * After this time a round defers its remaining commands to the next one, in their order.
+   * Background tasks then get their shares without one long wait for requests.
+   */
+  private static final long ROUND_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(10);
+
   private static final long FINE_TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Environment environment;
@@ -71,8 +79,10 @@ public final class Executor implements Runnable {
   private final KeyWaiters.Server server = this::serve;
   private final @Nullable RequestBatch[] taken = new @Nullable RequestBatch[BATCHES_PER_ROUND];
 
-  /** Nanoseconds to pause before the next step of background work; -1 if there is no such work. */
-  private long slicePauseNanos = -1;
+  /** The clients whose batches did not fit into a round. Each is here at most once. */
+  private final ArrayDeque<Client> deferred = new ArrayDeque<>();
+
+  private long roundStartNanos;
 
   /** The time that clients' commands have taken in this round. */
   private long clientNanos;
@@ -84,7 +94,7 @@ public final class Executor implements Runnable {
   private boolean moreWork;
 
   private Ticks ticks = new Ticks(List.of(), () -> false);
-  private Slices slices = new Slices(List.of(), () -> 0);
+  private Slices slices = new Slices(_ -> false, List.of(), () -> 0);
   private Runnable roundEnd = () -> {};
   private volatile boolean stopped;
 
@@ -123,10 +133,11 @@ public final class Executor implements Runnable {
    * Sets the periodic jobs, the background tasks and the end-of-iteration callback. Call before the
    * thread starts.
    */
-  public void setJobs(Ticks periodic, List<Slice> everyRound, Runnable roundEnd) {
+  public void setJobs(
+      Ticks periodic, Slice masterStream, List<Slices.Task> tasks, Runnable roundEnd) {
     this.roundEnd = roundEnd;
     this.ticks = periodic;
-    this.slices = new Slices(everyRound, environment::nanoTime);
+    this.slices = new Slices(masterStream, tasks, environment::nanoTime);
   }
 
   /** Stops the executor loop after the current iteration. Any thread. */
@@ -162,39 +173,46 @@ public final class Executor implements Runnable {
     ring.await(moreWork ? lastEnded : nextWake(lastEnded, room), room);
     long now = environment.nanoTime();
     clock.refresh();
-    ring.runControl();
-    slices.workedSince(now);
+    roundStartNanos = now;
+    Turn turn = slices.beginRound(now);
+    // The master's commands also arrive as tasks of the ring.
+    if (turn != Turn.TASKS) {
+      ring.runControl();
+      slices.workedSince(now);
+    }
     gate.release();
     if (room) {
       applyBackPressure(now);
-      if (!slices.isOwedTime()) {
+      if (turn == Turn.CLIENTS) {
         takeBatches(now);
       }
     }
     clients.expireBlocked(clock.getAsLong());
-    resumeClients();
-    if (slicePauseNanos >= 0 && !clients.withOutput().isEmpty()) {
+    if (turn == Turn.CLIENTS) {
+      resumeClients();
+    }
+    if (slices.hasWork() && !clients.withOutput().isEmpty()) {
       // Send the replies now, so that background work does not delay them.
       endRound();
     }
-    slicePauseNanos = slices.run(clock);
+    slices.run(clock);
     if (dispatcher.hasReady()) {
       // Expiry or a task from another thread may have made a blocked client's key ready.
       serveReady();
     }
-    if (slicePauseNanos >= 0 || pauses.forDisk() != Held.NOTHING || !room) {
+    if (slices.hasWork() || pauses.forDisk() != Held.NOTHING || !room) {
       ticks.active(now);
     }
     if (ticks.isDue(now)) {
       tick(now);
     }
     // After the tick, which may have ended a pause.
-    moreWork = clients.hasRunnable();
+    moreWork = clients.hasRunnable() || (room && !deferred.isEmpty());
     endRound();
     long ended = environment.nanoTime();
     rounds.ranCommands(clientNanos);
     rounds.ended(ended - now);
-    slices.roundEnded(ended - now, clientNanos);
+    slices.endRound(ended, clientNanos);
     clientNanos = 0;
     return ended;
   }
@@ -211,6 +229,7 @@ public final class Executor implements Runnable {
 
   private long nextWake(long now, boolean room) {
     long nextTick = gate.order().nextCheck(ticks.dueNanos());
+    long slicePauseNanos = slices.pauseNanos();
     if (slicePauseNanos >= 0) {
       return now + Math.min(slicePauseNanos, FINE_TICK_NANOS);
     }
@@ -247,6 +266,11 @@ public final class Executor implements Runnable {
   }
 
   private void takeBatches(long startNanos) {
+    if (!deferred.isEmpty()) {
+      ticks.active(startNanos);
+      clientNanos += runDeferred(startNanos) - startNanos;
+      return;
+    }
     pollBatches();
     if (takenCount > 0) {
       ticks.active(startNanos);
@@ -254,6 +278,16 @@ public final class Executor implements Runnable {
     lookAhead(takenCount);
     clientNanos += runTaken(startNanos) - startNanos;
     ring.release();
+  }
+
+  private long runDeferred(long startNanos) {
+    long at = startNanos;
+    // A slow script empties the queue from within this loop.
+    for (int left = deferred.size(); left > 0 && !deferred.isEmpty(); left--) {
+      Client client = deferred.remove();
+      at = client.batch() == null ? at : runBatch(client, at);
+    }
+    return at;
   }
 
   private void pollBatches() {
@@ -295,6 +329,7 @@ public final class Executor implements Runnable {
     gate.release();
     busyError = refusal;
     try {
+      runDeferred(environment.nanoTime());
       runTaken(environment.nanoTime());
       pollBatches();
       runTaken(environment.nanoTime());
@@ -392,6 +427,10 @@ public final class Executor implements Runnable {
     clients.wrote(client);
     while (client.nextCommand() < batch.count() && !client.isClosing()) {
       if (flow.mustPause(client)) {
+        return at;
+      }
+      if (at - roundStartNanos > ROUND_NANOS_MAX && busyError == null && !betweenKeys) {
+        deferred.add(client);
         return at;
       }
       int next = client.nextCommand();
@@ -555,7 +594,7 @@ public final class Executor implements Runnable {
       // Even after an internal error, the journal must get every write that was acknowledged.
       stream.publish();
     }
-    gate.order().published(stream.offset());
+    gate.published(stream.offset());
   }
 
   private void send(Client client, long offset) {

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Holds each reply until all earlier writes are safe. Depending on the settings, safe means fsynced
  * ({@code appendfsync always}) or committed (synchronous replication). Without voters, a reply then
- * takes its place in the {@link ReplyOrder}.
+ * takes its place in the {@link ReplyOrder}. The reply to RESTORE first waits for its write to the
+ * AOF, because MIGRATE deletes the only other copy of the key when that reply arrives.
  *
  * <p>Replies to reads are held too, because they may expose an unsafe write. Commands that read no
  * data, such as PING and INFO, never wait for the disk. On a follower, a linearizable read waits
@@ -38,6 +39,7 @@ public final class ReplyGate {
   private static final class Held {
     long offset;
     long ownWrite;
+    boolean awaitsAof;
     long ticket;
     long bytes;
     @Nullable Client client;
@@ -64,6 +66,9 @@ public final class ReplyGate {
   private final ArrayDeque<Held> held = new ArrayDeque<>();
   private final ArrayDeque<Held> spare = new ArrayDeque<>();
   private Until until = Until.NOW;
+
+  /** The end of the replication stream, which a full sync can put before a held reply's write. */
+  private long endOffset;
 
   /**
    * Creates a gate that initially does not wait for the disk.
@@ -106,6 +111,7 @@ public final class ReplyGate {
       entry = spare.isEmpty() ? new Held() : spare.pop();
       entry.offset = Long.MIN_VALUE;
       entry.ownWrite = 0;
+      entry.awaitsAof = false;
       entry.ticket = Reads.NO_TICKET;
       entry.bytes = 0;
       entry.closeAfter = false;
@@ -126,7 +132,9 @@ public final class ReplyGate {
     boolean sawData = client.sawData();
     boolean sawKeys = client.sawKeys();
     boolean gotMessage = client.gotMessage();
+    boolean tookOverKey = client.tookOverKey();
     client.gotMessage(false);
+    client.tookOverKey(false);
     // Remember that the client has read data until its whole request batch has run. A command may
     // read data now, then wait, and reply only in a later executor loop iteration.
     client.sawData(sawData && completes == null);
@@ -140,7 +148,9 @@ public final class ReplyGate {
             ? client.writtenOffset()
             : 0;
     long ticket = sawKeys ? commit.reads().ticketFor(offset) : Reads.NO_TICKET;
+    boolean awaitsAof = tookOverKey && order.lacks(ownWrite);
     if (ticket == Reads.NO_TICKET
+        && !awaitsAof
         && maySend(client, sawData, offset)
         && !(gotMessage && holdsMessage(offset))) {
       order.beforeReply(connection, ownWrite);
@@ -150,6 +160,7 @@ public final class ReplyGate {
     Held entry = spare.isEmpty() ? new Held() : spare.pop();
     entry.offset = offset;
     entry.ownWrite = ownWrite;
+    entry.awaitsAof = awaitsAof;
     entry.ticket = ticket;
     entry.client = client;
     entry.first = client.reply().take();
@@ -193,7 +204,7 @@ public final class ReplyGate {
     long safe = safeOffset();
     long ticket = commit.reads().confirmedTicket();
     for (Held entry = held.peek();
-        entry != null && entry.maySend(safe, ticket);
+        entry != null && entry.maySend(safe, ticket) && !isUnwritten(entry);
         entry = held.peek()) {
       held.poll();
       Connection connection = connectionOf(entry);
@@ -202,6 +213,16 @@ public final class ReplyGate {
       connection.send(entry.first, entry.completes, entry.closeAfter);
       recycle(entry);
     }
+  }
+
+  private boolean isUnwritten(Held entry) {
+    return entry.awaitsAof && order.lacks(Math.min(entry.ownWrite, endOffset));
+  }
+
+  /** Called once the replication stream is published up to {@code end}. */
+  void published(long end) {
+    endOffset = end;
+    order.published(end);
   }
 
   public ReplyOrder order() {

@@ -15,7 +15,7 @@ import java.util.function.Supplier;
  * <p>Replicas are sent only what is in the AOF, so waiting for their sockets gives the whole order.
  * That wait must not turn a slow disk into slow replies, so it is suspended while writes take more
  * than {@value #LATE_MILLIS} ms to get there. Only {@code yes} waits for the AOF itself, however
- * long that takes.
+ * long that takes. Under {@code auto} the reply to RESTORE does too ({@link #lacks}).
  *
  * <p>Owned by: executor thread; any thread may call {@link #advanced}.
  */
@@ -44,12 +44,16 @@ public final class ReplyOrder {
   private final LongSupplier nanoClock;
   private final BooleanSupplier hasAof;
   private final LongSupplier writtenOffset;
+  private final Runnable wakeExecutor;
   private final HeldReplies held = new HeldReplies(this::reachedOffset);
   private Recipients recipients = () -> Long.MAX_VALUE;
 
   // What replies wait for now. Read by the threads that release them.
   private volatile boolean awaitsAof;
   private volatile boolean awaitsRecipients;
+
+  /** Whether the {@link ReplyGate} holds a reply until the next write to the AOF. */
+  private volatile boolean isGateWaiting;
 
   // One write at a time is timed on its way to the sockets.
   private long watchedOffset = NOT_WATCHING;
@@ -67,11 +71,13 @@ public final class ReplyOrder {
       Supplier<WriteBeforeReply> setting,
       LongSupplier nanoClock,
       BooleanSupplier hasAof,
-      LongSupplier writtenOffset) {
+      LongSupplier writtenOffset,
+      Runnable wakeExecutor) {
     this.setting = setting;
     this.nanoClock = nanoClock;
     this.hasAof = hasAof;
     this.writtenOffset = writtenOffset;
+    this.wakeExecutor = wakeExecutor;
     this.lateNanos = nanoClock.getAsLong() - RECOVERY_NANOS;
   }
 
@@ -88,6 +94,24 @@ public final class ReplyOrder {
   /** Sends the replies that may leave, after a write to the AOF or to a replica's socket. */
   public void advanced() {
     held.release();
+    if (isGateWaiting) {
+      isGateWaiting = false;
+      wakeExecutor.run();
+    }
+  }
+
+  /**
+   * Whether the reply to a RESTORE that ends at {@code offset} must still wait for the AOF. If so,
+   * the next write to the AOF wakes the executor. The {@link ReplyGate} holds that reply, because
+   * here a slow disk would delay the replies of all clients behind it.
+   */
+  boolean lacks(long offset) {
+    if (setting.get() != WriteBeforeReply.AUTO || !hasAof.getAsBoolean()) {
+      return false;
+    }
+    // Set first, or a write right after the comparison would wake no thread.
+    isGateWaiting = true;
+    return offset > writtenOffset.getAsLong();
   }
 
   private long reachedOffset() {
@@ -139,7 +163,7 @@ public final class ReplyOrder {
       watchedOffset = latestWrite;
       watchedSinceNanos = nanoClock.getAsLong();
     }
-    if (!held.isEmpty()) {
+    if (!held.isEmpty() || isGateWaiting) {
       recipients.hurry();
       held.release();
     }

@@ -8,6 +8,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.Trait;
+import dev.millrace.engine.keyspace.ActiveDefrag;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.pipeline.Dispatcher;
@@ -45,6 +46,9 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   private static final long REPORT_EVERY_BYTES = 256L << 20;
   private static final int WARNINGS_MAX = 10;
 
+  /** How long slow commands may delay defragmentation, and replies to health checks. */
+  private static final long TURN_NANOS = 10_000_000;
+
   /** The origin of the AOF, which determines how a failed write is handled. */
   enum Origin {
     /**
@@ -66,6 +70,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
 
   private final Environment environment;
   private final StreamApplier applier;
+  private final ActiveDefrag defrag;
   private final Client client;
 
   private final Runnable afterEach;
@@ -106,6 +111,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
 
     this.afterEach = afterEach;
     this.lookup = lookup;
+    this.defrag = keyspace.defrag();
     this.skipsAbsentTypes = keyspace.skipped().isAllowed();
     this.applier = new StreamApplier(dispatcher, client, keyspace, clockMillis, this);
     for (int i = 0; i < BATCHES; i++) {
@@ -204,7 +210,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
         new WorkAhead<>(environment, "log-decoder", batches, decoding)) {
       WorkAhead.IdleCallback waiting = () -> readListener.accept(bytes);
       for (StreamBatch batch = ahead.take(waiting); batch != null; batch = ahead.take(waiting)) {
-        applier.apply(batch, batch.end(), StreamApplier.UNLIMITED);
+        apply(batch);
         bytes += batch.bytes();
         batchOffset += batch.bytes();
         if (!client.transaction().isOpen()) {
@@ -218,6 +224,15 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
       batches.forEach(StreamBatch::clear);
       Memory.disown(start);
     }
+  }
+
+  private void apply(StreamBatch batch) throws IOException {
+    do {
+      applier.apply(batch, batch.end(), TURN_NANOS);
+      defrag.keepUp();
+      readListener.accept(bytes);
+      // A turn ends within a transaction only at the end of the batch.
+    } while (batch.next() < batch.end() && !client.transaction().isOpen());
   }
 
   @Override

@@ -8,6 +8,7 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Dataset;
+import dev.millrace.engine.core.Defragmentation;
 import dev.millrace.engine.core.Scripting;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.ExpiryMode;
@@ -49,6 +50,7 @@ public final class PastDataset implements AutoCloseable {
     this.config = config;
     dataset = new Dataset(environment, config, new Clients());
     dataset.keyspace.evictionPolicy(policy);
+    dataset.keyspace.defrag().policy(Defragmentation.policyOf(config.memory));
     scripts = new Scripting(config, commands, dataset);
     LogCommands.declare(commands, config, dataset, scripts, plugins);
   }

@@ -12,30 +12,24 @@ import dev.millrace.engine.following.Following;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.limits.Limits;
 import dev.millrace.engine.persistence.DigestsAtOffset;
-import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.pipeline.Executor;
-import dev.millrace.engine.pipeline.OccasionalSlice;
 import dev.millrace.engine.pipeline.Periodic;
-import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.pipeline.Ticks;
 import dev.millrace.engine.pubsub.Outbox;
 import dev.millrace.engine.replication.Replication;
 import dev.millrace.engine.tracking.Tracking;
-import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Defines and orders the executor's work other than commands: periodic jobs, incremental background
- * tasks, and hooks. The hooks run after each command or transaction, and after each loop iteration
- * ("round").
+ * Defines and orders the executor's work other than commands: periodic jobs, {@link
+ * BackgroundTasks}, and hooks. The hooks run after each command or transaction, and after each loop
+ * iteration ("round").
  *
  * <p>Owned by: executor thread.
  */
 final class Rounds {
-  private static final long SLICE_NANOS = 200_000;
-
   private final Subsystems server;
   private final Tracking tracking;
   private final Outbox outbox;
@@ -66,10 +60,9 @@ final class Rounds {
     expiry =
         new ExpirySearch(
             server.core().environment(),
-            core.dataset().keyspace.expiryTurns(),
+            core.dataset().keyspace,
             core.clients(),
             () -> storage.store().stream().hasRoom() && !storage.snapshots().isAboveSoftLimit(),
-            core.statistics()::commands,
             server.observers().latency(),
             () -> core.dataset().dispatching.serving().flushEffects());
     defrag = new Defragmentation(core.dataset().keyspace.defrag(), server.observers().latency());
@@ -113,7 +106,11 @@ final class Rounds {
             housekeeping,
             statistics.rates(),
             limits.heapCheck());
-    executor.setJobs(new Ticks(periodics, this::hasTimers), slices(), this::roundEnded);
+    executor.setJobs(
+        new Ticks(periodics, this::hasTimers),
+        following.applyTask(),
+        BackgroundTasks.of(server, housekeeping, expiry, defrag),
+        this::roundEnded);
     server.core().dataset().dispatching.serving().atUnitEnd(this::unitEnded);
   }
 
@@ -137,26 +134,6 @@ final class Rounds {
       }
     }
     return false;
-  }
-
-  private List<Slice> slices() {
-    Keyspace keyspace = server.core().dataset().keyspace;
-    List<Slice> slices = new ArrayList<>();
-    slices.add(following.applyTask());
-    slices.addAll(server.storage().runningWork(server.master().fullSyncs()::awaitsSnapshot));
-    // Waiting full syncs have priority over queued saves.
-    slices.add(server.master().fullSyncs());
-    slices.add(server.storage().waitingWork());
-    slices.add(tracking);
-    slices.add(housekeeping.unlessPaused(expiry));
-    slices.add(limits.keyEviction());
-    slices.add(new OccasionalSlice(now -> keyspace.rehashSlice(SLICE_NANOS / 2)));
-    // During a snapshot, freeing a flushed database first queues its unsaved keys for the snapshot
-    // thread. So pause lazy freeing while that queue is long.
-    Snapshots snapshots = server.storage().snapshots();
-    slices.add(now -> !snapshots.isAboveSoftLimit() && keyspace.lazyFreeSlice(SLICE_NANOS));
-    slices.add(housekeeping.unlessPaused(defrag));
-    return slices;
   }
 
   /** Runs the hooks that follow each client command or transaction. */

@@ -3,7 +3,6 @@ package dev.millrace.engine.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.keyspace.ExpiryMode;
-import dev.millrace.engine.keyspace.ExpiryTurns;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -141,11 +140,9 @@ class FieldExpiryTest {
         wire(runner, "HPEXPIRE h" + i + " 100000 FIELDS 1 f");
       }
       runner.advanceMillis(101);
-      ExpiryTurns turns = runner.keyspace().expiryTurns();
-      turns.runPeriodic();
-      while (turns.runIfBehind(false)) {
-        // Repeat until the active expiry cycle ends.
-      }
+      do {
+        runner.keyspace().expireSlice(1_000_000);
+      } while (runner.keyspace().isExpiryBehind());
       assertThat(wire(runner, "EXISTS large")).isEqualTo(":0\r\n");
       assertThat(wire(runner, "DBSIZE")).isEqualTo(":2000\r\n");
     }

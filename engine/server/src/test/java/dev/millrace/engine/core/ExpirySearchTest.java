@@ -19,10 +19,9 @@ class ExpirySearchTest {
   private final ExpirySearch search =
       new ExpirySearch(
           Environment.SYSTEM,
-          fixture.dataset.keyspace.expiryTurns(),
+          fixture.dataset.keyspace,
           fixture.clients,
           () -> streamHasRoom,
-          () -> 0,
           new LatencyMonitor(fixture.config.server, fixture.dataset.clock),
           () -> keysAtPropagation = fixture.keys().size());
 

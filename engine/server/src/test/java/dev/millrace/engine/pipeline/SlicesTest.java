@@ -1,66 +1,167 @@
 package dev.millrace.engine.pipeline;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.within;
 
-import dev.millrace.engine.pipeline.Slice.Share;
-import java.util.List;
+import dev.millrace.engine.pipeline.Slices.Task;
+import dev.millrace.engine.pipeline.Slices.Turn;
+import java.util.Arrays;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests which part of the executor's time a background task gets, on a simulated clock. */
 class SlicesTest {
-
-  private static final long STEP_NANOS = 200_000;
+  private static final long MILLISECOND = 1_000_000;
+  private static final long DURATION_NANOS = 20_000 * MILLISECOND;
+  private static final Share HALF = Share.of(0.5);
+  private static final Share SIXTEENTH = Share.of(1.0 / 16);
 
   private long now;
+  private long begin;
+  private long longestDelayNanos;
+  private Slice masterStream = _ -> false;
 
-  private final class Task implements Slice {
+  /** Work that never ends. */
+  private final class Work implements Slice {
     final Share share;
+    final long stepNanos;
     long nanos;
 
-    Task(Share share) {
+    Work(Share share) {
+      this(share, STEP_NANOS);
+    }
+
+    Work(Share share, long stepNanos) {
       this.share = share;
+      this.stepNanos = stepNanos;
     }
 
     @Override
     public boolean run(long nowMillis) {
-      now += STEP_NANOS;
-      nanos += STEP_NANOS;
+      now += stepNanos;
+      nanos += stepNanos;
       return true;
     }
 
-    @Override
-    public Share share() {
-      return share;
+    double part() {
+      return (double) nanos / (double) (now - begin);
+    }
+
+    void assertGot(double fraction) {
+      assertThat(part()).isCloseTo(fraction, within(fraction / 20));
     }
   }
 
-  private double partOfLast(long clientNanos, Task... tasks) {
-    Slices slices = new Slices(List.of(tasks), () -> now);
-    long begin = now;
-    for (int round = 0; round < 1000; round++) {
-      long start = now;
-      now += clientNanos;
-      long pause = slices.run(() -> 0);
-      assertThat(pause).isPositive();
-      slices.roundEnded(now - start, clientNanos);
-      now += clientNanos == 0 ? pause : 0;
+  /** Runs an executor whose clients always have a round of this length waiting, or none if 0. */
+  private void run(long roundNanos, Work... tasks) {
+    Slices slices =
+        new Slices(
+            masterStream,
+            Arrays.stream(tasks).map(work -> new Task(work, work.share)).toList(),
+            () -> now);
+    begin = now;
+    long servedAt = now;
+    while (now - begin < DURATION_NANOS) {
+      boolean servesClients = slices.beginRound(now) == Turn.CLIENTS;
+      if (servesClients) {
+        longestDelayNanos = Math.max(longestDelayNanos, now - servedAt);
+        now += roundNanos;
+        servedAt = now;
+      }
+      slices.run(() -> 0);
+      slices.endRound(now, servesClients ? roundNanos : 0);
+      now += roundNanos == 0 ? slices.pauseNanos() : 0;
     }
-    return (double) tasks[tasks.length - 1].nanos / (now - begin);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {10_000, 200_000, 3 * MILLISECOND, 50 * MILLISECOND})
+  void eachTaskShouldGetItsShareHoweverLongTheRoundsAre(long roundNanos) {
+    Work awaited = new Work(HALF);
+    Work routine = new Work(SIXTEENTH);
+    run(roundNanos, awaited, routine);
+    awaited.assertGot(0.5);
+    routine.assertGot(1.0 / 16);
   }
 
   @Test
-  void spareWorkShouldGetASmallButCertainPartBesideBusyClients() {
-    assertThat(partOfLast(STEP_NANOS, new Task(Share.SPARE))).isBetween(0.05, 0.08);
-    assertThat(partOfLast(STEP_NANOS, new Task(Share.STEP))).isEqualTo(0.5);
+  void shortRoundsShouldWaitForOneStepAtMost() {
+    run(50_000, new Work(HALF));
+    assertThat(longestDelayNanos).isEqualTo(Slice.STEP_NANOS);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {80 * MILLISECOND, 2000 * MILLISECOND})
+  void owedTimeShouldDelayRequestsBy100MillisecondsAtMost(long roundNanos) {
+    masterStream = new Work(HALF, 500_000);
+    run(roundNanos, new Work(HALF), new Work(Share.firm(0.5)));
+    assertThat(longestDelayNanos).isBetween(50 * MILLISECOND, Slices.DELAY_NANOS_MAX);
   }
 
   @Test
-  void spareWorkShouldGiveWayToTheMastersStream() {
-    assertThat(partOfLast(0, new Task(Share.EQUAL), new Task(Share.SPARE))).isBetween(0.05, 0.08);
+  void sharesShouldShrinkAboveTwoThirdsExceptTheFirmOnes() {
+    Work firm = new Work(Share.firm(0.25));
+    Work large = new Work(HALF);
+    Work small = new Work(Share.of(0.25));
+    run(3 * MILLISECOND, firm, large, small);
+    firm.assertGot(0.25);
+    large.assertGot((2.0 / 3 - 0.25) * 2 / 3);
+    small.assertGot((2.0 / 3 - 0.25) / 3);
   }
 
   @Test
-  void spareWorkShouldRunAtFullSpeedOnAnIdleServer() {
-    assertThat(partOfLast(0, new Task(Share.SPARE))).isEqualTo(partOfLast(0, new Task(Share.STEP)));
+  void firmSharesShouldStarveNeitherClientsNorOtherTasks() {
+    Work eviction = new Work(Share.firm(0.5));
+    Work defrag = new Work(Share.firm(0.75));
+    Work snapshot = new Work(HALF);
+    run(3 * MILLISECOND, eviction, defrag, snapshot);
+    assertThat(eviction.part() + defrag.part() + snapshot.part()).isCloseTo(0.9, within(0.01));
+    assertThat(snapshot.part()).isGreaterThan(0.04);
+  }
+
+  @ParameterizedTest
+  @ValueSource(longs = {500_000, 20 * MILLISECOND})
+  void theMastersStreamShouldCountAsClients(long turnNanos) {
+    masterStream = new Work(HALF, turnNanos);
+    Work awaited = new Work(HALF);
+    Work routine = new Work(SIXTEENTH);
+    run(0, awaited, routine);
+    awaited.assertGot(0.5);
+    routine.assertGot(1.0 / 16);
+  }
+
+  @Test
+  void theMastersStreamShouldGetAsMuchTimeAsClients() {
+    Work stream = new Work(HALF, 500_000);
+    masterStream = stream;
+    run(10 * MILLISECOND, new Work(HALF));
+    stream.assertGot(0.25);
+  }
+
+  @Test
+  void anIdleServerShouldWorkAtFullSpeedWhateverTheShare() {
+    Work routine = new Work(SIXTEENTH);
+    run(0, routine);
+    routine.assertGot(2.0 / 3);
+  }
+
+  @Test
+  void aShareFromADirectiveShouldAlsoLimitAnIdleServer() {
+    Work defrag =
+        new Work(
+            new Share() {
+              @Override
+              public double fraction() {
+                return 0.01;
+              }
+
+              @Override
+              public boolean limitsIdleServer() {
+                return true;
+              }
+            });
+    run(0, defrag);
+    defrag.assertGot(0.01);
   }
 }

@@ -186,6 +186,7 @@ final class DumpCommands implements CommandGroup {
     call.notify(KeyspaceEvents.NEW, "new", 1);
     call.notify(KeyspaceEvents.GENERIC, "restore", 1);
     Overwrites.after(call, 1, before);
+    call.client().tookOverKey(true);
     call.reply().ok();
     boolean rewritten = downgradePayload(call, entry);
     if (rewritten || (expireAt != Database.NO_EXPIRY && !absolute)) {

@@ -119,21 +119,6 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
     return more || canContinue();
   }
 
-  /**
-   * The executor must not sleep while data from the master is queued, because that would increase
-   * replication lag.
-   */
-  @Override
-  public boolean mayPause() {
-    return false;
-  }
-
-  /** One short step per round would let slow reads hold the replica back without limit. */
-  @Override
-  public Share share() {
-    return Share.EQUAL;
-  }
-
   private void applyIfPossible(long nowMillis) {
     if (canContinue() && !clients.pauses().isPaused(nowMillis)) {
       applyNext();

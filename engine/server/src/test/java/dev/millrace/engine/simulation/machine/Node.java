@@ -109,6 +109,11 @@ public final class Node {
     return server().map(_ -> context);
   }
 
+  /** The most memory that the process has had mapped at once. */
+  public long mappedBytesMax() {
+    return program.mappedBytesMax();
+  }
+
   /** Adds a listener that is called synchronously for each server log line. It must not block. */
   public void onLogLine(Consumer<String> listener) {
     program.logListeners.add(listener);

@@ -27,6 +27,8 @@ final class Program {
   /** Maps the start address of each mapped range to its end. */
   private final TreeMap<Long, Long> mapped = new TreeMap<>();
 
+  private long mappedBytes;
+  private long mappedBytesMax;
   private boolean ended;
 
   Program(String name) {
@@ -48,6 +50,12 @@ final class Program {
 
   void mapped(long address, long bytes) {
     mapped.put(address, address + bytes);
+    mappedBytes += bytes;
+    mappedBytesMax = Math.max(mappedBytesMax, mappedBytes);
+  }
+
+  long mappedBytesMax() {
+    return mappedBytesMax;
   }
 
   void unmapped(long address, long bytes) {
@@ -56,6 +64,7 @@ final class Program {
         range != null && range.getValue() > address;
         range = mapped.lowerEntry(end)) {
       mapped.remove(range.getKey());
+      mappedBytes -= Math.min(end, range.getValue()) - Math.max(address, range.getKey());
       if (range.getKey() < address) {
         mapped.put(range.getKey(), address);
       }

@@ -166,6 +166,11 @@ public final class SimulatedServer implements Peer, AutoCloseable {
     return directory.resolve("appendonlydir");
   }
 
+  /** The most memory that the latest run has had mapped at once. */
+  public long mappedBytesMax() {
+    return runs.getLast().mappedBytesMax();
+  }
+
   public boolean isAlive() {
     return runs.getLast().isRunning();
   }
