@@ -24,6 +24,8 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
   private static final String JSON =
       "{\"pid\":%s,\"role\":\"%s\",\"timestamp\":\"%s\",\"level\":\"%s\",\"message\":\"%s\"}\n";
 
+  private static final int TRACE_INDENT = 2;
+
   private static volatile Supplier<String> role = () -> "M";
   private static volatile LogFormat format = LogFormat.LEGACY;
   private static volatile LogTimestampFormat timestampFormat = LogTimestampFormat.LEGACY;
@@ -53,16 +55,27 @@ final class ServerLogLayout extends LayoutBase<ILoggingEvent> {
           case ISO8601 -> isoTime.format(event.getTimeStamp());
           case MILLISECONDS -> Long.toString(event.getTimeStamp());
         };
-    String text = event.getFormattedMessage() + "\n";
-    if (event.getThrowableProxy() != null) {
-      text += ThrowableProxyUtil.asString(event.getThrowableProxy());
-    }
+    String message = String.valueOf(event.getFormattedMessage());
+    String trace = ThrowableProxyUtil.asString(event.getThrowableProxy());
+    String text = message + "\n" + trace;
     return switch (format) {
       case LEGACY ->
-          pid + ":" + role.get() + " " + time + " " + Severity.of(event).sign + " " + text;
+          "%s:%s %s %s %s\n%s"
+              .formatted(
+                  pid,
+                  role.get(),
+                  time,
+                  Severity.of(event).sign,
+                  event.getLoggerName().equals(Banner.class.getName()) ? message : oneLine(message),
+                  trace.isEmpty() ? "" : trace.replace("\r", "\\r").indent(TRACE_INDENT));
       case LOGFMT -> structured(LOGFMT, time, Severity.of(event), text);
       case JSON -> structured(JSON, time, Severity.of(event), text);
     };
+  }
+
+  /** A message may quote a client or another server, whose text must not begin a line. */
+  private static String oneLine(String message) {
+    return message.replace("\n", "\\n").replace("\r", "\\r");
   }
 
   /** Formats a logfmt or JSON entry as one line. Any stack trace is escaped into the message. */

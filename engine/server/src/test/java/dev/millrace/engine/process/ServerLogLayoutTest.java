@@ -1,0 +1,32 @@
+package dev.millrace.engine.process;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.LoggerContext;
+import ch.qos.logback.classic.spi.LoggingEvent;
+import java.io.IOException;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests that quoted text cannot pass for a line of the server log. */
+class ServerLogLayoutTest {
+  @ParameterizedTest
+  @ValueSource(strings = {"\n", "\r", "\r\n"})
+  void textFromAPeerShouldNotBeginALine(String lineBreak) {
+    String quoted = "id" + lineBreak + "1:M forged";
+    LoggingEvent event =
+        new LoggingEvent(
+            "",
+            new LoggerContext().getLogger("peer"),
+            Level.WARN,
+            "hello from {}",
+            new IOException(quoted),
+            new Object[] {quoted});
+
+    String entry = new ServerLogLayout().doLayout(event);
+
+    assertThat(entry.lines().findFirst().orElseThrow()).contains("hello from id").endsWith("forged");
+    assertThat(entry.lines().skip(1)).isNotEmpty().allMatch(line -> line.startsWith(" "));
+  }
+}
