@@ -1,5 +1,6 @@
 package dev.millrace.engine.consensus;
 
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.Verdict;
@@ -20,7 +21,7 @@ import org.slf4j.LoggerFactory;
 final class PeerClient {
   private static final Logger LOG = LoggerFactory.getLogger(PeerClient.class);
   private static final int INFO_BYTES_MAX = 64 << 10;
-  private static final String UNKNOWN_OPTION = "-ERR Unrecognized REPLCONF option";
+  private static final String UNKNOWN_OPTION = "-" + ErrorTexts.UNKNOWN_REPLCONF_OPTION;
 
   private static final Pattern VERSION = Pattern.compile("millrace_version:(\\S+)");
 

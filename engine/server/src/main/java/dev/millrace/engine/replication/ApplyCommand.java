@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.engine.admin.clients.Waiting;
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
@@ -79,8 +80,7 @@ final class ApplyCommand {
     }
     long applied = control.appliedOffset();
     if (offset < applied) {
-      throw new CommandError(
-          "ERR offset " + offset + " has passed, the dataset is at offset " + applied);
+      throw new CommandError(ErrorTexts.offsetPassed(offset, applied));
     }
     control.until(offset);
   }

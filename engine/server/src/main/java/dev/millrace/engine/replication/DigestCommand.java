@@ -2,6 +2,7 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.admin.debug.RdbDigest;
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
@@ -61,8 +62,7 @@ final class DigestCommand {
       throw BAD_OFFSET;
     }
     if (offset < now) {
-      throw new CommandError(
-          "ERR offset " + offset + " has passed, the dataset is at offset " + now);
+      throw new CommandError(ErrorTexts.offsetPassed(offset, now));
     }
     if (call.client().mayNotBlock()) {
       throw MAY_NOT_WAIT;
@@ -83,7 +83,7 @@ final class DigestCommand {
 
     @Override
     public void failed(String why) {
-      waiting.end(client -> client.reply().error("ERR cannot compute the digest: " + why));
+      waiting.end(client -> client.reply().error(ErrorTexts.noDigest(why)));
     }
 
     @Override

@@ -1,5 +1,6 @@
 package dev.millrace.engine.replication;
 
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.promotion.PromotionRefusal;
 import dev.millrace.engine.promotion.PromotionRequest;
@@ -30,7 +31,7 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
 
   /**
    * Rejects a FAILOVER if the rule refuses every online candidate. Does nothing if no candidate is
-   * online. Do not change the start of the error text, because Millrace's Sentinel relies on it.
+   * online.
    */
   void require(List<Replica> candidates, Kind kind) {
     String refusal = null;
@@ -41,16 +42,12 @@ record HandoverRule(ToLongFunction<Replica> lagMillis, LongSupplier limitSeconds
           return;
         }
         String target = replica.address() + " " + replica.listeningPort();
-        refusal =
-            "FAILOVER target replica is not ready: "
-                + replica.name()
-                + ": "
-                + found.message().replace("<host> <port>", target);
+        refusal = replica.name() + ": " + found.message().replace("<host> <port>", target);
       }
     }
     if (refusal != null) {
-      LOG.warn("{}", refusal);
-      throw new CommandError("ERR " + refusal);
+      LOG.warn("FAILOVER target replica is not ready: {}", refusal);
+      throw new CommandError(ErrorTexts.FAILOVER_TARGET_NOT_READY + ": " + refusal);
     }
   }
 

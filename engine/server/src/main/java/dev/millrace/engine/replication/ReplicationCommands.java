@@ -12,6 +12,7 @@ import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Command;
@@ -281,7 +282,7 @@ public final class ReplicationCommands implements CommandGroup {
       } else if (call.is(i, VERSION)) {
         replica.valkeyVersion(call.request().text(i + 1, 32));
       } else {
-        throw new CommandError("ERR Unrecognized REPLCONF option: " + call.text(i));
+        throw new CommandError(ErrorTexts.UNKNOWN_REPLCONF_OPTION + ": " + call.text(i));
       }
     }
     call.reply().ok();

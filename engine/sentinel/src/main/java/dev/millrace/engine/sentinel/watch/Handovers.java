@@ -1,5 +1,6 @@
 package dev.millrace.engine.sentinel.watch;
 
+import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.sentinel.watch.Failover.Handover;
 import dev.millrace.engine.sentinel.watch.World.Level;
@@ -14,8 +15,6 @@ final class Handovers {
   private static final long MAX_PAUSE = 10_000;
 
   private static final long REPLY_TIMEOUT = 2_000;
-
-  private static final String TARGET_NOT_READY = "ERR FAILOVER target replica is not ready";
 
   private final Clock clock;
   private final Events events;
@@ -62,7 +61,7 @@ final class Handovers {
           }
           if (reply instanceof Reply.Failure(String why)) {
             refuse(master, failover, why);
-            if (why.startsWith(TARGET_NOT_READY)) {
+            if (why.startsWith(ErrorTexts.FAILOVER_TARGET_NOT_READY)) {
               failover.handover = Handover.VETOED;
             }
           } else {
