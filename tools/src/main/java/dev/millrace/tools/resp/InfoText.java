@@ -29,6 +29,11 @@ public final class InfoText {
     return fields.getOrDefault(field, "");
   }
 
+  /** Whether {@code INFO server} is that of a Redis before 7.0. */
+  public boolean isBeforeRedis7() {
+    return text("redis_version").matches("[1-6]\\..*");
+  }
+
   /** Returns a field's value as a number. */
   public long number(String field) throws IOException {
     String text = text(field);

@@ -1,5 +1,6 @@
 package dev.millrace.tools.resp;
 
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.tls.ClientTls;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -16,6 +17,7 @@ import picocli.CommandLine.Option;
  */
 public final class Login {
   private static final String PASSWORD_VARIABLE = "REDISCLI_AUTH";
+  private static final int PROBE_SECONDS_MAX = 5;
 
   @Option(names = "--user", paramLabel = "NAME", description = "ACL user name.")
   private String user = "";
@@ -108,6 +110,36 @@ public final class Login {
     other.certificate = certificate;
     other.key = key;
     return other;
+  }
+
+  /**
+   * Returns the login for one of two servers. Beside a {@code rediss://} URL, the certificate
+   * options do not apply to a {@code redis://} URL whose server answers without TLS.
+   */
+  public Login forOneOfTwo(String address, String otherAddress) throws IOException {
+    Address parsed = Address.parse(address);
+    if (tls
+        || !usesTls(parsed)
+        || !address.matches("(?i)redis://.*")
+        || !Address.parse(otherAddress).tls()) {
+      return this;
+    }
+    Login plain = new Login();
+    plain.user = user;
+    plain.password = password;
+    plain.passwordFile = passwordFile;
+    return plain.answersPing(parsed) ? plain : this;
+  }
+
+  /** Sends no password, which a TLS port would receive in the clear. */
+  private boolean answersPing(Address address) {
+    try (RespConnection probe = open(address, PROBE_SECONDS_MAX)) {
+      // Some servers explain in plain text that they want TLS.
+      return !(probe.request("PING") instanceof Reply.Failure error
+          && error.text().matches("(?i)ERR.*\\b(TLS|SSL)\\b.*"));
+    } catch (IOException e) {
+      return false;
+    }
   }
 
   private static void authenticate(RespConnection server, String name, String secret)

@@ -132,6 +132,11 @@ public final class RespConnection implements AutoCloseable {
     return fields("INFO", section);
   }
 
+  /** Like {@link #info}, but has no fields if the server refuses it. */
+  public InfoText infoIfAllowed(String section) throws IOException {
+    return new InfoText(request("INFO", section) instanceof Reply.Text text ? text.text() : "");
+  }
+
   /** Sends a command whose reply has the format of {@code INFO}. */
   public InfoText fields(String... arguments) throws IOException {
     return new InfoText(call(arguments));
