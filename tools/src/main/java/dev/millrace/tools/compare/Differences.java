@@ -10,10 +10,18 @@ import java.util.Objects;
  * @param hasEstimatedTimes whether a server has had to estimate the times of samples
  */
 record Differences(boolean hasStock, boolean hasEstimatedTimes) {
-  /** A verdict and its reason. */
-  record Finding(Verdict verdict, String reason) {
+  /**
+   * A verdict and its reason.
+   *
+   * @param delayMillis the difference of the expiries, for {@link Verdict#EXPIRES_LATER}
+   */
+  record Finding(Verdict verdict, String reason, long delayMillis) {
     static final Finding EQUAL = new Finding(Verdict.EQUAL, "");
     static final Finding CHANGING = new Finding(Verdict.NOT_COMPARED, "it keeps changing");
+
+    Finding(Verdict verdict, String reason) {
+      this(verdict, reason, 0);
+    }
   }
 
   /** Returns the worst difference. */
@@ -25,10 +33,7 @@ record Differences(boolean hasStock, boolean hasEstimatedTimes) {
     if (failure != null) {
       return new Finding(Verdict.NOT_COMPARED, failure);
     }
-    if (!one.expiresWith(other)) {
-      return different("expiry ", expiryOf(one), expiryOf(other));
-    }
-    Finding worst = Finding.EQUAL;
+    Finding worst = ofExpiries(one, other);
     for (Aspect aspect : Aspect.values()) {
       Long first = one.digests.get(aspect);
       Long second = other.digests.get(aspect);
@@ -39,6 +44,17 @@ record Differences(boolean hasStock, boolean hasEstimatedTimes) {
       }
     }
     return worst;
+  }
+
+  /** If both servers replicate TTLs, the first counts as the source. */
+  private static Finding ofExpiries(Reading one, Reading other) {
+    if (one.expiresWith(other)) {
+      return Finding.EQUAL;
+    }
+    Finding found = different("expiry ", expiryOf(one), expiryOf(other));
+    long delayMillis =
+        one.replicatesTtls ? one.explainedDelayMillis(other) : other.explainedDelayMillis(one);
+    return delayMillis > 0 ? new Finding(Verdict.EXPIRES_LATER, found.reason, delayMillis) : found;
   }
 
   private Finding judge(Aspect aspect, String what, boolean isOnOneSide) {

@@ -47,6 +47,7 @@ record KeyReader(Node node, Reading reading) {
           reading.type = type.text();
           readValue();
         });
+    reading.replicatesTtls = node.replicatesTtls;
     if (node.hasExpiryTimes) {
       ask("PEXPIRETIME", time -> reading.expiryMillis = Math.max(Reading.NO_EXPIRY, time.number()));
     } else {

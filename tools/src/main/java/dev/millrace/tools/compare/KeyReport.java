@@ -6,6 +6,7 @@ import dev.millrace.tools.aof.KeyText;
 import dev.millrace.tools.bucket.Progress;
 import java.io.PrintWriter;
 import java.util.EnumMap;
+import java.util.Locale;
 import java.util.Map;
 
 /**
@@ -20,15 +21,24 @@ final class KeyReport {
   private final PrintWriter out;
   private final Progress progress;
   private final Map<Verdict, Long> counts = new EnumMap<>(Verdict.class);
+  private final String coverage;
+  private long delayMillisMax;
 
-  KeyReport(PrintWriter out) {
+  /**
+   * Creates an empty report.
+   *
+   * @param coverage see {@link Coverage}
+   */
+  KeyReport(PrintWriter out, String coverage) {
     this.out = out;
+    this.coverage = coverage;
     this.progress = new Progress(line -> out.printf("%s%n", line).flush());
   }
 
   void add(int database, String key, Differences.Finding found) {
     Verdict verdict = found.verdict();
     long count = counts.merge(verdict, 1L, Long::sum);
+    delayMillisMax = Math.max(delayMillisMax, found.delayMillis());
     if (verdict == Verdict.DIFFERENT || (verdict != Verdict.EQUAL && count <= NAMED_MAX)) {
       out.printf(
           "%s: '%s' of database %d: %s%n",
@@ -46,13 +56,24 @@ final class KeyReport {
 
   /** Prints the totals, and returns the exit code. */
   int finish() {
-    if (count(Verdict.DIFFERENT) > 0) {
-      out.println("different: " + totals());
-      return CompareCommand.DIFFERENT;
+    if (count(Verdict.EXPIRES_LATER) > 0) {
+      out.println(
+          "note: Redis before 7.0 replicates TTLs, not times. A key that is written during a full sync expires later on any replica, by up to the duration of that sync");
     }
-    boolean isComplete = count(Verdict.NOT_COMPARED) == 0;
-    out.println((isComplete ? "equal: " : "incomplete: ") + totals());
-    return isComplete ? 0 : CompareCommand.INCOMPLETE;
+    if (count(Verdict.DIFFERENT) > 0) {
+      return conclude("different", CompareCommand.DIFFERENT);
+    }
+    if (count(Verdict.NOT_COMPARED) > 0) {
+      return conclude("incomplete", CompareCommand.INCOMPLETE);
+    }
+    return count(Verdict.EXPIRES_LATER) > 0
+        ? conclude("later expiries", CompareCommand.INCOMPLETE)
+        : conclude("equal", 0);
+  }
+
+  private int conclude(String verdict, int exitCode) {
+    out.println(verdict + ": " + totals() + coverage);
+    return exitCode;
   }
 
   private String totals() {
@@ -60,6 +81,12 @@ final class KeyReport {
         + " keys match"
         + ifAny(Verdict.DIFFERENT, "do not")
         + ifAny(Verdict.DOCUMENTED, "with a documented difference")
+        + ifAny(
+            Verdict.EXPIRES_LATER,
+            String.format(
+                Locale.ROOT,
+                "have equal values but expire up to %.1f s later",
+                delayMillisMax / 1e3))
         + ifAny(Verdict.NOT_COMPARED, "not compared");
   }
 

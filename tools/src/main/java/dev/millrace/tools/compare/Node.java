@@ -4,7 +4,9 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import dev.millrace.engine.client.Reply;
 import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.Session;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -31,29 +33,39 @@ final class Node {
   record Read(Reading reading, List<String> command, long replyBytes, Consumer<Answer> handler) {}
 
   final Address address;
-  final RespConnection connection;
+  final Session session;
+  final boolean replicatesTtls;
   final boolean hasExpiryTimes;
   final boolean hasFieldExpiries;
   private final Queue<Read> queued = new ArrayDeque<>();
 
-  Node(Address address, RespConnection connection) throws IOException {
-    this.address = address;
-    this.connection = connection;
+  Node(Session session) throws IOException {
+    this.address = session.address();
+    this.session = session;
     // Both may be refused. One lets a cluster's replica reply, the other keeps LRU and LFU data.
-    connection.request("READONLY");
-    connection.request("CLIENT", "NO-TOUCH", "ON");
+    configureIfAllowed("READONLY");
+    configureIfAllowed("CLIENT", "NO-TOUCH", "ON");
+    replicatesTtls = session.server().isBeforeRedis7();
     hasExpiryTimes = knows("PEXPIRETIME", "key");
     hasFieldExpiries = knows("HPEXPIRETIME", "key", "FIELDS", "1", "field");
   }
 
+  private void configureIfAllowed(String... command) throws IOException {
+    try {
+      session.configure(command);
+    } catch (ErrorReply _) {
+      // The comparison works without it.
+    }
+  }
+
   private boolean knows(String... command) throws IOException {
-    return !(connection.request(command) instanceof Reply.Failure error
+    return !(session.connection().request(command) instanceof Reply.Failure error
         && error.text().contains("unknown command"));
   }
 
   /** Runs a command that must succeed. */
   Answer call(String... command) throws IOException {
-    Reply reply = connection.request(command);
+    Reply reply = session.connection().request(command);
     if (reply instanceof Reply.Failure error) {
       throw new IOException(address + " refused " + command[0] + ": " + error.text());
     }
@@ -67,7 +79,8 @@ final class Node {
   /** Runs the queued reads, and those that follow from them. */
   void drain() throws IOException {
     while (!queued.isEmpty()) {
-      for (Read read : sendSome()) {
+      RespConnection connection = session.connection();
+      for (Read read : sendSome(connection)) {
         Reply reply = connection.next();
         if (reply instanceof Reply.Failure error) {
           read.reading.failure =
@@ -85,7 +98,7 @@ final class Node {
     }
   }
 
-  private List<Read> sendSome() throws IOException {
+  private List<Read> sendSome(RespConnection connection) throws IOException {
     List<Read> sent = new ArrayList<>();
     long requestBytes = 0;
     long replyBytes = 0;

@@ -34,6 +34,9 @@ final class Reading {
   /** The uncertainty of an expiry that was computed from a TTL. */
   long expiryErrorMillis;
 
+  /** Whether the server replicates TTLs, which begin on a replica when they arrive there. */
+  boolean replicatesTtls;
+
   /** Why the key could not be read completely. */
   @Nullable String failure;
 
@@ -54,6 +57,11 @@ final class Reading {
     return Math.abs(expiryMillis - other.expiryMillis)
             <= Math.max(expiryErrorMillis, other.expiryErrorMillis)
         && (expiryMillis < 0) == (other.expiryMillis < 0);
+  }
+
+  /** How much later the copy expires, if this server's replication explains that; otherwise 0. */
+  long explainedDelayMillis(Reading copy) {
+    return replicatesTtls && expiryMillis >= 0 ? Math.max(0, copy.expiryMillis - expiryMillis) : 0;
   }
 
   boolean isSameAs(Reading other) {

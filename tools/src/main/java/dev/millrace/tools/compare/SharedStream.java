@@ -1,39 +1,38 @@
 package dev.millrace.tools.compare;
 
 import dev.millrace.tools.resp.InfoText;
-import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.Session;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 
 /** Two servers that apply the same replication stream, such as a master and its replica. */
-record SharedStream(RespConnection one, RespConnection other, int timeoutSeconds) {
+record SharedStream(Session one, Session other, int timeoutSeconds) {
   private static final long POLL_MILLIS = 2;
 
-  static boolean exists(RespConnection one, RespConnection other) throws IOException {
-    String id = one.info("replication").text("master_replid");
-    return !id.isEmpty() && id.equals(other.info("replication").text("master_replid"));
+  static boolean exists(Session one, Session other) throws IOException {
+    String id = one.connection().info("replication").text("master_replid");
+    return !id.isEmpty() && id.equals(other.connection().info("replication").text("master_replid"));
   }
 
   /** Waits until both have reached the offset that the leading one has now. */
   void catchUp() throws IOException, InterruptedException {
-    long first = offsetIn(one.info("replication"));
-    long second = offsetIn(other.info("replication"));
+    long first = offsetIn(one.connection().info("replication"));
+    long second = offsetIn(other.connection().info("replication"));
     if (first != second) {
       awaitOffset(first < second ? one : other, Math.max(first, second));
     }
   }
 
-  private void awaitOffset(RespConnection server, long offset)
-      throws IOException, InterruptedException {
+  private void awaitOffset(Session server, long offset) throws IOException, InterruptedException {
     long start = System.nanoTime();
-    InfoText info = server.info("replication");
+    InfoText info = server.connection().info("replication");
     // A server without a link to a master will not catch up, and is compared as it is.
     while (offsetIn(info) < offset && info.text("master_link_status").equals("up")) {
       if (System.nanoTime() - start > TimeUnit.SECONDS.toNanos(timeoutSeconds)) {
         throw new IOException("timed out: the replica has not reached offset " + offset);
       }
       TimeUnit.MILLISECONDS.sleep(POLL_MILLIS);
-      info = server.info("replication");
+      info = server.connection().info("replication");
     }
   }
 

@@ -8,6 +8,7 @@ import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.Login;
+import dev.millrace.tools.resp.Session;
 import dev.millrace.tools.resp.SlotRange;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -37,7 +38,7 @@ final class Side implements AutoCloseable {
     for (SlotRange range : ranges) {
       Address master = range.master();
       if (!nodes.containsKey(master)) {
-        nodes.put(master, new Node(master, login.connect(master, timeoutSeconds)));
+        nodes.put(master, new Node(new Session(login, master, timeoutSeconds)));
       }
       Arrays.fill(bySlot, range.first(), range.last() + 1, nodes.get(master));
     }
@@ -46,6 +47,13 @@ final class Side implements AutoCloseable {
   /** The servers that have the selected database. */
   List<Node> nodes() {
     return lacksDatabase ? List.of() : List.copyOf(nodes.values());
+  }
+
+  /** Whether a server belongs to both sides. */
+  boolean overlaps(Side other) {
+    return nodes.values().stream()
+        .anyMatch(node ->
+            other.nodes.values().stream().anyMatch(its -> its.session.isSameServer(node.session)));
   }
 
   /** The databases that have keys. */
@@ -65,7 +73,7 @@ final class Side implements AutoCloseable {
     lacksDatabase = false;
     try {
       for (Node node : nodes.values()) {
-        node.connection.call("SELECT", Integer.toString(database));
+        node.session.configure("SELECT", Integer.toString(database));
       }
     } catch (ErrorReply e) {
       if (databases().contains(database)) {
@@ -103,7 +111,7 @@ final class Side implements AutoCloseable {
   List<String> info(String section, String field) throws IOException {
     List<String> values = new ArrayList<>();
     for (Node node : nodes.values()) {
-      values.add(node.connection.info(section).text(field));
+      values.add(node.session.connection().info(section).text(field));
     }
     return values;
   }
@@ -112,7 +120,7 @@ final class Side implements AutoCloseable {
   public void close() throws IOException {
     name.close();
     for (Node node : nodes.values()) {
-      node.connection.close();
+      node.session.close();
     }
   }
 }

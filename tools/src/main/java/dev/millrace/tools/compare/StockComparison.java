@@ -1,6 +1,7 @@
 package dev.millrace.tools.compare;
 
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.Session;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -17,10 +18,10 @@ final class StockComparison {
   /** The two digests, taken at the same offset. */
   record Result(long offset, String one, String other) {}
 
-  private final RespConnection one;
-  private final RespConnection other;
+  private final Session one;
+  private final Session other;
 
-  StockComparison(RespConnection one, RespConnection other) {
+  StockComparison(Session one, Session other) {
     this.one = one;
     this.other = other;
   }
@@ -41,8 +42,8 @@ final class StockComparison {
    * @throws IOException if DEBUG is not allowed, or the offsets never match
    */
   Result compare() throws IOException, InterruptedException {
-    requireDebug(one);
-    requireDebug(other);
+    requireDebug(one.connection());
+    requireDebug(other.connection());
     for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
       Result result = attempt();
       if (result != null) {
@@ -61,10 +62,12 @@ final class StockComparison {
     if (offset(other) != offset) {
       return null;
     }
-    one.send("DEBUG", "DIGEST");
-    other.send("DEBUG", "DIGEST");
-    String first = one.reply();
-    String second = other.reply();
+    RespConnection toOne = one.connection();
+    RespConnection toOther = other.connection();
+    toOne.send("DEBUG", "DIGEST");
+    toOther.send("DEBUG", "DIGEST");
+    String first = toOne.reply();
+    String second = toOther.reply();
     return offset(one) == offset && offset(other) == offset
         ? new Result(offset, first, second)
         : null;
@@ -82,7 +85,7 @@ final class StockComparison {
     }
   }
 
-  private static long offset(RespConnection server) throws IOException {
-    return server.info("replication").number("master_repl_offset");
+  private static long offset(Session server) throws IOException {
+    return server.connection().info("replication").number("master_repl_offset");
   }
 }

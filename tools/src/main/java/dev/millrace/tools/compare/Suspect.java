@@ -49,6 +49,7 @@ final class Suspect {
     Differences.Finding found = differences.between(one, other);
     if (found.verdict() == Verdict.EQUAL
         || found.verdict() == Verdict.DOCUMENTED
+        || (found.verdict() == Verdict.EXPIRES_LATER && stableRounds > 0)
         || stableRounds >= (wasQuiet ? 2 : STABLE_ROUNDS)) {
       return found;
     }

@@ -4,6 +4,7 @@ package dev.millrace.tools.compare;
 enum Verdict {
   EQUAL("equal"),
   DOCUMENTED("documented difference"),
+  EXPIRES_LATER("expires later"),
   NOT_COMPARED("not compared"),
   DIFFERENT("differs");
 

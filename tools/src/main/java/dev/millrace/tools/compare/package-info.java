@@ -1,7 +1,8 @@
 /**
  * {@code millrace compare}: checks that two servers hold the same data. {@code CompareCommand}
- * compares digests at one replication offset. {@code KeyComparison} scans the keys instead: a
- * {@code KeyReader} reduces each to a {@code Reading}, and {@code Differences} judges the two.
+ * compares the digests that {@code DigestFetch} gets at one replication offset. {@code
+ * KeyComparison} scans the keys instead: a {@code KeyReader} reduces each to a {@code Reading}, and
+ * {@code Differences} judges the two.
  */
 @NullMarked
 package dev.millrace.tools.compare;
