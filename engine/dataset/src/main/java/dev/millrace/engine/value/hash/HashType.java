@@ -452,6 +452,20 @@ public final class HashType extends PackedOrTable {
     return item == 0 || expiry.isExpired(item) ? NO_FIELD : FieldItem.expireAt(item);
   }
 
+  /** Whether every field has an expiry before this time. Reads the whole hash. */
+  public boolean allFieldsExpireBefore(long entry, long millis) {
+    if (!Entry.hasExpiringFields(entry)) {
+      return false;
+    }
+    boolean[] outlives = {false};
+    table.open(entry);
+    table.dict.forEach(item -> {
+      long atMillis = FieldItem.expireAt(item);
+      outlives[0] |= atMillis == NO_EXPIRY || atMillis >= millis;
+    });
+    return !outlives[0];
+  }
+
   /**
    * Sets an existing field's expiry, or clears it with {@link #NO_EXPIRY}.
    *

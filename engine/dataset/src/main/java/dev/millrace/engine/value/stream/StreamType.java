@@ -217,6 +217,23 @@ public final class StreamType implements StoredType, ValueLoader {
   }
 
   /**
+   * Sets the length to the number of entries. Old dumps may also count deleted ones, which a start
+   * accepts and RESTORE does not.
+   */
+  public void recount(long stream) {
+    long live = 0;
+    IdTree tree = new IdTree(memory).open(stream, stream + StreamHead.NODES);
+    for (long node = tree.first(); node != 0; node = tree.next()) {
+      live += nodes.entries(node);
+    }
+    if (live != StreamHead.length(stream)) {
+      StreamHead.length(stream, live);
+      StreamHead.added(stream, Math.max(live, StreamHead.added(stream)));
+      entriesDeleted(stream);
+    }
+  }
+
+  /**
    * Removes the oldest entries until {@code entries} remain.
    *
    * @param approximately remove only whole nodes, which may leave extra entries
