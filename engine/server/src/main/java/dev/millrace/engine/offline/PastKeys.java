@@ -17,6 +17,7 @@ import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.StoredTypes;
 import dev.millrace.engine.value.ModuleType;
 import dev.millrace.engine.value.ModuleTypes;
+import dev.millrace.engine.value.stream.StreamType;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
@@ -109,6 +110,12 @@ public final class PastKeys implements AutoCloseable {
       return Entry.hasExpiry(entry) && Entry.expireAt(entry) < millis;
     }
 
+    /** Whether the key, or each field of its hash, has expired by the given Unix time. */
+    public boolean isGoneAt(long millis) {
+      return isExpiredAt(millis)
+          || past.dataset().types.hashes().allFieldsExpireBefore(entry, millis);
+    }
+
     /**
      * Writes the key's value as the payload argument of RESTORE, without copying the whole value to
      * the heap.
@@ -130,6 +137,9 @@ public final class PastKeys implements AutoCloseable {
      */
     private ByteBuffer payload() throws IOException {
       Dataset dataset = past.dataset();
+      if (Entry.type(entry) == Entry.STREAM) {
+        dataset.types.streams().recount(StreamType.of(entry));
+      }
       if (!dataset.payload.encode(entry, types, true)) {
         throw new IOException("a value is too large to send: the limit is 2 GiB");
       }
