@@ -6,19 +6,21 @@ import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.Session;
 import dev.millrace.tools.resp.SlotRange;
 import java.io.IOException;
 import java.net.SocketException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Collectors;
 
 /**
  * Sends keys to a running server by RESTORE, in pipelined batches, and follows the redirections of
- * a cluster.
+ * a cluster. A server with an eviction policy accepts keys that it has no room for, so this class
+ * also tells what was evicted.
  *
  * <p>Owned by: one thread.
  */
@@ -30,12 +32,42 @@ final class KeySender implements AutoCloseable {
   /** A key with its target name and expiry. */
   private record Item(PastKeys.PastKey key, byte[] name, long expireAtMillis) {}
 
+  /** What a batch is sent for. */
+  private enum Request {
+    RESTORE,
+    EXISTS
+  }
+
+  /**
+   * One server.
+   *
+   * @param evictedBefore its evictions before it got the first key; negative if unknown
+   */
+  private record Target(Session session, long evictedBefore) {}
+
+  /**
+   * The evictions of one server during the restore.
+   *
+   * @param keys negative if the server does not tell
+   */
+  record Evictions(Address server, long keys) {
+    String warning() {
+      return keys < 0
+          ? "warning: %s does not show evicted_keys in INFO, so any eviction went unnoticed"
+              .formatted(server)
+          : "warning: %s has evicted %d keys meanwhile, because it has reached its maxmemory"
+              .formatted(server, keys);
+    }
+  }
+
   private final Login login;
   private final Address first;
-  private final Map<Address, RespConnection> connections = new HashMap<>();
+  private final Map<Address, Target> targets = new LinkedHashMap<>();
   private final List<Item> batch = new ArrayList<>();
+  private Request request = Request.RESTORE;
   private int database;
   private long restored;
+  private long missing;
 
   KeySender(Login login, Address first) throws IOException {
     this.login = login;
@@ -45,8 +77,21 @@ final class KeySender implements AutoCloseable {
 
   /** Queues a key for sending. Its source dataset must stay loaded until {@link #flush}. */
   void send(PastKeys.PastKey key, byte[] name, long expireAtMillis) throws IOException {
-    select(key.database());
-    batch.add(new Item(key, name, expireAtMillis));
+    queue(Request.RESTORE, new Item(key, name, expireAtMillis));
+  }
+
+  /** Like {@link #send}, but only counts the key as {@link #missing} if the server lacks it. */
+  void lookFor(PastKeys.PastKey key, byte[] name) throws IOException {
+    queue(Request.EXISTS, new Item(key, name, key.expireAtMillis()));
+  }
+
+  private void queue(Request wanted, Item item) throws IOException {
+    if (wanted != request) {
+      flush();
+      request = wanted;
+    }
+    select(item.key.database());
+    batch.add(item);
     if (batch.size() == BATCH_KEYS) {
       flush();
     }
@@ -58,9 +103,37 @@ final class KeySender implements AutoCloseable {
       deliver(first, batch, false, 0);
     } catch (IOException e) {
       throw new IOException(
-          "the restore is incomplete after " + restored + " keys: " + e.getMessage(), e);
+          (request == Request.RESTORE
+                  ? "the restore is incomplete after " + restored + " keys: "
+                  : "cannot tell whether restored keys were evicted: ")
+              + e.getMessage(),
+          e);
     }
     batch.clear();
+  }
+
+  /** The keys given to {@link #lookFor} that are gone although they have not expired. */
+  long missing() {
+    return missing;
+  }
+
+  /** The servers that have evicted keys since this sender first reached them, or may have. */
+  List<Evictions> evictions() throws IOException {
+    List<Evictions> all = new ArrayList<>();
+    for (Target target : targets.values()) {
+      long now = evictedKeys(target.session);
+      // After CONFIG RESETSTAT the counter may be lower than before.
+      long keys = now < target.evictedBefore ? now : now - target.evictedBefore;
+      if (now < 0 || keys > 0) {
+        all.add(new Evictions(target.session.address(), now < 0 ? now : keys));
+      }
+    }
+    return all;
+  }
+
+  private static long evictedKeys(Session server) throws IOException {
+    String count = server.connection().infoIfAllowed("stats").text("evicted_keys");
+    return count.matches("\\d{1,18}") ? Long.parseLong(count) : -1;
   }
 
   /** Fails if the server lacks this database. Call before the first key is sent. */
@@ -79,8 +152,8 @@ final class KeySender implements AutoCloseable {
     if (number != database) {
       flush();
       database = number;
-      for (RespConnection open : connections.values()) {
-        open.call("SELECT", Integer.toString(database));
+      for (Target target : targets.values()) {
+        target.session.configure("SELECT", Integer.toString(database));
       }
     }
   }
@@ -120,21 +193,32 @@ final class KeySender implements AutoCloseable {
     }
     server.flush();
     Map<List<String>, List<Item>> redirected = new LinkedHashMap<>();
+    String outOfMemory = null;
     for (Item item : items) {
       try {
         if (asking) {
           server.expectOk();
         }
-        server.expectOk();
-        restored++;
+        readReply(item, server);
       } catch (ErrorReply e) {
+        if (e.text().startsWith("OOM")) {
+          // Read the remaining replies, so that the server can be asked what it has evicted.
+          outOfMemory = outOfMemory == null ? refusal(address, item, e) : outOfMemory;
+          continue;
+        }
         if (!e.text().matches("(MOVED|ASK) \\d+ \\S+") || redirections == REDIRECTIONS_MAX) {
-          throw new IOException(
-              address + " refused the key '" + KeyText.of(item.name) + "': " + e.text(), e);
+          throw new IOException(refusal(address, item, e), e);
         }
         String[] words = e.text().split(" ", -1);
         redirected.computeIfAbsent(List.of(words[0], words[2]), _ -> new ArrayList<>()).add(item);
       }
+    }
+    if (outOfMemory != null) {
+      throw new IOException(
+          outOfMemory
+              + evictions().stream()
+                  .map(each -> "\n" + each.warning())
+                  .collect(Collectors.joining()));
     }
     for (Map.Entry<List<String>, List<Item>> next : redirected.entrySet()) {
       deliver(
@@ -145,7 +229,15 @@ final class KeySender implements AutoCloseable {
     }
   }
 
-  private static void write(Item item, RequestWriter out) throws IOException {
+  private static String refusal(Address address, Item item, ErrorReply error) {
+    return address + " refused the key '" + KeyText.of(item.name) + "': " + error.text();
+  }
+
+  private void write(Item item, RequestWriter out) throws IOException {
+    if (request == Request.EXISTS) {
+      out.command(List.of(ascii("EXISTS"), item.name));
+      return;
+    }
     out.beginCommand(6);
     out.argument(ascii("RESTORE"));
     out.argument(item.name);
@@ -155,16 +247,26 @@ final class KeySender implements AutoCloseable {
     out.argument(ascii("ABSTTL"));
   }
 
+  private void readReply(Item item, RespConnection server) throws IOException {
+    if (request == Request.RESTORE) {
+      server.expectOk();
+      restored++;
+    } else if (server.reply().equals("0") && !item.key.isGoneAt(System.currentTimeMillis())) {
+      missing++;
+    }
+  }
+
   private RespConnection connection(Address address) throws IOException {
-    RespConnection open = connections.get(address);
-    if (open == null) {
-      open = login.connect(address, REPLY_SECONDS_MAX);
-      connections.put(address, open);
+    Target target = targets.get(address);
+    if (target == null) {
+      Session session = new Session(login, address, REPLY_SECONDS_MAX);
+      target = new Target(session, evictedKeys(session));
+      targets.put(address, target);
       if (database != 0) {
-        open.call("SELECT", Integer.toString(database));
+        session.configure("SELECT", Integer.toString(database));
       }
     }
-    return open;
+    return target.session.connection();
   }
 
   private static byte[] ascii(String text) {
@@ -173,8 +275,8 @@ final class KeySender implements AutoCloseable {
 
   @Override
   public void close() throws IOException {
-    for (RespConnection open : connections.values()) {
-      open.close();
+    for (Target target : targets.values()) {
+      target.session.close();
     }
   }
 }

@@ -65,10 +65,41 @@ final class RdbImport {
         sender.loadLibraries(libraries);
         report.accept("function libraries restored: " + libraries.size());
       }
+      if (sender != null) {
+        requireNoneEvicted(file, sender);
+      }
     }
     if (chosen > 0 && restored.count() == 0) {
       throw new IOException(RestoredKeys.ALL_EXPIRED);
     }
+  }
+
+  /** The server may have evicted only keys that it had before, so a third pass looks for ours. */
+  private void requireNoneEvicted(RdbFile file, KeySender sender) throws IOException {
+    List<KeySender.Evictions> evictions = sender.evictions();
+    evictions.forEach(each -> report.accept(each.warning()));
+    if (evictions.stream().noneMatch(each -> each.keys() > 0)) {
+      return;
+    }
+    KeyBatches.read(
+        file,
+        choice.selection(),
+        batch -> {
+          batch.forEach(key -> {
+            if (choice.includesDatabase(key.database())) {
+              sender.lookFor(key, choice.targetName(key.name()));
+            }
+          });
+          sender.flush();
+          long percent = file.percentRead();
+          progress.add(1, _ -> "looking for evicted keys: " + percent + " %");
+        });
+    if (sender.missing() > 0) {
+      throw new IOException(
+          "the import is incomplete: %d unexpired keys of %s are missing, because the server has evicted keys. Raise its maxmemory, and import the file again"
+              .formatted(sender.missing(), path));
+    }
+    report.accept("no unexpired key of the file is missing");
   }
 
   private KeyBatches.Metadata check(RdbFile file) throws IOException {
