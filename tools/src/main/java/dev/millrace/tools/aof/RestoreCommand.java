@@ -319,6 +319,9 @@ public final class RestoreCommand implements Callable<Integer> {
       if (send(points, keys, sender) == 0) {
         throw new IOException(RestoredKeys.ALL_EXPIRED);
       }
+      if (sender != null) {
+        sender.evictions().forEach(each -> report(each.warning()));
+      }
       if (!choice.wantsOnlyKeys() && keys.hasFunctionLibraries() && server != null) {
         throw new IOException(
             "--into restores the keys, but not the function libraries. Restore into a directory, and copy them with FUNCTION DUMP and FUNCTION RESTORE; or ask for keys only, with --keys '*'");
