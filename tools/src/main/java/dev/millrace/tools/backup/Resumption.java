@@ -6,6 +6,7 @@ import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.RestorePoint;
 import dev.millrace.tools.aof.ServerHistory;
 import dev.millrace.tools.resp.InfoText;
+import dev.millrace.tools.resp.KeepAlive;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 import java.util.List;
@@ -40,7 +41,11 @@ record Resumption(ReplicationId id, long offset, @Nullable RestorePoint divergen
         && info.number("master_repl_offset") < branch.end()) {
       throw new IOException("the server is a replica that is behind this backup");
     }
-    return of(target, branch, ServerHistory.of(server, info), report);
+    ServerHistory history = ServerHistory.of(server, info);
+    // Verifying a large backup can take longer than the server's timeout for idle clients.
+    try (KeepAlive _ = new KeepAlive(server)) {
+      return of(target, branch, history, report);
+    }
   }
 
   /**
