@@ -5,7 +5,6 @@ import dev.millrace.engine.server.ServerTables;
 import dev.millrace.tools.backup.RetentionOptions.DurationText;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
-import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -36,7 +35,6 @@ import picocli.CommandLine.Spec;
     },
     mixinStandardHelpOptions = true)
 public final class CheckCommand implements Callable<Integer> {
-  private static final int REPLY_SECONDS_MAX = 30;
   private static final int HEAD_BYTES = 512;
   private static final long CONFIG_BYTES_MAX = 16 << 20;
 
@@ -47,7 +45,7 @@ public final class CheckCommand implements Callable<Integer> {
   @Parameters(
       paramLabel = "HOST:PORT|FILE",
       description =
-          "A server, also as a redis:// or rediss:// URL; a configuration file; or an RDB file, plain or gzipped.")
+          "A server or any node of a cluster, also as a redis:// or rediss:// URL; a configuration file; or an RDB file, plain or gzipped.")
   private String source = "";
 
   @Mixin private final Login login = new Login();
@@ -70,7 +68,7 @@ public final class CheckCommand implements Callable<Integer> {
       names = "--keys",
       paramLabel = "N",
       description =
-          "Read the types of about this many keys of a server, at most "
+          "Read the types of about this many keys of each server, at most "
               + TypeScan.KEYS_PER_SECOND
               + " a second (default: ${DEFAULT-VALUE}).")
   private long keysMax = 100_000;
@@ -101,14 +99,12 @@ public final class CheckCommand implements Callable<Integer> {
   }
 
   private Report checkServer(Address address) throws IOException, InterruptedException {
-    Report report = new Report(address.toString());
     try (ServerTables millrace = new ServerTables();
-        RespConnection connection = login.connect(address, REPLY_SECONDS_MAX)) {
-      Instance server = new Instance(connection, report);
-      new ServerCheck(server, millrace, report).run(address, keysMax);
-      Sizing.measure(server, millrace, measure, outage, report);
+        DeploymentCheck check =
+            new DeploymentCheck(
+                login, new DeploymentCheck.Options(keysMax, measure, outage), millrace)) {
+      return check.run(address);
     }
-    return report;
   }
 
   private static Report checkFile(Path file) throws IOException {

@@ -1,6 +1,7 @@
 package dev.millrace.tools.check;
 
 import dev.millrace.aof.files.FileErrors;
+import dev.millrace.engine.acl.AclFile;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigFileException.Problem;
@@ -18,6 +19,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
@@ -73,12 +75,18 @@ final class ConfigCheck {
     if (!isSentinel) {
       reportPersistence(config, report);
     }
+    reportChannels(config, report);
     tryStart(config, report);
     report.add(
         Section.SUPPORTED,
         TOPIC,
         config.all().stream().filter(Directive::isExplicit).count() + " accepted");
     report.beyondFile("the commands and types in use, and the sizing");
+    if (isSentinel) {
+      report.steps(Steps.SENTINEL);
+    } else {
+      report.steps(config.cluster.enabled.value() ? Steps.CLUSTER : Steps.IN_PLACE);
+    }
     report.next(isSentinel ? "sentinel" : "server", file.toString());
   }
 
@@ -86,6 +94,7 @@ final class ConfigCheck {
     if (!config.persistence.appendonly.isExplicit()) {
       report.add(Section.DIFFERENT, TOPIC, "appendonly is not set, and defaults to yes");
     }
+    reportAofOff(config, report);
     if (config.persistence.appendonly.value()
         && config.persistence.save.isExplicit()
         && !config.persistence.save.value().isEmpty()) {
@@ -93,23 +102,48 @@ final class ConfigCheck {
     }
   }
 
+  private static void reportAofOff(Config config, Report report) {
+    if (!config.persistence.appendonly.value()) {
+      report.add(
+          Section.DIFFERENT,
+          TOPIC,
+          "leave out appendonly no, which turns off Millrace's main feature: without the AOF, a restart loses the writes since the last save and the stream from which absent replicas resume, so they need a full sync");
+    }
+  }
+
+  /** A file does not tell its version, and Redis 7.0 has changed the default. */
+  private static void reportChannels(Config config, Report report) throws IOException {
+    if (config.server.aclPubsubDefault.isExplicit()) {
+      return;
+    }
+    List<List<String>> users = new ArrayList<>(config.userLines());
+    Path file = config.persistence.directory().resolve(decoded(config.server.aclfile.text()));
+    if (Files.isRegularFile(file) && Files.isReadable(file)) {
+      AclFile.read(file).lines().forEach(line -> users.add(List.of(line.strip().split("\\s+"))));
+    }
+    BeforeRedis7.reportChannels(
+        users.stream()
+            .filter(words -> words.size() > 1 && words.getFirst().equalsIgnoreCase("user"))
+            .filter(words ->
+                words.stream().noneMatch(rule -> rule.matches("(?i)&.*|(all|reset)channels")))
+            .map(words -> decoded(words.get(1)))
+            .toList(),
+        report);
+  }
+
   /** Checks what a start checks only after it has read the file. */
   private static void tryStart(Config config, Report report) throws IOException {
-    try (ServerTables millrace = new ServerTables()) {
+    try (ServerTables millrace = new ServerTables(config.mode())) {
       attempt(
           "TLS",
           millrace::tryTls,
           config.all().stream().filter(Directive::namesFile).toList(),
           config,
           report);
-      if (config.mode().hasDataset()) {
-        millrace
-            .tryRenames(config)
-            .forEach(error -> report.add(Section.UNSUPPORTED, TOPIC, withoutSecrets(error)));
-        attempt("ACL users", millrace::tryUsers, List.of(config.server.aclfile), config, report);
-      } else if (config.server.aclfile.isSet() || !config.userLines().isEmpty()) {
-        report.add(Section.NOT_CHECKED, "ACL users", "those of a Sentinel");
-      }
+      millrace
+          .tryRenames(config)
+          .forEach(error -> report.add(Section.UNSUPPORTED, TOPIC, withoutSecrets(error)));
+      attempt("ACL users", millrace::tryUsers, List.of(config.server.aclfile), config, report);
     }
   }
 
@@ -160,13 +194,16 @@ final class ConfigCheck {
       }
     }
     reportWithoutEffect(config, report);
+    reportAofOff(config, report);
     report.list(
         Section.DIFFERENT, TOPIC, "absent, which matters only if you have set them", absent);
     report.list(
         Section.NOT_REPLICATED,
         TOPIC,
         "these differ from Millrace's defaults; put yours into millrace.conf",
-        changed(config).filter(name -> !WithoutEffect.NAMES.contains(name)).toList());
+        changed(config)
+            .filter(name -> !WithoutEffect.NAMES.contains(name) && !name.equals("appendonly"))
+            .toList());
   }
 
   /** Classifies a loaded module as the server would classify its {@code loadmodule} line. */

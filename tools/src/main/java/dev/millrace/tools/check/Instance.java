@@ -3,6 +3,7 @@ package dev.millrace.tools.check;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.RespConnection;
+import dev.millrace.tools.resp.Session;
 import java.io.IOException;
 import java.util.List;
 import java.util.Map;
@@ -12,10 +13,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /** The server that is checked. Whatever it refuses to tell is reported as not checked. */
-record Instance(RespConnection connection, Report report) {
+record Instance(Session session, Report report) {
+  RespConnection connection() throws IOException {
+    return session.connection();
+  }
+
   /** Returns the items of an array reply as text, or null if the command is refused. */
   @Nullable List<String> list(String topic, String... command) throws IOException {
-    Reply reply = connection.request(command);
+    Reply reply = connection().request(command);
     if (reply instanceof Reply.Items items) {
       return items.all().stream()
           .map(item -> item instanceof Reply.Text text ? text.text() : "")
@@ -27,8 +32,7 @@ record Instance(RespConnection connection, Report report) {
 
   /** Returns a section of INFO, which is empty if it is refused. */
   InfoText info(String section) throws IOException {
-    return new InfoText(
-        connection.request("INFO", section) instanceof Reply.Text text ? text.text() : "");
+    return connection().infoIfAllowed(section);
   }
 
   /** The number of calls of each command since the start or CONFIG RESETSTAT. */
@@ -39,6 +43,17 @@ record Instance(RespConnection connection, Report report) {
   /** The number of keys in each database that has any. */
   Map<String, Long> keys() throws IOException {
     return counts(info("keyspace"), "db", "keys");
+  }
+
+  long keyCount() throws IOException {
+    return keys().values().stream().mapToLong(Long::longValue).sum();
+  }
+
+  /** The number of hashes with expiring fields, by Redis's counter or by Valkey's. */
+  static long hashesWithExpiringFields(InfoText info) {
+    return counts(info, "db", "(?:subexpiry|keys_with_volatile_items)").values().stream()
+        .mapToLong(Long::longValue)
+        .sum();
   }
 
   private static Map<String, Long> counts(InfoText info, String prefix, String counter) {

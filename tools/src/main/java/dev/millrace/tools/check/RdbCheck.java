@@ -53,6 +53,7 @@ final class RdbCheck {
     }
     report.beyondFile(
         "the commands in use, directives, ACL users, cached scripts and the write rate");
+    report.steps(Steps.RDB_FILE);
     report.next("restore", file.toString(), "--into", "HOST:PORT");
   }
 
@@ -66,7 +67,11 @@ final class RdbCheck {
             })
             .afterEachKey(this::measureAndDiscard)
             .onFunctionLibrary(this::loadLibrary);
-    report.describe("an RDB file of version " + rdb.read(loader));
+    int version = rdb.read(loader);
+    report.describe("an RDB file of version " + version);
+    if (version < BeforeRedis7.FIRST_LATER_RDB_VERSION) {
+      BeforeRedis7.reportWayBack(report);
+    }
     report.figure("keys", loader.keysLoaded());
     // A file of Millrace also records what an earlier load has left out.
     if (loader.hasSkipped()) {

@@ -6,10 +6,12 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.EnumMap;
+import java.util.EnumSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
@@ -43,6 +45,10 @@ final class Report {
       return text + (shown.isEmpty() ? "" : ": " + String.join(", ", shown));
     }
 
+    Finding of(String node) {
+      return new Finding(topic, node + ": " + text, items);
+    }
+
     Object json() {
       return new TreeMap<>(Map.of("topic", topic, "text", text, "items", items));
     }
@@ -51,12 +57,51 @@ final class Report {
   private final String source;
   private final Map<Section, List<Finding>> findings = new EnumMap<>(Section.class);
   private final Map<String, Object> figures = new LinkedHashMap<>();
+  private final Set<Steps> steps = EnumSet.noneOf(Steps.class);
+  private final List<Report> nodes = new ArrayList<>();
   private String description = "";
   private String next = "";
   private boolean hasGaps;
 
   Report(String source) {
     this.source = source;
+  }
+
+  /**
+   * Merges the reports on the masters of a cluster. Sizes, and findings that not all of them share,
+   * name their node. The figures are those of the first.
+   */
+  static Report ofCluster(String source, List<Report> nodes) {
+    Report cluster = new Report(source);
+    Report first = nodes.getFirst();
+    cluster.nodes.addAll(nodes);
+    cluster.description =
+        nodes.stream()
+            .collect(
+                Collectors.groupingBy(
+                    node -> node.description, TreeMap::new, Collectors.counting()))
+            .entrySet()
+            .stream()
+            .map(each -> each.getKey() + " (" + each.getValue() + ")")
+            .collect(Collectors.joining("; ", "a cluster of ", ""));
+    cluster.figures.putAll(first.figures);
+    cluster.next = first.next;
+    nodes.forEach(node -> cluster.steps.addAll(node.steps));
+    for (Section section : Section.values()) {
+      List<Finding> shared =
+          first.findingsOf(section).stream()
+              .filter(each ->
+                  section != Section.SIZING
+                      && nodes.stream().allMatch(node -> node.findingsOf(section).contains(each)))
+              .toList();
+      shared.forEach(each -> cluster.add(section, each));
+      for (Report node : nodes) {
+        node.findingsOf(section).stream()
+            .filter(each -> !shared.contains(each))
+            .forEach(each -> cluster.add(section, each.of(node.source)));
+      }
+    }
+    return cluster;
   }
 
   void describe(String text) {
@@ -106,6 +151,11 @@ final class Report {
     figures.put(name, value);
   }
 
+  /** Names a section of the manual that fits the source. */
+  void steps(Steps section) {
+    steps.add(section);
+  }
+
   /** Sets the arguments of the {@code millrace} command to run next. */
   void next(String... arguments) {
     next =
@@ -132,8 +182,16 @@ final class Report {
           findingsOf(section).stream().map(Finding::json).toList());
     }
     object.put("figures", figures);
+    if (!nodes.isEmpty()) {
+      object.put("nodes", nodes.stream().map(Report::summary).toList());
+    }
+    object.put("steps", steps.stream().map(each -> each.heading).toList());
     object.put("next", next);
     return Json.of(object);
+  }
+
+  private Object summary() {
+    return new TreeMap<>(Map.of("source", source, "description", description, "figures", figures));
   }
 
   void print(PrintWriter out) {
@@ -150,6 +208,10 @@ final class Report {
       }
     }
     out.printf("%nResult: %s.%n", verdict().text);
+    out.println(
+        steps.stream()
+            .map(each -> '"' + each.heading + '"')
+            .collect(Collectors.joining(" and ", "Steps: ", " in " + Steps.PAGE)));
     out.println(
         (verdict() == Verdict.INCOMPATIBLE ? "Next, once that is resolved: " : "Next: ")
             + printable(next));

@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Checks what a running server uses. It sends only reads whose cost does not grow with the data.
@@ -38,24 +39,30 @@ final class ServerCheck {
   private final ServerTables millrace;
   private final Report report;
 
-  ServerCheck(Instance server, ServerTables millrace, Report report) {
+  ServerCheck(Instance server, ServerTables millrace) {
     this.server = server;
     this.millrace = millrace;
-    this.report = report;
+    this.report = server.report();
   }
 
-  void run(Address address, long keysMax) throws IOException, InterruptedException {
+  void run(TypeScan.Limit limit) throws IOException, InterruptedException {
+    Address address = server.session().address();
     InfoText info = server.info("default");
     if (!info.text("sentinel_masters").isEmpty()) {
-      throw new IOException(address + " is a Sentinel: check its master, or its sentinel.conf");
+      throw new IOException(
+          "%s is a Sentinel: check its master and its sentinel.conf, and follow \"%s\" in %s"
+              .formatted(address, Steps.SENTINEL.heading, Steps.PAGE));
     }
     if (info.text("loading").equals("1")) {
       throw new IOException(address + " is loading its dataset: try again afterwards");
     }
     describe(info);
+    if (info.isBeforeRedis7()) {
+      BeforeRedis7.reportWayBack(report);
+      BeforeRedis7.reportTtls(report);
+    }
     checkCommands(info);
-    new TypeScan(server, keysMax).report(millrace, !info.names().isEmpty());
-    checkModules();
+    new TypeScan(server, limit).report(millrace, info, checkModules());
     List<String> directives = server.list("directives", "CONFIG", "GET", "*");
     if (directives != null) {
       ConfigCheck.ofValues(directives, report);
@@ -90,12 +97,9 @@ final class ServerCheck {
               + ":"
               + info.text("master_port"));
     }
-    if (isClusterNode(info)) {
-      report.add(Section.NOT_CHECKED, "cluster", "the other shards: check each master");
-    }
   }
 
-  private static boolean isClusterNode(InfoText info) {
+  static boolean isClusterNode(InfoText info) {
     return info.text("cluster_enabled").equals("1");
   }
 
@@ -125,19 +129,20 @@ final class ServerCheck {
                 Sizing.text(Duration.ofSeconds(Instance.number(info, "uptime_in_seconds")))));
   }
 
-  private void checkModules() throws IOException {
+  /** Returns the names of the modules, or null if the server hides them. */
+  private @Nullable List<String> checkModules() throws IOException {
     // Unlike MODULE LIST, INFO needs no administrator. Unlike FT._LIST, it does not make the next
     // check find a search command in use.
     if (!(server.connection().request("INFO", "modules") instanceof Reply.Text(String text))
         || text.isBlank()) {
       report.add(Section.NOT_CHECKED, "modules", "INFO modules is refused or empty");
-      return;
+      return null;
     }
-    checkModules(text, millrace, report);
+    return checkModules(text, millrace, report);
   }
 
-  /** Checks the reply to {@code INFO modules}. */
-  static void checkModules(String text, ServerTables millrace, Report report) {
+  /** Checks the reply to {@code INFO modules}, and returns their names. */
+  static List<String> checkModules(String text, ServerTables millrace, Report report) {
     List<String> names = MODULE.matcher(text).results().map(found -> found.group(1)).toList();
     Map<Section, List<String>> modules =
         names.stream()
@@ -162,16 +167,22 @@ final class ServerCheck {
       report.add(
           Section.NOT_CHECKED, "types", "INFO does not count the search indexes: run FT._LIST");
     }
+    return names;
   }
 
   private void checkUsers(InfoText info) throws IOException {
     boolean hasAcl = !info.text("redis_version").matches("[2-5]\\..*");
     List<String> lines = hasAcl ? server.list("ACL users", "ACL", "LIST") : null;
     List<String> users = new ArrayList<>();
+    List<String> withAllChannels = new ArrayList<>();
     for (String line : lines == null ? List.<String>of() : lines) {
       List<String> words = List.of(line.split(" +"));
       if (!line.matches("user default on( (nopass|sanitize-payload|~\\*|&\\*|alldbs))* \\+@all")) {
         users.add(ConfigCheck.decoded(words.get(1)));
+        if (!words.contains("resetchannels")
+            && words.stream().noneMatch(rule -> rule.matches("&(?!\\*$).*"))) {
+          withAllChannels.add(users.getLast());
+        }
       }
       try {
         millrace.tryUser(words);
@@ -180,6 +191,9 @@ final class ServerCheck {
       }
     }
     report.list(Section.NOT_REPLICATED, "ACL users", "copy their lines from ACL LIST", users);
+    if (hasAcl && info.isBeforeRedis7()) {
+      BeforeRedis7.reportChannels(lines == null ? List.of("each user") : withAllChannels, report);
+    }
   }
 
   private void chooseNext(Address address, InfoText info) throws IOException {
@@ -188,6 +202,7 @@ final class ServerCheck {
         || psync.equals(new Reply.Items(List.of(Reply.Nothing.ITEMS)))) {
       report.add(
           Section.NOT_REPLICATED, "data", "PSYNC is disabled: export an RDB file, and import that");
+      report.steps(Steps.RDB_FILE);
       report.next("restore", "EXPORT.rdb", "--into", "HOST:PORT");
       return;
     }
@@ -195,14 +210,38 @@ final class ServerCheck {
       server.refused("PSYNC", "COMMAND INFO", psync);
     }
     if (isClusterNode(info)) {
+      report.steps(Steps.CLUSTER);
       report.next("server", "millrace.conf", "--cluster-enabled", "yes");
-    } else {
-      report.next(
-          "server",
-          "millrace.conf",
-          "--replicaof",
-          address.host(),
-          Integer.toString(address.port()));
+      return;
     }
+    List<String> next =
+        new ArrayList<>(
+            List.of("server", "millrace.conf", "--replicaof", address.host(), "" + address.port()));
+    if (isUnderSentinel(info)) {
+      report.steps(Steps.SENTINEL);
+      next.addAll(List.of("--replica-priority", "0"));
+    } else {
+      report.steps(Steps.REPLICATION);
+    }
+    report.next(next.toArray(String[]::new));
+  }
+
+  /** Each Sentinel subscribes to one channel on the servers that it watches. */
+  private boolean isUnderSentinel(InfoText info) throws IOException {
+    if (Instance.number(info, "pubsub_channels") == 0) {
+      return false;
+    }
+    Reply reply = server.connection().request("PUBSUB", "NUMSUB", "__sentinel__:hello");
+    if (reply instanceof Reply.Items(List<Reply> pair)
+        && pair.size() == 2
+        && pair.getLast() instanceof Reply.Number(long subscribers)) {
+      return subscribers > 0;
+    }
+    report.add(
+        Section.DIFFERENT,
+        "Sentinel",
+        "PUBSUB NUMSUB is refused. If Sentinels watch this server, they undo a FAILOVER: follow \"%s\" instead"
+            .formatted(Steps.SENTINEL.heading));
+    return false;
   }
 }

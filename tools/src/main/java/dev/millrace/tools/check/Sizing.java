@@ -1,6 +1,5 @@
 package dev.millrace.tools.check;
 
-import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.server.ServerTables;
@@ -66,18 +65,16 @@ final class Sizing {
     }
   }
 
-  static void measure(
-      Instance server, ServerTables millrace, Duration period, Duration outage, Report report)
-      throws IOException, InterruptedException {
-    long startNanos = System.nanoTime();
-    Counters before = Counters.of(server, millrace);
-    for (long second = 0; second < period.toSeconds(); second++) {
-      // The server may close idle connections.
-      Reply _ = server.connection().request("PING");
-      Thread.sleep(Duration.ofSeconds(1));
+  /** The beginning of a measurement. */
+  record Start(long nanos, Counters counters) {
+    static Start of(Instance server, ServerTables millrace) throws IOException {
+      return new Start(System.nanoTime(), Counters.of(server, millrace));
     }
-    Duration elapsed = Duration.ofNanos(System.nanoTime() - startNanos);
-    report(before, Counters.of(server, millrace), elapsed, outage, report);
+
+    void finish(Instance server, ServerTables millrace, Duration outage) throws IOException {
+      Duration elapsed = Duration.ofNanos(System.nanoTime() - nanos);
+      report(counters, Counters.of(server, millrace), elapsed, outage, server.report());
+    }
   }
 
   static void report(
@@ -88,6 +85,15 @@ final class Sizing {
       return;
     }
     memory(dataBytes, "in use on this server", report);
+    long hashes = Instance.hashesWithExpiringFields(after.info);
+    if (hashes > 0) {
+      report.figure("hashes_with_expiring_fields", hashes);
+      report.add(
+          Section.SIZING,
+          "memory",
+          "that may be too little: %d hashes have expiring fields, and small ones need two to three times the memory in Millrace. Compare used_memory on both sides before the cutover, or Millrace may evict keys"
+              .formatted(hashes));
+    }
     boolean isExact = before.hasOffset() && after.hasOffset();
     long bytes = isExact ? after.growth(before, "master_repl_offset") : after.estimateSince(before);
     if (bytes < 0) {

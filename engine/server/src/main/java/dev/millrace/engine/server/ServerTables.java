@@ -28,10 +28,16 @@ public final class ServerTables implements AutoCloseable {
   private final Subsystems subsystems;
   private final Core core;
 
+  /** The tables of a server with a dataset. */
   public ServerTables() throws IOException {
+    this(Mode.STANDALONE);
+  }
+
+  /** The tables of a server in this mode. */
+  public ServerTables(Mode mode) throws IOException {
     Runnable never = () -> {};
-    ServerParts plugins = ServerParts.load();
-    core = Core.of(Machine.SYSTEM.environment(), new Config(Mode.STANDALONE, plugins::declare));
+    ServerParts plugins = ServerParts.load(mode);
+    core = Core.of(Machine.SYSTEM.environment(), new Config(mode, plugins::declare));
     plugins.join(new SharedParts(core.dataset().types, core.dataset().scratch));
     plugins.prepare(core.config());
     subsystems =

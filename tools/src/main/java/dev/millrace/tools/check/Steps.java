@@ -1,0 +1,19 @@
+package dev.millrace.tools.check;
+
+/** The sections of docs/migrating.md that a report can name. */
+enum Steps {
+  REPLICATION("By replication"),
+  SENTINEL("Under Sentinel"),
+  CLUSTER("A cluster"),
+  RDB_FILE("By an RDB file"),
+  IN_PLACE("In place"),
+  BEFORE_REDIS_7("Redis 6.2");
+
+  static final String PAGE = "docs/migrating.md";
+
+  final String heading;
+
+  Steps(String heading) {
+    this.heading = heading;
+  }
+}
