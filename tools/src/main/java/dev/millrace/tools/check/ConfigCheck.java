@@ -107,7 +107,7 @@ final class ConfigCheck {
       report.add(
           Section.DIFFERENT,
           TOPIC,
-          "leave out appendonly no, which turns off Millrace's main feature: without the AOF, a restart loses the writes since the last save and the stream from which absent replicas resume, so they need a full sync");
+          "leave out appendonly no, which turns off Millrace's main feature: a restart then loses unsaved writes and the AOF, so replicas that are behind need a full sync. The change stream is off too");
     }
   }
 

@@ -197,14 +197,15 @@ final class Report {
   void print(PrintWriter out) {
     out.println(printable(source + ": " + description));
     out.println();
+    int shown = FINDINGS_SHOWN * Math.max(1, nodes.size());
     for (Section section : Section.values()) {
       List<Finding> all = findingsOf(section);
       if (!all.isEmpty()) {
         out.println(section.heading);
       }
-      all.stream().limit(FINDINGS_SHOWN).forEach(each -> printRow(out, each.topic, each.line()));
-      if (all.size() > FINDINGS_SHOWN) {
-        printRow(out, "", MORE.formatted(all.size() - FINDINGS_SHOWN));
+      all.stream().limit(shown).forEach(each -> printRow(out, each.topic, each.line()));
+      if (all.size() > shown) {
+        printRow(out, "", MORE.formatted(all.size() - shown));
       }
     }
     out.printf("%nResult: %s.%n", verdict().text);

@@ -91,7 +91,7 @@ final class Sizing {
       report.add(
           Section.SIZING,
           "memory",
-          "that may be too little: %d hashes have expiring fields, and small ones need two to three times the memory in Millrace. Compare used_memory on both sides before the cutover, or Millrace may evict keys"
+          "that may be too little: %d hashes have expiring fields, and can need over twice the memory in Millrace. Compare used_memory on both sides before the cutover, or Millrace may evict keys"
               .formatted(hashes));
     }
     boolean isExact = before.hasOffset() && after.hasOffset();
