@@ -13,10 +13,13 @@ import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.RdbFile;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.Peer;
+import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.EveryType;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.Login;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -31,6 +34,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests {@code millrace restore FILE --into}. */
 @Tag("server")
@@ -180,5 +185,98 @@ class RdbImportTest {
         assertThat(events.readWire()).contains(i < 20 ? "sum:" : "raw:");
       }
     }
+  }
+
+  private static void writeMegabytes(Peer server, int megabytes, String prefix, String options) {
+    repeat(server, megabytes * 10, "SET " + prefix + "# " + "x".repeat(100_000) + options);
+  }
+
+  private void leaveMegabytesFree(int megabytes, String policy) {
+    long limit = target.infoNumber("memory", "used_memory") + ((long) megabytes << 20);
+    send(target, "CONFIG SET maxmemory " + limit + " maxmemory-policy " + policy);
+  }
+
+  @Test
+  void anImportShouldFailIfItsKeysWereEvictedAndAnotherRestoreShouldWarn() {
+    send(source, "SELECT 2");
+    writeMegabytes(source, 8, "key:", "");
+    leaveMegabytesFree(4, "allkeys-random");
+
+    CommandLineRun run = restore(saved(), target, "--prefix=new:");
+
+    long kept = Long.parseLong(target.infoField("keyspace", "db2").replaceAll("keys=|,.*", ""));
+    assertThat(run.out()).contains("has evicted " + (80 - kept) + " keys");
+    assertThat(run.err()).contains("incomplete: " + (80 - kept) + " unexpired keys");
+    assertThat(run.status()).isEqualTo(1);
+
+    CommandLineRun fromAof = restore(source.directory(), target);
+    assertThat(fromAof.out()).contains("has evicted");
+    assertThat(fromAof.status()).as(fromAof.err()).isZero();
+  }
+
+  @Test
+  void anImportShouldOnlyWarnIfOtherKeysWereEvictedOrItsOwnHaveExpired() {
+    writeMegabytes(source, 4, "key:", "");
+    send(source, "SET brief 1 PX 1000; HSETEX fields PX 1000 FIELDS 1 f v");
+    Path file = saved();
+    writeMegabytes(target, 8, "cached:", " EX 9999");
+    leaveMegabytesFree(1, "volatile-lru");
+    await().until(() -> source.client().wire("EXISTS", "brief", "fields").equals(":0\r\n"));
+
+    CommandLineRun run = restore(file, target);
+
+    assertThat(run.out()).contains("has evicted", "no unexpired key of the file is missing");
+    assertThat(run.status()).as(run.err()).isZero();
+    send(target, "CONFIG SET maxmemory 0");
+    assertThat(restore(file, target).out()).doesNotContain("evicted");
+  }
+
+  @Test
+  void anImportThatRunsOutOfMemoryShouldAlsoNameTheEvictions() {
+    writeMegabytes(source, 8, "key:", "");
+    writeMegabytes(target, 1, "cached:", " EX 9999");
+    leaveMegabytesFree(2, "volatile-lru");
+    assertThat(restore(saved(), target).err()).contains("OOM", "has evicted 10 keys");
+  }
+
+  @Test
+  void aSenderShouldOutlastTheTimeoutOfItsTarget() throws IOException {
+    send(source, "SELECT 2; SET k v");
+    try (KeySender sender = new KeySender(new Login(), Address.parse(address(target)));
+        RdbFile file = new RdbFile(saved())) {
+      sender.requireDatabase(2);
+      send(target, "CONFIG SET timeout 1");
+      await().until(() -> target.infoNumber("clients", "connected_clients") == 1);
+      send(target, "CONFIG SET timeout 0");
+      KeyBatches.read(
+          file,
+          KeySelection.all(),
+          batch -> {
+            batch.forEach(key -> sender.send(key, key.name(), 0));
+            sender.flush();
+          });
+    }
+    assertThat(target.digest()).isEqualTo(source.digest());
+  }
+
+  @ParameterizedTest
+  @ValueSource(chars = {0, 3, 7})
+  void aStreamWithAWrongLengthShouldBeRecounted(char length) throws IOException {
+    try (RealRedis old =
+        RealRedis.startIn(directory, "--rdbchecksum", "no", "--rdbcompression", "no")) {
+      repeat(old, 7, "XADD events 1# f v");
+      send(old, "XDEL events 11 12; SAVE");
+    }
+    // The end of the listpack, the length, and the last ID.
+    String rdb = Files.readString(directory.resolve("dump.rdb"), ISO_8859_1);
+    assertThat(rdb).containsOnlyOnce("\377\5\20\0");
+    Path file =
+        Files.writeString(
+            directory.resolve("old.rdb"),
+            rdb.replace("\377\5\20\0", "\377" + length + "\20\0"),
+            ISO_8859_1);
+
+    assertThat(restore(file, target).err()).isEmpty();
+    assertThat(target.client().wire("XLEN", "events")).isEqualTo(":5\r\n");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.server.ServerTables;
 import dev.millrace.tools.CommandLineRun;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Tag;
@@ -45,6 +46,7 @@ class CheckFilesTest {
             "redisearch.so",
             "defaults to yes",
             "Not checked",
+            "Steps: \"A cluster\"",
             "Next: millrace server '" + directory + "/my redis.conf'");
     assertThat(directory.toFile().list()).containsExactly("my redis.conf");
   }
@@ -86,6 +88,46 @@ class CheckFilesTest {
   void aSentinelsFileShouldBeReadAsASentinelDoes() throws IOException {
     assertThat(check("sentinel monitor a 127.0.0.1 1 2\n").out())
         .contains("Next: millrace sentinel");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"+@all,0", "+sentinel|masters,0", "+nosuch,4"})
+  void theUsersOfASentinelShouldBeChecked(String rule, int status) throws IOException {
+    CommandLineRun run = check("sentinel monitor a 127.0.0.1 1 2\nuser default on &* " + rule);
+
+    assertThat(run.status()).as("%s", run).isEqualTo(status);
+    assertThat(run.out()).contains("Steps: \"Under Sentinel\"");
+  }
+
+  @Test
+  void usersWithoutChannelsShouldBeNamedUnlessTheDefaultIsSet() throws IOException {
+    Path users =
+        Files.writeString(directory.resolve("acl"), "user app on +@all\n\nuser news on &news\n");
+
+    assertThat(check("aclfile " + users).out()).contains("loses Pub/Sub", " app\n");
+    assertThat(check("user app on +@all").out()).contains("loses Pub/Sub");
+    assertThat(check("acl-pubsub-default allchannels\naclfile " + users).out())
+        .doesNotContain("Pub/Sub");
+  }
+
+  @Test
+  void turningOffTheAofShouldBeAdvisedAgainst() throws IOException {
+    assertThat(check("appendonly no").out()).contains("leave out appendonly no");
+    assertThat(check("appendonly yes").out()).doesNotContain("appendonly");
+  }
+
+  @Test
+  void aDumpOfARedisBefore7ShouldBeWarnedOfTheWayBack() throws IOException {
+    Path file = directory.resolve("dump.rdb");
+    String end = "\377" + "\0".repeat(Long.BYTES);
+
+    Files.writeString(file, "REDIS0009" + end, StandardCharsets.ISO_8859_1);
+    assertThat(CommandLineRun.of("check", file).out())
+        .contains("going back needs Redis 7.0", "\"By an RDB file\" and \"Redis 6.2\"");
+    Files.writeString(file, "REDIS0010" + end, StandardCharsets.ISO_8859_1);
+    assertThat(CommandLineRun.of("check", file).out())
+        .contains("Steps")
+        .doesNotContain("going back");
   }
 
   @ParameterizedTest

@@ -1,11 +1,18 @@
 package dev.millrace.tools.check;
 
+import static dev.millrace.tools.EveryType.address;
+import static dev.millrace.tools.EveryType.repeat;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.server.ServerTables;
+import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LaterPeers;
 import dev.millrace.engine.testing.RealRedis;
+import dev.millrace.engine.testing.RespClient;
+import dev.millrace.tools.AsRedis6;
 import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.RedisCluster;
+import dev.millrace.tools.resp.InfoText;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
@@ -14,10 +21,12 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /** Tests {@code millrace check} on stock servers and their RDB files. */
@@ -64,8 +73,9 @@ class CheckServerTest {
               "maxmemory",
               "estimated",
               "1h30m",
+              "leave out appendonly no",
               "--replicaof 127.0.0.1 " + redis.port())
-          .doesNotContain("secret", "Not checked");
+          .doesNotContain("secret", "Not checked", "appendonly,");
       assertThat(redis.info("commandstats").keySet())
           .filteredOn(name -> !before.contains(name))
           .allMatch(name ->
@@ -100,14 +110,134 @@ class CheckServerTest {
   }
 
   @Test
-  void aSampleShouldCoverEachDatabaseAndCountAsIncomplete() {
+  void aSampleShouldCoverEachDatabaseAndBeNoGapWhereAllTypesAreSupported() {
     try (RealRedis redis = RealRedis.start("--enable-debug-command", "yes")) {
       run(redis, "DEBUG POPULATE 5000", "SELECT 9", "SADD s a");
 
       CommandLineRun run = check(redis, "--keys", "300");
 
-      assertThat(run.status()).isEqualTo(3);
-      assertThat(run.out()).containsPattern("only 3\\d\\d of 5001 keys").contains("set (1)");
+      assertThat(run.status()).isZero();
+      assertThat(run.out()).containsPattern("3\\d\\d of 5001 keys were read").contains("set (1)");
+    }
+  }
+
+  @Test
+  void aSampleOfALaterVersionShouldNameTheOptionThatReadsAllKeys() {
+    try (InProcessServer later = InProcessServer.start("--redis-version", "8.8")) {
+      repeat(later, 2000, "SET key:# 1");
+      String[] check = {"check", address(later), "--measure=1s", "--keys=300"};
+
+      CommandLineRun sample = CommandLineRun.of((Object[]) check);
+      check[3] = "--keys=3000";
+
+      assertThat(sample.status()).isEqualTo(3);
+      assertThat(sentences(sample)).contains("--keys 3000 reads them all, in about 1s");
+      assertThat(CommandLineRun.of((Object[]) check).status()).isZero();
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis_version:7.4.2,, true",
+    "redis_version:7.4.2, bf ReJSON timeseries, false",
+    "redis_version:7.4.2, bf graph, true",
+    "redis_version:8.0.0, bf, true",
+    "redis_version:10.0.0, bf, true",
+    "valkey_version:9.1.0, lua json, false",
+    "valkey_version:9.1.0, lua bf, true",
+    "valkey_version:10.0.0, lua, true"
+  })
+  void onlyAKnownVersionWithKnownModulesShouldRuleOutOtherTypes(
+      String version, @Nullable String modules, boolean mayFind) throws IOException {
+    try (ServerTables millrace = new ServerTables()) {
+      assertThat(
+              TypeScan.mayFindUnsupported(
+                  new InfoText(version),
+                  modules == null ? null : List.of(modules.split(" ")),
+                  millrace))
+          .isEqualTo(mayFind);
+    }
+  }
+
+  /** The report without its line breaks. */
+  private static String sentences(CommandLineRun run) {
+    return run.out().replaceAll("\\s+", " ");
+  }
+
+  @Test
+  void everyMasterOfAClusterShouldBeCheckedFromAnyNode() {
+    try (RedisCluster cluster = new RedisCluster()) {
+      cluster.form();
+      run(cluster.first, "SET {b} 1");
+      run(cluster.second, "SADD {a} 1", "SADD {a}2 1");
+
+      CommandLineRun run = check(cluster.replica);
+      assertThat(run.status()).as("%s", run).isZero();
+      assertThat(sentences(run))
+          .contains(
+              "types " + address(cluster.first) + ": keys: string (1)",
+              "types " + address(cluster.second) + ": keys: set (2)",
+              "memory " + address(cluster.first),
+              "memory " + address(cluster.second),
+              "Steps: \"A cluster\"")
+          .containsOnlyOnce("leave out appendonly no");
+      assertThat(check(cluster.second, "--json").out())
+          .containsSubsequence(
+              "\"figures\":{\"keys\":2,", "\"nodes\"", "\"keys\":2,", "\"keys\":1,");
+
+      cluster.second.kill();
+      CommandLineRun partial = check(cluster.first);
+      assertThat(partial.status()).isEqualTo(3);
+      assertThat(partial.out())
+          .containsSubsequence(
+              "Not checked", "the master " + address(cluster.second), "string (1)");
+
+      run(cluster.first, "ACL SETUSER default -cluster|slots");
+      assertThat(check(cluster.first).out()).contains("Not checked", "CLUSTER SLOTS failed");
+    }
+  }
+
+  @Test
+  void aMasterThatSentinelsWatchShouldGetTheirSteps() {
+    try (RealRedis redis = RealRedis.start()) {
+      RespClient admin = redis.client();
+      RespClient subscriber = redis.connect();
+      subscriber.call("SUBSCRIBE", "news");
+      assertThat(check(redis).out()).contains("Steps: \"By replication\"");
+
+      subscriber.call("SUBSCRIBE", "__sentinel__:hello");
+      assertThat(check(redis).out()).contains("Steps: \"Under Sentinel\"", "--replica-priority 0");
+
+      admin.call("ACL", "SETUSER", "default", "-pubsub");
+      assertThat(check(redis).out()).contains("If Sentinels watch this server");
+    }
+  }
+
+  @Test
+  void aRedisBefore7ShouldBeWarnedOfTheWayBackAndOfItsUsersChannels() throws IOException {
+    try (RealRedis redis = RealRedis.start("--acl-pubsub-default", "allchannels");
+        AsRedis6 old = new AsRedis6(redis)) {
+      run(redis, "ACL SETUSER app on +@all", "ACL SETUSER news on resetchannels &news");
+
+      CommandLineRun run = CommandLineRun.of("check", old.address(), "--measure=1s");
+
+      assertThat(run.status()).as("%s", run).isZero();
+      assertThat(sentences(run))
+          .contains(
+              "going back needs Redis 7.0 or later",
+              "could be promoted empty",
+              "BGREWRITEAOF",
+              "give &* to: app Replication",
+              "Steps: \"By replication\" and \"Redis 6.2\"");
+      assertThat(sentences(check(redis))).doesNotContain("going back", "Pub/Sub", "Redis 6.2");
+    }
+  }
+
+  @Test
+  void aMeasurementShouldOutlastTheTimeoutOfTheServer() {
+    try (RealRedis redis = RealRedis.start("--timeout", "1")) {
+      CommandLineRun run = CommandLineRun.of("check", address(redis), "--measure=3s");
+      assertThat(run.status()).as("%s", run).isZero();
     }
   }
 

@@ -48,4 +48,13 @@ class SizingTest {
         .contains("incomplete")
         .doesNotContain("retention");
   }
+
+  @ParameterizedTest
+  @CsvSource({"subexpiry=7,true", "keys_with_volatile_items=7,true", "subexpiry=0,false"})
+  void hashesWithExpiringFieldsShouldBeWarnedOf(String counter, boolean isWarned) {
+    Sizing.Counters counters =
+        new Sizing.Counters(new InfoText("used_memory:1\ndb3:keys=9,expires=0," + counter), 0, 0);
+    assertThat(json(counters, counters).contains("7 hashes have expiring fields"))
+        .isEqualTo(isWarned);
+  }
 }

@@ -6,6 +6,7 @@ import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.LiveServer;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -54,6 +55,37 @@ class CompareCommandTest {
       assertThat(different.status()).isEqualTo(1);
       assertThat(different.lines().get(0)).startsWith("different at offset ");
       assertThat(different.lines().get(1)).contains("'key:77' of database 0");
+    }
+  }
+
+  @Test
+  @Timeout(120)
+  void shouldWaitForARewriteAlsoWithoutWrites() throws Exception {
+    try (LiveServer master = new LiveServer(Files.createDirectory(directory.resolve("master")));
+        LiveServer replica = new LiveServer(Files.createDirectory(directory.resolve("replica")))) {
+      for (int i = 0; i < 300; i++) {
+        byte[] value = new byte[20_000];
+        new SplittableRandom(i).nextBytes(value);
+        master.client().set(new byte[] {(byte) i, (byte) (i >> 8)}, value);
+      }
+      replica.client().replicaof("127.0.0.1", master.port());
+      while (!replica.client().info("replication").contains("master_link_status:up")) {
+        Thread.sleep(20);
+      }
+      master.client().configSet("snapshot-max-rate", "100kb");
+      master.client().bgrewriteaof();
+
+      CommandLineRun impatient =
+          CommandLineRun.of(
+              "compare",
+              "--timeout=1",
+              "127.0.0.1:" + master.port(),
+              "127.0.0.1:" + replica.port());
+      assertThat(impatient.err()).contains("still rewriting its AOF");
+
+      master.client().configSet("snapshot-max-rate", "3mb");
+      CommandLineRun run = compare(master, replica);
+      assertThat(run.out()).as(run.err()).startsWith("equal at offset ");
     }
   }
 

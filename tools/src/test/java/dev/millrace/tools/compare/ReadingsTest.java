@@ -73,4 +73,38 @@ class ReadingsTest {
   void documentsShouldBeComparedByValue(boolean isEqual, String one, String other) {
     assertThat(json(one).isSameAs(json(other))).isEqualTo(isEqual);
   }
+
+  @ParameterizedTest
+  @CsvSource({
+    "10000, 12000, 1, EQUAL",
+    "10000, 12001, 1, EXPIRES_LATER",
+    "10000, 12001, 2, DIFFERENT",
+    "10000, 7999, 1, DIFFERENT",
+    "10000, -1, 1, DIFFERENT",
+    "-1, 12001, 1, DIFFERENT"
+  })
+  void onlyALaterExpiryOfAnEqualValueShouldBeExplainedByReplicatedTtls(
+      long sourceMillis, long copyMillis, String copyValue, Verdict verdict) {
+    Reading source = json("1");
+    source.replicatesTtls = true;
+    source.expiryErrorMillis = 2000;
+    source.expiryMillis = sourceMillis;
+    Reading copy = json(copyValue);
+    copy.expiryMillis = copyMillis;
+    assertThat(DIFFERENCES.between(source, copy).verdict()).isEqualTo(verdict);
+    assertThat(DIFFERENCES.between(copy, source).verdict()).isEqualTo(verdict);
+  }
+
+  @Test
+  void theSlotsOfAShardShouldBeCountedWithoutThoseThatAreMoving() {
+    assertThat(
+            Coverage.ofShard(
+                """
+                a :1@2 master - 0 0 1 connected 0-9 20 [21-<-c]
+                b :3@4 myself,slave a 0 0 1 connected
+                c :5@6 master - 0 0 2 connected 21-16383
+                """))
+        .contains("11 of 16384 slots: compare each of the others");
+    assertThat(Coverage.ofShard("")).contains("one shard");
+  }
 }
