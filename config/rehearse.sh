@@ -64,12 +64,18 @@ accepts_a_write() {
   read -r -t "$patience_seconds" reply <&3 && [ "$reply" = $'+OK\r' ]
 }
 
+# Prints a TCP port that no socket has, below those that the kernel gives to outgoing connections.
+unused_port() {
+  local port=$((20000 + RANDOM % 12000))
+  while grep -qs ":$(printf %04X "$port") " /proc/net/tcp /proc/net/tcp6; do port=$((port + 1)); done
+  echo "$port"
+}
+
 # run_server CLIENT SERVER_COMMAND …: starts a server in a temporary directory, calls `CLIENT DIRECTORY PORT` once it is
 # ready, and stops it. Fails unless the client succeeds and the server exits with status 0, and then prints the server log's end.
 run_server() (
   scratch=$(mktemp -d) || exit 1
-  # Below the ports that the kernel gives to outgoing connections.
-  port=$((20000 + RANDOM % 12000))
+  port=$(unused_port)
   "${@:2}" --port "$port" --bind 127.0.0.1 --dir "$scratch" >"$scratch/log" 2>&1 9>&- &
   server=$!
   trap '[ -z "$server" ] || kill -9 "$server" 2>/dev/null; rm -rf "$scratch"' EXIT
@@ -83,6 +89,11 @@ run_server() (
     sleep 0.1
   done
   ("$1" "$scratch" "$port") 2>/dev/null && kill "$server" 2>/dev/null || fail
+  deadline=$((SECONDS + patience_seconds))
+  while kill -0 "$server" 2>/dev/null; do
+    [ "$SECONDS" -lt "$deadline" ] || fail
+    sleep 0.1
+  done
   stopped=$server server=
   wait "$stopped" || fail
 )
