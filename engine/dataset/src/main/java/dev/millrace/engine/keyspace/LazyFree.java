@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The queue is bounded (law L7), because a command that allocates also frees ({@link
  * #payForAllocations}). So memory grows only while no garbage is waiting, and live data and garbage
- * together never need much more than live data once did. A command that only deletes pays nothing.
+ * together never need much more than live data once did. A command that only deletes pays next to
+ * nothing.
  *
  * <p>If a snapshot is still reading a deleted value, the value stays queued until the snapshot is
  * done with it. Deleting a value therefore never requires a copy.
@@ -90,6 +91,9 @@ public final class LazyFree {
   /** Keeps a transaction or a script from paying again for what its commands have paid. */
   private long paidMark;
 
+  /** The tables queued since the last payment. Each takes a step, however few keys it had. */
+  private int unpaidTables;
+
   LazyFree(EntryStore store, KeyspaceClock clock, KeyspaceStatistics statistics) {
     this.store = store;
     this.clock = clock;
@@ -131,12 +135,14 @@ public final class LazyFree {
     long size = dict.size();
     if (size > 0) {
       tables.add(new Table(dict.detach()::freeStep, ownsEntries, size));
+      unpaidTables++;
     }
   }
 
   /** Queues flushed tables for freeing, together with their entries. */
   void take(Flushed flushed, long entries) {
     tables.add(new Table(flushed, true, entries));
+    unpaidTables++;
   }
 
   /** lazyfree_pending_objects: entries that wait to be freed. */
@@ -168,6 +174,7 @@ public final class LazyFree {
    */
   public boolean slice(long budgetNanos) {
     queueSaved();
+    unpaidTables = 0;
     if (isIdle()) {
       return false;
     }
@@ -191,7 +198,8 @@ public final class LazyFree {
     if (!isIdle() || !beingSaved.isEmpty()) {
       long unpaidBytes = allocationMark() - Math.max(mark, paidMark);
       paidMark = allocationMark();
-      freeBytes(FREED_PER_ALLOCATED * unpaidBytes);
+      freeBytes(FREED_PER_ALLOCATED * (unpaidBytes + (long) unpaidTables * STEP_BYTES_MIN));
+      unpaidTables = 0;
     }
   }
 

@@ -266,28 +266,48 @@ public final class Executor implements Runnable {
   }
 
   private void takeBatches(long startNanos) {
-    if (!deferred.isEmpty()) {
-      ticks.active(startNanos);
-      clientNanos += runDeferred(startNanos) - startNanos;
-      return;
-    }
-    pollBatches();
-    if (takenCount > 0) {
-      ticks.active(startNanos);
-    }
-    lookAhead(takenCount);
-    clientNanos += runTaken(startNanos) - startNanos;
-    ring.release();
+    long at = deferred.isEmpty() ? startNanos : runDeferred(startNanos);
+    // Behind deferred clients the whole ring is read, or a replica's ACK would wait for all of
+    // them while the periodic jobs time that replica out.
+    do {
+      pollBatches();
+      if (takenCount > 0) {
+        ticks.active(startNanos);
+      }
+      if (deferred.isEmpty()) {
+        lookAhead(takenCount);
+      }
+      at = runTaken(at);
+      ring.release();
+    } while (takenCount > 0 && !deferred.isEmpty());
+    clientNanos += at - startNanos;
   }
 
   private long runDeferred(long startNanos) {
+    ticks.active(startNanos);
     long at = startNanos;
-    // A slow script empties the queue from within this loop.
-    for (int left = deferred.size(); left > 0 && !deferred.isEmpty(); left--) {
+    int commands = 0;
+    while (!deferred.isEmpty() && commands < COMMANDS_PER_ROUND && !isRoundOver(at)) {
       Client client = deferred.remove();
-      at = client.batch() == null ? at : runBatch(client, at);
+      RequestBatch batch = client.batch();
+      if (batch != null) {
+        commands += batch.count() - client.nextCommand();
+        at = runBatch(client, at);
+      }
+      if (client.equals(deferred.peekLast())) {
+        // The rest of its batch keeps its place.
+        deferred.addFirst(deferred.removeLast());
+      }
     }
     return at;
+  }
+
+  private boolean isRoundOver(long nowNanos) {
+    return nowNanos - roundStartNanos > ROUND_NANOS_MAX && busyError == null && !betweenKeys;
+  }
+
+  private static boolean isReplica(Client client) {
+    return client.replyMode() == Client.ReplyMode.STREAM;
   }
 
   private void pollBatches() {
@@ -311,7 +331,12 @@ public final class Executor implements Runnable {
       RequestBatch batch = batchTaken(takenNext);
       taken[takenNext] = null;
       takenNext++;
-      at = runBatch(clientOf(batch), at);
+      Client client = clientOf(batch);
+      if (deferred.isEmpty() || isReplica(client)) {
+        at = runBatch(client, at);
+      } else {
+        deferred.add(client);
+      }
     }
     return at;
   }
@@ -329,7 +354,9 @@ public final class Executor implements Runnable {
     gate.release();
     busyError = refusal;
     try {
-      runDeferred(environment.nanoTime());
+      while (!deferred.isEmpty()) {
+        runDeferred(environment.nanoTime());
+      }
       runTaken(environment.nanoTime());
       pollBatches();
       runTaken(environment.nanoTime());
@@ -429,7 +456,7 @@ public final class Executor implements Runnable {
       if (flow.mustPause(client)) {
         return at;
       }
-      if (at - roundStartNanos > ROUND_NANOS_MAX && busyError == null && !betweenKeys) {
+      if (isRoundOver(at) && !isReplica(client)) {
         deferred.add(client);
         return at;
       }
@@ -472,7 +499,7 @@ public final class Executor implements Runnable {
         return at;
       }
       if (client.dropsReplies()) {
-        if (client.replyMode() == Client.ReplyMode.STREAM && client.reply().bytesPending() > mark) {
+        if (isReplica(client) && client.reply().bytesPending() > mark) {
           disconnectReplica(client, current, client.reply().errors() - errors);
         }
         client.reply().truncate(mark);

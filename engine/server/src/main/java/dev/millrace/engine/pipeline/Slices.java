@@ -202,10 +202,11 @@ public final class Slices {
     delayedNanos = turn == Turn.CLIENTS ? taskNanos : delayedNanos + nanos;
     if (delayedNanos >= OWED_NANOS_MAX) {
       turn = Turn.CLIENTS;
-    } else if (isTaskOwed) {
-      turn = Turn.TASKS;
+    } else if (streamCreditNanos > 0 && (!isTaskOwed || turn == Turn.TASKS)) {
+      // If both are owed time they alternate, because the limit may not leave enough for both.
+      turn = Turn.MASTER;
     } else {
-      turn = streamCreditNanos > 0 ? Turn.MASTER : Turn.CLIENTS;
+      turn = isTaskOwed ? Turn.TASKS : Turn.CLIENTS;
     }
     roundEnd = nowNanos;
     taskNanos = 0;

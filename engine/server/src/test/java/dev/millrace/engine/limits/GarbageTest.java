@@ -80,14 +80,22 @@ class GarbageTest {
   }
 
   @Test
+  void l7_repeatedFlushesOfOneKeyShouldNotAccumulate() {
+    long emptyBytes = used();
+    fill("SET k v EX 100; FLUSHDB ASYNC");
+    assertThat(used()).isLessThan(emptyBytes + 1024);
+  }
+
+  @Test
   void l6_deletingLargeValuesAndWritingSmallOnesShouldFreeLittle() {
     fill("SADD a VALUE");
     run("COPY a b; COPY a c");
     long before = used();
 
-    run("DEL a; DEL b; FLUSHALL ASYNC; GET k");
-    assertThat(used()).isGreaterThanOrEqualTo(before);
+    run("DEL a; DEL b; GET k");
+    assertThat(used()).isEqualTo(before);
+    run("FLUSHALL ASYNC");
     Stream.of("k", "l").forEach(key -> run("SET " + key + " v"));
-    assertThat(used()).isBetween(before * 9 / 10, before - 1);
+    assertThat(used()).isBetween(before * 8 / 10, before - 1);
   }
 }

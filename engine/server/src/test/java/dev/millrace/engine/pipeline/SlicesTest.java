@@ -140,6 +140,16 @@ class SlicesTest {
   }
 
   @Test
+  void theMastersStreamAndATaskShouldShareWhatTheLimitLeaves() {
+    Work stream = new Work(HALF, 500_000);
+    masterStream = stream;
+    Work awaited = new Work(HALF);
+    run(100 * MILLISECOND, awaited);
+    assertThat(stream.part()).isGreaterThan(0.2);
+    assertThat(awaited.part()).isGreaterThan(0.2);
+  }
+
+  @Test
   void anIdleServerShouldWorkAtFullSpeedWhateverTheShare() {
     Work routine = new Work(SIXTEENTH);
     run(0, routine);

@@ -8,7 +8,9 @@ import static org.assertj.core.api.InstanceOfAssertFactories.LONG;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.RespClient;
+import java.util.Comparator;
 import java.util.Iterator;
+import java.util.List;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.regex.Matcher;
@@ -114,6 +116,25 @@ class BackgroundWorkTest {
     // A task may need one round to start, and two commands only overlap its work.
     assertThat((double) (all - commands))
         .isGreaterThan(0.9 * job.share * (double) (all - 3 * SLOW_COMMAND_MICROS));
+  }
+
+  @Test
+  @Simulated
+  void slowPipelinesShouldKeepTheirOrderAndNotHideAReplicasAcknowledgements() {
+    SimulatedServer master = SimulatedServer.start("repl-timeout 3", "repl-ping-replica-period 1");
+    SimulatedServer replica = SimulatedServer.start();
+    replica.follow(master);
+    List<RespClient> clients = Stream.generate(master::connect).limit(3).toList();
+    for (RespClient client : clients) {
+      client.sendRaw("DEBUG SLEEP 0.02\r\nINCR n\r\n".repeat(300).getBytes(US_ASCII));
+    }
+    for (RespClient client : clients) {
+      assertThat(Stream.generate(client::read).limit(600).filter(Long.class::isInstance).toList())
+          .hasSize(300)
+          .isSortedAccordingTo(Comparator.comparingLong(reply -> (Long) reply));
+    }
+    assertThat(master.log()).doesNotContainIgnoringCase("timedout").doesNotContain("timed out");
+    assertThat(master.infoNumber("stats", "sync_partial_ok")).isZero();
   }
 
   @Test
