@@ -139,12 +139,24 @@ public final class RdbReader implements AutoCloseable {
    */
   public Map<String, String> readHeader() throws IOException {
     Map<String, String> fields = new HashMap<>();
+    readHeaderInto(fields);
+    return fields;
+  }
+
+  /** Reads only the leading aux fields, and returns whether the RDB ends there. */
+  public boolean endsAfterHeader() throws IOException {
+    return readHeaderInto(new HashMap<>()) == RdbFormat.OPCODE_EOF;
+  }
+
+  /** Returns the opcode that follows the fields. */
+  private int readHeaderInto(Map<String, String> fields) throws IOException {
     readVersion();
-    while (in.readByte("an opcode") == RdbFormat.OPCODE_AUX) {
+    int opcode;
+    while ((opcode = in.readByte("an opcode")) == RdbFormat.OPCODE_AUX) {
       String name = readAuxField();
       fields.put(name, text(in.stringAddress(), in.stringLength()));
     }
-    return fields;
+    return opcode;
   }
 
   /** Returns the RDB version, or 0 if {@link #read} has not parsed the header yet. */

@@ -1,5 +1,6 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
@@ -21,7 +22,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Keeps a save from overwriting an RDB file that this server neither wrote nor loaded. A file is
- * recognized by its aux fields, which survive a copy of the directory.
+ * recognized by its aux fields, which survive a copy of the directory. After a restart, the
+ * server's own file is one that has a replication ID of its history, or whose fingerprint is in the
+ * base or in {@code appendonlydir.dump}.
  *
  * <p>Owned by: the executor thread during the start, and then the snapshot thread.
  */
@@ -59,7 +62,7 @@ public final class ForeignDumps {
     Map<String, String> ofBase = base == null || !Files.exists(file) ? null : auxOf(base);
     known = ofBase == null ? null : ofBase.get(KNOWN_AUX);
     boolean isCopiedToBase = ofBase != null && ofBase.equals(auxOf(file));
-    if (isCopiedToBase || !isForeign(file, history)) {
+    if (isCopiedToBase || isNoted(file) || !isForeign(file, history)) {
       own(file);
       return;
     }
@@ -78,6 +81,38 @@ public final class ForeignDumps {
     renameIfForeign(file, history);
     WholeFile.replace(file, temporary);
     own(file);
+    try {
+      noteIfWithoutHistory(file);
+    } catch (IOException e) {
+      LOG.warn("The next start may take {} for another server's: {}", file, FileErrors.of(e));
+    }
+  }
+
+  /**
+   * A restart forgets an ID at offset 0, and a diverged dataset is saved without one. The note is
+   * not fsynced, because losing it only causes one needless copy.
+   */
+  private void noteIfWithoutHistory(Path file) throws IOException {
+    Map<String, String> aux = RdbAux.of(file, config);
+    if (config.persistence.appendonly.value()
+        && aux.getOrDefault("repl-offset", "0").equals("0")
+        && !RdbAux.hasNoData(file, config)) {
+      Files.writeString(note(), fingerprint(aux) + "\n");
+    }
+  }
+
+  private boolean isNoted(Path file) {
+    try {
+      return Files.exists(note())
+          && Files.readString(note()).strip().equals(fingerprint(auxOf(file)));
+    } catch (IOException unreadable) {
+      return false;
+    }
+  }
+
+  private Path note() {
+    Path log = config.persistence.logDirectory();
+    return log.resolveSibling(log.getFileName() + ".dump");
   }
 
   private void renameIfForeign(Path file, ReplicationHistory history) throws IOException {
@@ -110,7 +145,10 @@ public final class ForeignDumps {
       return false;
     }
     Map<String, String> aux = auxOf(file);
-    return aux == null || !(Objects.equals(fingerprint(aux), known) || isSavedIn(history, aux));
+    return aux == null
+        || !(Objects.equals(fingerprint(aux), known)
+            || isSavedIn(history, aux)
+            || RdbAux.hasNoData(file, config));
   }
 
   private static boolean isSavedIn(ReplicationHistory history, Map<String, String> aux) {
@@ -118,10 +156,7 @@ public final class ForeignDumps {
       return false;
     }
     ReplicationId id = ReplicationId.tryParse(aux.getOrDefault("repl-id", ""));
-    // A restart forgets an ID without writes, and a diverged dataset is saved without one.
-    return (id != null && history.validUpTo(id) >= 0)
-        || (aux.keySet().stream().anyMatch(name -> name.startsWith("millrace-"))
-            && aux.getOrDefault("repl-offset", "0").equals("0"));
+    return id != null && history.validUpTo(id) >= 0;
   }
 
   private @Nullable Map<String, String> auxOf(Path file) {

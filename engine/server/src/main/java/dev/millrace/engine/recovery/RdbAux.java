@@ -28,6 +28,14 @@ public final class RdbAux {
     }
   }
 
+  /** Whether an RDB file ends after its auxiliary fields, and so has no keys or functions. */
+  public static boolean hasNoData(Path file, Config config) throws IOException {
+    try (FileChannel channel = FileChannel.open(file, StandardOpenOption.READ);
+        RdbReader reader = new RdbReader(channel, config.server.databases.intValue(), false)) {
+      return reader.endsAfterHeader();
+    }
+  }
+
   /** The database that was selected in the replication stream at the snapshot's offset. */
   public static int selectedDatabase(Map<String, String> aux) {
     String database = aux.getOrDefault("repl-stream-db", "0");
