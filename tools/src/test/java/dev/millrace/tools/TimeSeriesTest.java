@@ -17,6 +17,7 @@ import java.lang.foreign.ValueLayout;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -177,9 +178,11 @@ class TimeSeriesTest {
           }
 
           @Override
-          public TimeMark firstFrom(long offset) {
-            long second = Math.ceilDiv(offset, 100);
-            return new TimeMark(100 * second, 1000 * second, TimeMark.Origin.RECEIPT);
+          public List<TimeMark> around(long offset) {
+            long next = Math.ceilDiv(offset, 100);
+            return Stream.of(next - 1, next)
+                .map(second -> new TimeMark(100 * second, 1000 * second, TimeMark.Origin.RECEIPT))
+                .toList();
           }
         };
     return PastKeys.load(stream, new KeySelection(new byte[] {'k'}, List.of()));

@@ -181,6 +181,14 @@ public final class Call {
     return keyspace.clock().millis();
   }
 
+  /**
+   * The Unix time from which a relative TTL counts. In a replay of the AOF, that is when the
+   * command first ran.
+   */
+  public long writtenMillis() {
+    return client.options().writtenMillis(nowMillis());
+  }
+
   /** Returns the server's monotonic time, for timeouts and ages. It is not a Unix time. */
   public long serverMillis() {
     return nowMillis;

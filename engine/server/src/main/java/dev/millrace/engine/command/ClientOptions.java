@@ -96,6 +96,11 @@ public final class ClientOptions {
     return writeTimes.applyAsLong(nowMillis);
   }
 
+  /** The function behind {@link #writtenMillis}. */
+  public LongUnaryOperator writeTimes() {
+    return writeTimes;
+  }
+
   /** Sets the function behind {@link #writtenMillis}. */
   public void writeTimes(LongUnaryOperator value) {
     writeTimes = value;

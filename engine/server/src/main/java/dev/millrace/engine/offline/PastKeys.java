@@ -1,5 +1,6 @@
 package dev.millrace.engine.offline;
 
+import dev.millrace.aof.ReplayTarget;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.core.Dataset;
@@ -14,6 +15,7 @@ import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.recovery.PastDataset;
+import dev.millrace.engine.recovery.ReplayTimes;
 import dev.millrace.engine.snapshot.StoredTypes;
 import dev.millrace.engine.value.ModuleType;
 import dev.millrace.engine.value.ModuleTypes;
@@ -156,7 +158,7 @@ public final class PastKeys implements AutoCloseable {
   /** The links that the keys of a batch name, because their partners may be in another batch. */
   private final Map<ByteBuffer, Set<ByteBuffer>> batchLinks = new HashMap<>();
 
-  private boolean usedClock;
+  private long undatedCommands;
 
   private PastKeys(KeySelection selection) throws IOException {
     past =
@@ -204,6 +206,8 @@ public final class PastKeys implements AutoCloseable {
     // Only a replay shows which keys are linked to the selected ones. It is then repeated with
     // them.
     Set<ByteBuffer> linked = new HashSet<>();
+    // Likewise, the times of writes are read only once a command has asked for one.
+    ReplayTimes times = ReplayTimes.NONE;
     for (KeySelection loaded = selection; ; ) {
       PastKeys keys = new PastKeys(selection);
       int known = linked.size();
@@ -215,15 +219,17 @@ public final class PastKeys implements AutoCloseable {
           keys.loadAll(stream);
           return keys;
         }
-        keys.loadNeeded(stream, wanted);
+        keys.loadNeeded(stream, times, wanted);
       } catch (IOException | RuntimeException e) {
         keys.close();
         throw e;
       }
       boolean needsAll = keys.needsWholeStream(selection);
-      if (linked.size() == known && !needsAll) {
+      boolean needsTimes = keys.undatedCommands > 0 && !times.equals(stream);
+      if (linked.size() == known && !needsAll && !needsTimes) {
         return keys;
       }
+      times = needsTimes ? stream : times;
       loaded =
           needsAll
               ? KeySelection.all()
@@ -245,15 +251,11 @@ public final class PastKeys implements AutoCloseable {
     }
   }
 
-  /**
-   * A filtered stream lacks the keys that no command names, and the offsets by which times are
-   * found.
-   */
+  /** A filtered stream lacks the keys that no command names. */
   private boolean needsWholeStream(KeySelection selection) throws IOException {
     SourceFacts facts = past.dataset().keyspace.sourceFacts();
-    if (usedClock
-        || ModuleTypes.SOURCE_FACTS.stream().noneMatch(fact -> fact.createsUnnamedKeys(facts))) {
-      return usedClock;
+    if (ModuleTypes.SOURCE_FACTS.stream().noneMatch(fact -> fact.createsUnnamedKeys(facts))) {
+      return false;
     }
     if (!selection.isByNameOnly()) {
       return true;
@@ -274,32 +276,39 @@ public final class PastKeys implements AutoCloseable {
   }
 
   private void loadAll(PastStream stream) throws IOException {
-    past.load(
-        stream.baseFile(),
-        _ -> true,
-        stream,
-        target -> {
-          for (int part = 0; part < stream.parts(); part++) {
-            stream.read(part, target);
-          }
-        });
+    undatedCommands =
+        past.load(
+            stream.baseFile(),
+            _ -> true,
+            stream,
+            target -> {
+              for (int part = 0; part < stream.parts(); part++) {
+                stream.read(part, target);
+              }
+            });
   }
 
-  private void loadNeeded(PastStream stream, KeySelection.Filter wanted) throws IOException {
+  private void loadNeeded(PastStream stream, ReplayTimes times, KeySelection.Filter wanted)
+      throws IOException {
     NeededKeys needed = new NeededKeys(past.commands(), wanted, stream);
-    past.load(
-        stream.baseFile(),
-        key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0),
-        _ -> {
-          usedClock = true;
-          return null;
-        },
-        target -> {
-          for (int part = 0; part < stream.parts(); part++) {
-            stream.read(part, (start, bytes) -> needed.filter(start, bytes, target));
-          }
-        });
+    undatedCommands =
+        past.load(
+            stream.baseFile(),
+            key -> needed.isNeeded(key.keyAddress(), key.keyLength(), 0),
+            times,
+            target -> {
+              ReplayTarget slices =
+                  new DatedSlices(times, (start, bytes) -> needed.filter(start, bytes, target));
+              for (int part = 0; part < stream.parts(); part++) {
+                stream.read(part, slices);
+              }
+            });
     skippedCommands = needed.skippedCommands();
+  }
+
+  /** How many of the replayed commands depended on the clock, and had no recorded time. */
+  public long undatedCommands() {
+    return undatedCommands;
   }
 
   /** Whether the dataset has function libraries besides its keys. */

@@ -3,7 +3,6 @@ package dev.millrace.engine.recovery;
 import dev.millrace.aof.ReplayTarget;
 import dev.millrace.aof.StockBarrier;
 import dev.millrace.aof.format.Manifest;
-import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Command;
@@ -20,7 +19,6 @@ import java.io.UncheckedIOException;
 import java.lang.foreign.MemorySegment;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.LongConsumer;
 import java.util.function.LongSupplier;
 import java.util.function.LongUnaryOperator;
@@ -80,7 +78,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
   private long lastUnitBoundary;
   private long batchOffset;
   private long commandEnd;
-  private @Nullable TimeMark writtenBy;
+  private ReplayClock clock = new ReplayClock(ReplayTimes.NONE);
   private Origin origin = Origin.PAST;
   private long warnings;
   private long skipped;
@@ -122,21 +120,21 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
    * Makes the recorded times available to commands, through their client. They are read on demand.
    */
   void timesFrom(ReplayTimes times) {
-    client
-        .options()
-        .writeTimes(nowMillis -> {
-          if (writtenBy == null || writtenBy.offset() < commandEnd) {
-            try {
-              writtenBy =
-                  Objects.requireNonNullElse(
-                      times.firstFrom(commandEnd),
-                      new TimeMark(Long.MAX_VALUE, nowMillis, TimeMark.Origin.RECEIPT));
-            } catch (IOException e) {
-              throw new UncheckedIOException(e);
-            }
-          }
-          return writtenBy.millis();
-        });
+    clock = new ReplayClock(times);
+    client.options().writeTimes(this::writtenMillis);
+  }
+
+  private long writtenMillis(long nowMillis) {
+    try {
+      return clock.writtenMillis(commandEnd, nowMillis);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  /** How many commands depended on the clock, and had no recorded time. */
+  long undated() {
+    return clock.undated();
   }
 
   void readAs(Origin value) {

@@ -85,10 +85,13 @@ public final class PastDataset implements AutoCloseable {
   /**
    * Loads the keys that match {@code wanted} from the base snapshot, if any, then replays {@code
    * stream}. No key expires.
+   *
+   * @return how many commands depended on the clock, and had no time in {@code times}
    */
-  public void load(
+  public long load(
       @Nullable Path base, Predicate<RdbEntry> wanted, ReplayTimes times, Commands stream)
       throws IOException {
+    long[] undated = {0};
     new DatasetLoader(config, dataset, commands, LoadProgress.NONE)
         .replay(
             commands,
@@ -107,8 +110,10 @@ public final class PastDataset implements AutoCloseable {
               }
               replay.timesFrom(times);
               stream.replayInto(replay);
+              undated[0] = replay.undated();
             });
     dataset.keyspace.expiryMode(ExpiryMode.IGNORE);
+    return undated[0];
   }
 
   /** The commands that an AOF can contain. */

@@ -81,9 +81,19 @@ public final class WriteTimesFile implements ReplayTimes {
     }
   }
 
-  @Override
+  /** The first record at or after an offset, or null. */
   public @Nullable TimeMark firstFrom(long offset) throws IOException {
     return read(offset, 1).stream().findFirst().orElse(null);
+  }
+
+  @Override
+  public List<TimeMark> around(long offset) throws IOException {
+    List<TimeMark> marks = read(offset, MARKS_MAX - 1);
+    TimeMark before = lastBefore(TimeMark::offset, offset);
+    if (before != null) {
+      marks.addFirst(before);
+    }
+    return marks;
   }
 
   /**
@@ -91,8 +101,13 @@ public final class WriteTimesFile implements ReplayTimes {
    * jumped, this may be any place where the records cross that time.
    */
   public @Nullable TimeMark lastBefore(long millis) throws IOException {
+    return lastBefore(TimeMark::millis, millis);
+  }
+
+  private @Nullable TimeMark lastBefore(ToLongFunction<TimeMark> field, long value)
+      throws IOException {
     try (FileChannel file = FileChannel.open(path, StandardOpenOption.READ)) {
-      long count = countBefore(file, TimeMark::millis, millis);
+      long count = countBefore(file, field, value);
       return count == 0 ? null : markAt(file, count - 1);
     } catch (NoSuchFileException e) {
       return null;
@@ -132,6 +147,45 @@ public final class WriteTimesFile implements ReplayTimes {
         keepFrom(file, obsolete * RECORD_BYTES);
       }
     }
+  }
+
+  /**
+   * Records the end of a burst of writes that a crash has interrupted. Does nothing if {@code
+   * millis} is too long after the last record, because records are then missing, or the time is not
+   * that of a write.
+   */
+  public void endBurst(long end, long millis) throws IOException {
+    TimeMark last = lastBefore(TimeMark::offset, Long.MAX_VALUE);
+    if (last != null
+        && last.offset() < end
+        && Math.abs(millis - last.millis()) <= ReplayClock.ERROR_MILLIS_MAX) {
+      append(new TimeMark(end, Math.max(millis, last.millis()), last.origin()), 0);
+    }
+  }
+
+  /** Creates the file for a copy of the range {@code [from, to)} of another AOF. */
+  public void copy(ReplayTimes source, long from, long to) throws IOException {
+    List<TimeMark> marks = from < to ? source.around(from + 1) : List.of();
+    if (marks.isEmpty()) {
+      return;
+    }
+    Files.createDirectories(Objects.requireNonNull(path.getParent()));
+    try (FileChannel file =
+        FileChannel.open(path, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      for (long count = 0; !marks.isEmpty(); marks = after(source, marks.getLast())) {
+        for (TimeMark mark : marks) {
+          long offset = Math.min(mark.offset(), to);
+          write(file, count++, new TimeMark(offset, mark.millis(), mark.origin()));
+          if (offset == to) {
+            return;
+          }
+        }
+      }
+    }
+  }
+
+  private static List<TimeMark> after(ReplayTimes source, TimeMark last) throws IOException {
+    return source.around(last.offset() + 1).stream().dropWhile(last::equals).toList();
   }
 
   public void delete() throws IOException {

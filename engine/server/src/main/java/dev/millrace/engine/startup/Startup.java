@@ -134,7 +134,9 @@ public record Startup(
       return ofRedisLog(environment, redisLog);
     }
     try {
+      LastWriteTime lastWrite = LastWriteTime.in(config.persistence.logDirectory());
       SegmentedLog log = DiskLogSettings.open(environment, config);
+      lastWrite.recordIn(log);
       Recovery found = log.recovery();
       return new Startup(
           log,

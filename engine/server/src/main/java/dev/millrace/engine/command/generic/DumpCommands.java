@@ -244,7 +244,7 @@ final class DumpCommands implements CommandGroup {
     }
     // As in Redis, if now + TTL overflows, the expiry wraps into the past and the key is not
     // created.
-    return absolute ? ttl : Math.max(0, ttl + call.nowMillis());
+    return absolute ? ttl : Math.max(0, ttl + call.writtenMillis());
   }
 
   private void decode(Call call) {

@@ -167,7 +167,7 @@ final class ExpireCommands implements CommandGroup {
       throw invalidExpiry(call);
     }
     long millis = inSeconds ? value * 1000 : value;
-    long base = relative ? call.nowMillis() : 0;
+    long base = relative ? call.writtenMillis() : 0;
     if (millis > Long.MAX_VALUE - base) {
       throw invalidExpiry(call);
     }

@@ -85,6 +85,7 @@ final class ScriptCalls implements AutoCloseable {
     runner = commandRunner;
     client.select(script.caller.database());
     client.user(script.caller.user());
+    client.options().writeTimes(script.caller.options().writeTimes());
     client.reply().protocol(2);
   }
 

@@ -19,6 +19,7 @@ import dev.millrace.engine.command.string.StringOptions.Expiry;
 import dev.millrace.engine.command.string.ValueComparison.Condition;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
+import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.memory.Memory;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -335,7 +336,9 @@ final class SetCommands implements CommandGroup {
     return expireAt != Database.NO_EXPIRY
         && expireAt != Database.KEEP_EXPIRY
         && expireAt <= call.nowMillis()
-        && !call.client().isMasterOrInternal();
+        && !call.client().isMasterOrInternal()
+        // A replicated script runs its commands through a client of its own.
+        && call.keyspace().expiryMode() != ExpiryMode.IGNORE;
   }
 
   private static void store(Call call, int key, int value, long expireAt) {

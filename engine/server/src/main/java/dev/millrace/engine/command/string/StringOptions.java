@@ -195,7 +195,7 @@ final class StringOptions {
     }
     long millis = expiry.inSeconds ? value * 1000 : value;
     if (expiry.relative) {
-      millis += call.nowMillis();
+      millis += call.writtenMillis();
     }
     if (millis <= 0) {
       throw invalidExpiry(call);
