@@ -125,15 +125,22 @@ public final class DatasetLoader {
             dataset.internal.select(RdbAux.selectedDatabase(base.aux()));
           }
           replay.onProgress(bytes -> progress.read(baseBytes + bytes));
-          if (!log.isInMemory()) {
-            replay.timesFrom(new WriteTimesFile(log.directory()));
-          }
+          replay.timesFrom(
+              log.isInMemory() ? ReplayTimes.NONE : new WriteTimesFile(log.directory()));
           SegmentReplay.of(log, from == null ? log.held().start() : from.offset(), to, replay);
           if (skipUnsupported) {
             log.stockBarrier().misreadAt(replay.misreadOffset());
           }
           if (replay.skipped() > 0) {
             LOG.warn("Unsupported commands skipped in the AOF: {}", replay.skipped());
+          }
+          if (replay.undated() > 0) {
+            LOG.warn(
+                "The AOF does not record when {} commands were written that depend on the clock,"
+                    + " such as those with the relative TTLs of Redis before 7.0. Their keys may"
+                    + " expire late, and expired ones may be back. Run BGREWRITEAOF, so that no"
+                    + " later start replays them",
+                replay.undated());
           }
           LOG.info(
               "recovered {} keys from the base and {} commands ({} bytes) from the AOF"
@@ -206,6 +213,7 @@ public final class DatasetLoader {
           "Ignoring {} bytes after the end of the RDB in {}", Files.size(file) - rdb.bytes(), file);
     }
     dataset.keyspace.skipped().logTotals();
+    OldRedis.warnIfWriterOf(loaded.aux());
     if (loaded.hasSkipped()) {
       OriginalRdb.keep(file);
     }

@@ -169,6 +169,9 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
       throws IOException {
     long started = dataset.environment.nanoTime();
     LOG.info("loading the redis-server AOF {} ({} bytes)", location, bytes);
+    if (files.contains(location) && !beginsWithRdb(location)) {
+      OldRedis.warn("6.2 or earlier (its AOF is a single file)");
+    }
     DatasetLoader loader = new DatasetLoader(config, dataset, commands, progress);
     loader.replay(
         lookup(commands),
@@ -278,6 +281,7 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
     private long loadRdb(Path file) throws IOException {
       DatasetLoader.LoadedRdb rdb = loader.loadBase(file, this);
       keys += rdb.loader().keysLoaded();
+      OldRedis.warnIfWriterOf(rdb.loader().aux());
       return rdb.bytes();
     }
 

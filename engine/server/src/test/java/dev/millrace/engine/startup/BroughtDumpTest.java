@@ -54,7 +54,11 @@ class BroughtDumpTest {
     SimulatedServer other = SimulatedServer.start();
     other.client().text("SET", "k", "v");
     other.client().text("SAVE");
-    for (String dump : List.of(RDB, read(other, "dump.rdb"), "unreadable")) {
+    SimulatedServer onlyLoaded = startOn("dump.rdb", RDB);
+    onlyLoaded.client().text("SAVE");
+    assertThat(onlyLoaded.offset()).isZero();
+    for (String dump :
+        List.of(RDB, read(other, "dump.rdb"), read(onlyLoaded, "dump.rdb"), "unreadable")) {
       SimulatedServer server = SimulatedServer.start("appendonly yes");
       server.client().text("SET", "first", "try");
       server.stop();
@@ -96,6 +100,58 @@ class BroughtDumpTest {
 
     assertThat(server.log()).doesNotContain("was not loaded");
     assertThat(renamed(server)).isEmpty();
+  }
+
+  @Test
+  @Simulated
+  void restartsWithoutWritesShouldLeaveNoCopy() throws IOException {
+    for (SimulatedServer server :
+        List.of(startOn("dump.rdb", RDB), SimulatedServer.start("appendonly yes"))) {
+      saveAndRestartTenTimes(server);
+
+      assertThat(server.log()).doesNotContain("was not loaded");
+      assertThat(renamed(server)).isEmpty();
+    }
+  }
+
+  @Test
+  @Simulated
+  void aDumpOfAnEarlierReleaseAtOffsetZeroShouldLeaveOneCopy() throws IOException {
+    SimulatedServer server = startOn("dump.rdb", RDB);
+    server.client().text("SAVE");
+    server.stop();
+    Files.delete(server.directory().resolve("appendonlydir.dump"));
+    server.restart();
+
+    saveAndRestartTenTimes(server);
+
+    assertThat(renamed(server)).hasSize(1);
+  }
+
+  private static void saveAndRestartTenTimes(SimulatedServer server) {
+    for (int i = 0; i < 10; i++) {
+      server.client().text("SAVE");
+      server.stop();
+      server.restart();
+    }
+  }
+
+  @Test
+  @Simulated
+  void aDatasetOfRedisBefore7ShouldComeWithAWarningAboutTheWayBack() throws IOException {
+    String warning = "Going back needs Redis 7.0 or later";
+    String old = RDB.replace("0012", "0009\372\11redis-ver\0056.2.6");
+    String set = "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$1\r\nv\r\n";
+
+    assertThat(startOn("dump.rdb", old).log()).contains("Redis 6.2.6", warning);
+    assertThat(startOn("dump.rdb", old.replace("6.2.6", "7.0.0")).log()).doesNotContain(warning);
+    for (String aof : List.of(set, old + set)) {
+      SimulatedServer server = SimulatedServer.start("appendonly no");
+      server.stop();
+      put(server, "appendonly.aof", aof);
+      server.restart("appendonly yes");
+      assertThat(server.log()).containsOnlyOnce(warning);
+    }
   }
 
   @Test

@@ -11,6 +11,7 @@ import dev.millrace.engine.following.link.UnloadableRdbException;
 import dev.millrace.engine.keyspace.LaterType;
 import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.recovery.OldRedis;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbFormatException;
@@ -287,6 +288,7 @@ final class FullSync implements MasterLink.Copy {
             ReplicationHistory.ofMaster(offer.id()),
             link.isWithoutDataset()));
     link.fullSynced(auxFields);
+    OldRedis.warnIfWriterOf(auxFields);
     room.onLoadSucceeded();
   }
 
