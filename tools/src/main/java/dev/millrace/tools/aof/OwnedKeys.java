@@ -153,6 +153,11 @@ final class OwnedKeys implements AutoCloseable {
     return shards.get(index).keys.skippedCommands();
   }
 
+  /** See {@link PastKeys#undatedCommands}. */
+  long undatedCommands(int index) {
+    return shards.get(index).keys.undatedCommands();
+  }
+
   boolean hasFunctionLibraries() {
     return shards.stream().anyMatch(shard -> shard.keys.hasFunctionLibraries());
   }

@@ -306,6 +306,13 @@ public final class RestoreCommand implements Callable<Integer> {
                     "note: skipped the unknown command "
                         + name
                         + ", which names none of the chosen keys"));
+        if (keys.undatedCommands(i) > 0) {
+          report(
+              "note: the times of "
+                  + keys.undatedCommands(i)
+                  + " commands that depend on the clock are not recorded. Keys with the relative"
+                  + " TTLs of Redis before 7.0 may expire late, and expired ones may be back");
+        }
         keys.forEach(
             i,
             key -> {

@@ -7,6 +7,7 @@ import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.PastStream;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
@@ -105,9 +106,25 @@ public record RestorePoint(
   }
 
   @Override
-  public @Nullable TimeMark firstFrom(long from) throws IOException {
-    Iterator<TimeMark> later = branch.times().from(from);
-    return later.hasNext() ? later.next() : null;
+  public List<TimeMark> around(long from) {
+    List<TimeMark> marks = new ArrayList<>();
+    try {
+      BranchTimes times = branch.times();
+      TimeMark before = times.lastUpTo(from - 1);
+      if (before != null) {
+        marks.add(before);
+      }
+      Iterator<TimeMark> later = times.from(from);
+      while (marks.size() < MARKS_MAX
+          && (marks.isEmpty() || marks.getLast().offset() < offset)
+          && later.hasNext()) {
+        marks.add(later.next());
+      }
+    } catch (IOException | UncheckedIOException _) {
+      // A corrupt file outside this point must not prevent the restore. The replay reports the
+      // commands that lack a time.
+    }
+    return marks;
   }
 
   @Override

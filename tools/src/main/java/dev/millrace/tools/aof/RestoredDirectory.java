@@ -11,6 +11,7 @@ import dev.millrace.engine.offline.CopiedLog;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
 import dev.millrace.engine.offline.StreamCheck;
+import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.tools.store.LocalFiles;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -29,9 +30,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a {@link RestorePoint} as a data directory from which a server can start.
  *
- * <p>The directory normally has no ledger, which is where a server stores its replication IDs. The
- * restored server therefore takes a new ID (law L5). The exception is a {@link NewReplica}: it gets
- * a ledger, because it needs its master's ID for a partial resync.
+ * <p>The directory normally has no ledger records, which is where a server stores its replication
+ * IDs. The restored server therefore takes a new ID (law L5). The exception is a {@link
+ * NewReplica}: it gets a ledger, because it needs its master's ID for a partial resync.
  */
 final class RestoredDirectory {
   /** Keys to delete from the restored dataset. */
@@ -117,6 +118,8 @@ final class RestoredDirectory {
       if (master != null) {
         NewReplica.writeLedger(store, master, point.offset());
       }
+      new WriteTimesFile(unfinished)
+          .copy(point, point.segments().getFirst().start(), point.offset());
       Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       FileSegmentStore.syncDirectory(data);
     } catch (IOException e) {
