@@ -43,6 +43,10 @@ public enum LaterPeers {
   }
 
   private Path program(String kind) {
+    return installed(variable, product, version, kind);
+  }
+
+  static Path installed(String variable, String product, String version, String kind) {
     String named = System.getenv(variable);
     Path bin =
         named != null
