@@ -5,6 +5,7 @@ import static dev.millrace.bench.servers.PlainClient.command;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.recovery.PastDataset;
+import dev.millrace.engine.recovery.ReplayTimes;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.lang.foreign.Arena;
@@ -88,7 +89,7 @@ public class ApplierBenchmark {
   @Benchmark
   public void apply() throws IOException {
     MemorySegment stream = streams[turn++ % streams.length];
-    dataset.load(null, _ -> true, _ -> null, target -> target.replay(0, stream));
+    dataset.load(null, _ -> true, ReplayTimes.NONE, target -> target.replay(0, stream));
   }
 
   /** Frees the dataset and the streams. */
