@@ -189,7 +189,13 @@ public final class MasterSide implements AutoCloseable {
     return table ->
         table.addAll(
             new ReplicationCommands(
-                replication, role, failover, core.shutdown(), offset -> position(role, offset)),
+                replication,
+                role,
+                failover,
+                core.shutdown(),
+                core.config().replication,
+                core.dataset().keyspace.skipped(),
+                offset -> position(role, offset)),
             new MillraceCommand(
                 replication,
                 role,

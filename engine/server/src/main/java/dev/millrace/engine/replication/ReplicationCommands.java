@@ -20,8 +20,10 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.core.StreamPosition;
+import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongFunction;
@@ -63,6 +65,8 @@ public final class ReplicationCommands implements CommandGroup {
   private final Role role;
   private final Failover failover;
   private final ShutdownProgress shutdown;
+  private final ReplicationSettings settings;
+  private final SkippedData skipped;
   private final LongFunction<StreamPosition> position;
 
   /**
@@ -75,11 +79,15 @@ public final class ReplicationCommands implements CommandGroup {
       Role role,
       Failover failover,
       ShutdownProgress shutdown,
+      ReplicationSettings settings,
+      SkippedData skipped,
       LongFunction<StreamPosition> position) {
     this.replication = replication;
     this.role = role;
     this.failover = failover;
     this.shutdown = shutdown;
+    this.settings = settings;
+    this.skipped = skipped;
     this.position = position;
   }
 
@@ -201,6 +209,12 @@ public final class ReplicationCommands implements CommandGroup {
     if (reason != null) {
       throw new CommandError(
           "ERR PSYNC FAILOVER can't be sent to a replica that cannot accept writes: " + reason);
+    }
+    // A stock master ignores the priority, and would lose the skipped data in its full sync.
+    if (settings.replicaPriority.value() == 0 && skipped.hasUnsupportedTypes()) {
+      throw new CommandError(
+          "ERR PSYNC FAILOVER can't be sent to a replica that has replica-priority 0 and has"
+              + " skipped unsupported types. Name another replica with FAILOVER TO.");
     }
     role.promote();
   }
