@@ -21,6 +21,10 @@ final class BaseRenewal implements AutoCloseable {
   private static final long RETRY_MILLIS = 60_000;
   private static final long RESUME_MILLIS = 1000;
 
+  /** A base that was requested, and whose offset is not known yet. */
+  private record Request(
+      ReplicationLink link, FutureTask<ReplicationLink.Sync> reply, Thread thread) {}
+
   private record Download(
       ReplicationLink link, long offset, NewBase base, FutureTask<Long> file, Thread thread) {}
 
@@ -33,6 +37,7 @@ final class BaseRenewal implements AutoCloseable {
   private long baseMillis;
   private long notBeforeMillis;
   private @Nullable BasePart offered;
+  private @Nullable Request request;
   private @Nullable Download download;
 
   BaseRenewal(
@@ -52,23 +57,21 @@ final class BaseRenewal implements AutoCloseable {
   }
 
   boolean isInProgress() {
-    return download != null;
+    return request != null || download != null;
   }
 
-  /**
-   * Requests a base snapshot if one is due, and blocks until the server reports the snapshot's
-   * offset.
-   *
-   * <p>A new segment must begin at that offset. Blocking keeps the caller from reading the
-   * replication stream past the offset before it is known.
-   */
-  void startIfDue(Address master, ReplicationId id, ReplicationLink.WaitCallback onWait)
-      throws IOException {
+  /** Whether the caller must hold back the stream; see {@link HeldStream}. */
+  boolean awaitsOffset() {
+    return request != null;
+  }
+
+  /** Requests a base snapshot if one is due. A master that is busy may take minutes to reply. */
+  void requestIfDue(Address master, MasterSource source) throws IOException {
     long now = Environment.SYSTEM.monotonicMillis();
     // Take no snapshot while more than a segment of received data is waiting to be stored. On a
     // slow link, back-to-back snapshots would keep the backup from catching up.
     boolean isBehind = writer.received() - writer.committed() > BranchWriter.SEGMENT_BYTES;
-    if (download != null || now < notBeforeMillis || isBehind) {
+    if (isInProgress() || now < notBeforeMillis || isBehind) {
       return;
     }
     BasePart held = usablePart();
@@ -80,27 +83,32 @@ final class BaseRenewal implements AutoCloseable {
     notBeforeMillis = now + RETRY_MILLIS;
     offered = held;
     ReplicationLink link = new ReplicationLink(plan.connect(master), plan.compress(), mode);
+    FutureTask<ReplicationLink.Sync> reply =
+        new FutureTask<>(() -> {
+          // The link of the replication stream has reported any unreadable setting.
+          var _ = link.identifyMaster(_ -> {});
+          link.requestDatasetOnly();
+          link.handshake(source, held);
+          return link.psync(null, 0, () -> {});
+        });
+    request = new Request(link, reply, Thread.ofPlatform().name("backup-base").start(reply));
+  }
+
+  /** Starts the download if the master has reported an offset at which a segment can begin. */
+  void downloadIfAnswered(ReplicationId id) throws IOException {
+    Request answered = request;
+    if (answered == null || !answered.reply.isDone()) {
+      return;
+    }
+    request = null;
+    ReplicationLink link = answered.link;
     try {
-      // The link of the replication stream has reported any unreadable setting.
-      var _ = link.identifyMaster(_ -> {});
-      link.requestDatasetOnly();
-      link.offerResumption(held);
-      ReplicationLink.Sync sync = link.psync(null, 0, onWait);
+      if (answered.reply.state() == Future.State.FAILED) {
+        throw new IOException(FileErrors.of(answered.reply.exceptionNow()));
+      }
+      ReplicationLink.Sync sync = answered.reply.resultNow();
       if (sync.id().equals(id) && prepareBaseAt(sync.offset())) {
-        NewBase base = writer.newBase(sync.offset());
-        FutureTask<Long> file =
-            new FutureTask<>(() -> {
-              try (link) {
-                return base.store(link.awaitDataset(sync, () -> {}));
-              }
-            });
-        download =
-            new Download(
-                link,
-                sync.offset(),
-                base,
-                file,
-                Thread.ofPlatform().name("backup-base").start(file));
+        download = startDownload(link, sync);
       } else {
         target.dropHeldPart();
       }
@@ -109,6 +117,18 @@ final class BaseRenewal implements AutoCloseable {
         link.close();
       }
     }
+  }
+
+  private Download startDownload(ReplicationLink link, ReplicationLink.Sync sync) {
+    NewBase base = writer.newBase(sync.offset());
+    FutureTask<Long> file =
+        new FutureTask<>(() -> {
+          try (link) {
+            return base.store(link.awaitDataset(sync, () -> {}));
+          }
+        });
+    return new Download(
+        link, sync.offset(), base, file, Thread.ofPlatform().name("backup-base").start(file));
   }
 
   /**
@@ -169,18 +189,28 @@ final class BaseRenewal implements AutoCloseable {
     return baseOffset;
   }
 
+  /** Cancels the base that is in progress, if any. */
   @Override
   public void close() throws IOException {
+    Request unanswered = request;
+    request = null;
+    if (unanswered != null) {
+      stop(unanswered.link, unanswered.thread);
+    }
     Download ending = download;
     download = null;
     if (ending != null) {
-      ending.link.close();
-      try {
-        ending.thread.join();
-      } catch (InterruptedException e) {
-        Thread.currentThread().interrupt();
-      }
+      stop(ending.link, ending.thread);
       ending.base.close();
+    }
+  }
+
+  private static void stop(ReplicationLink link, Thread reader) throws IOException {
+    link.close();
+    try {
+      reader.join();
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
     }
   }
 }

@@ -145,6 +145,11 @@ abstract class BranchWriter implements AutoCloseable {
     return unitEnd;
   }
 
+  /** The end offset of all appended bytes, which may be inside a command. */
+  final long written() {
+    return written;
+  }
+
   boolean takeAckRequest() {
     return framer.takeAckRequest();
   }

@@ -88,6 +88,17 @@ final class MasterClock implements AutoCloseable {
     }
   }
 
+  /** Asks the server whether a shutdown waits for its replicas. False unless a poll has worked. */
+  boolean isShuttingDown() throws IOException {
+    try {
+      return connection != null
+          && !connection.info("server").text("shutdown_in_milliseconds").isEmpty();
+    } catch (IOException e) {
+      close();
+      throw e;
+    }
+  }
+
   private @Nullable TimeMark sample(RespConnection server) throws IOException {
     // Send TIME and INFO in one packet, so that the server runs both at the same moment.
     server.requests().command(StandardCharsets.UTF_8, List.of("TIME"));

@@ -6,6 +6,7 @@ import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.following.link.MasterHandshake;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
@@ -14,6 +15,7 @@ import java.nio.ByteBuffer;
 import java.nio.channels.ReadableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -80,28 +82,49 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   /** Sends a REPLCONF; returns whether the server accepted it. */
-  boolean configure(String option, String value) throws IOException {
+  private boolean configure(String option, String value) throws IOException {
+    return request("REPLCONF", option, value).startsWith("+");
+  }
+
+  private String request(String... arguments) throws IOException {
     try {
-      connection.call("REPLCONF", option, value);
-      return true;
+      return "+" + connection.call(arguments);
     } catch (ErrorReply e) {
-      return false;
+      return "-" + e.text();
     }
   }
 
   /**
-   * Tells the server that this backup can resume an interrupted snapshot transfer. Stock Redis
-   * ignores the offer.
+   * Performs a replica's handshake, with port 0. Call after {@link #identifyMaster}.
    *
-   * @param held the part of the snapshot already received, or null
+   * @param held the part of a snapshot already received, or null. Stock Redis ignores the offer to
+   *     resume it
    */
-  void offerResumption(@Nullable BasePart held) throws IOException {
-    configure("capa", BasePart.OPTION);
+  void handshake(MasterSource source, @Nullable BasePart held) throws IOException {
+    // Announce an unresolvable address, because a stock Sentinel would otherwise list the backup as
+    // a replica.
+    String address = source.isUnderSentinel() ? "millrace-backup.invalid" : "";
+    MasterHandshake.introduce(this::request, 0, address, "");
+    // Ask only a Millrace master for zstd. Valkey's is unsafe for a backup: the checksum comes at
+    // the end of a frame, and Valkey keeps its frames open, so corruption would go unnoticed.
+    if (compress && !isStock()) {
+      MasterHandshake.offerZstd(this::request);
+    }
+    MasterHandshake.offer(
+        this::request,
+        mode.needsFile()
+            ? List.of("psync2", BasePart.OPTION)
+            : List.of("eof", "psync2", BasePart.OPTION));
     offered = held != null && configure(BasePart.OPTION, held.toString()) ? held : null;
   }
 
+  /** Whether {@link #identifyMaster} found another server than Millrace. */
+  boolean isStock() {
+    return stockFacts != null;
+  }
+
   /**
-   * Call before {@link #psync}. Returns the facts that will be added to a stock master's RDB, or
+   * Call first. Returns the facts that will be added to a stock master's RDB, or
    * null for a Millrace master, whose RDB has them.
    */
   @Nullable MasterFacts identifyMaster(Consumer<String> report) throws IOException {
@@ -117,16 +140,6 @@ final class ReplicationLink implements AutoCloseable {
 
   /** Sends PSYNC with the given replication ID and offset. A null ID requests a full sync. */
   Sync psync(@Nullable ReplicationId id, long offset, WaitCallback onWait) throws IOException {
-    if (!mode.needsFile()) {
-      configure("capa", "eof");
-    }
-    configure("capa", "psync2");
-    // Ask only a Millrace master for zstd. Valkey's is unsafe for a backup: the checksum comes at
-    // the end of a frame, and Valkey keeps its frames open, so corruption would go unnoticed.
-    if (compress && stockFacts == null) {
-      configure("capa", "zstd");
-      configure("capa", "millrace");
-    }
     connection.send(
         "PSYNC", id == null ? "?" : id.hex(), id == null ? "-1" : Long.toString(offset + 1));
     connection.readTimeout(POLL_MILLIS);

@@ -3,6 +3,7 @@ package dev.millrace.tools.backup;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.RestorePoint;
@@ -43,7 +44,9 @@ final class ShardBackup {
   private final Trouble warnings;
   private final SourceAge sourceAge;
   private final SyncMode mode = new SyncMode();
+  private final RetryDelay retryDelay = new RetryDelay();
   private long polledNanos;
+  private boolean isMasterShuttingDown;
   private int successorAttemptsLeft;
   private long end = -1;
 
@@ -83,19 +86,31 @@ final class ShardBackup {
         } catch (IOException e) {
           target.requireUsable();
           String cause = FileErrors.of(LocalFiles.withPath(target.localDirectory(), e));
+          boolean hasAdvanced = hasAdvanced(held, target.heldPart(), ofEarlierRun);
           if (!neededFile && mode.needsFile()) {
             cause += ". The store is slow, so the next sync is not diskless";
-          } else if (plan.once() && !hasAdvanced(held, target.heldPart(), ofEarlierRun)) {
+          } else if (plan.once() && !hasAdvanced) {
             throw new IOException("the backup of " + master + " is incomplete: " + cause, e);
           }
-          reportFailure("not backing up " + master + ", retrying every second: " + cause);
-          var _ = plan.stop().await(1, TimeUnit.SECONDS);
+          if (hasAdvanced) {
+            retryDelay.reset();
+          }
+          pauseAfterFailure(master, cause);
         }
       }
     }
     if (end >= 0) {
       report.accept("the backup ends at replication offset " + end);
     }
+  }
+
+  private void pauseAfterFailure(Address master, String cause) throws InterruptedException {
+    int seconds = retryDelay.failed();
+    String when = seconds == 1 ? "every second" : "in " + seconds + " s";
+    reportFailure("not backing up " + master + ", retrying " + when + ": " + cause);
+    do {
+      var _ = plan.stop().await(1, TimeUnit.SECONDS);
+    } while (--seconds > 0 && master.equals(source.master()));
   }
 
   /**
@@ -128,12 +143,7 @@ final class ShardBackup {
     try (ReplicationLink link = new ReplicationLink(server, plan.compress(), mode)) {
       refuseIfJustDemoted(server);
       Resumption resumption = findResumption(server, link.identifyMaster(warnings::report));
-      if (source.isUnderSentinel()) {
-        // Announce an unresolvable address, because a stock Sentinel would otherwise list the
-        // backup as a replica.
-        link.configure("ip-address", "millrace-backup.invalid");
-      }
-      link.offerResumption(target.heldPart());
+      link.handshake(source, target.heldPart());
       long psyncNanos = System.nanoTime();
       ReplicationLink.Sync sync =
           link.psync(
@@ -151,9 +161,10 @@ final class ShardBackup {
         ReplicationLink.WaitCallback onWait =
             () -> {
               requireActive(master);
-              poll(clock);
+              poll(clock, link);
             };
         if (sync.full()) {
+          retryDelay.fullSyncBegan();
           copyDataset(master, link, sync, onWait);
         } else if (divergence != null) {
           report.accept(
@@ -164,11 +175,12 @@ final class ShardBackup {
         }
         report.accept("following " + master + " from replication offset " + sync.offset());
         failures.end();
+        retryDelay.reset();
         Branch.Base base = target.branches().getLast().bases().getLast();
         try (BranchWriter writer = target.append(sync.id());
             BaseRenewal renewal = new BaseRenewal(plan, mode, target, writer, base)) {
-          try {
-            follow(new Session(master, sync.id(), link, clock, writer, renewal), onWait);
+          try (HeldStream held = new HeldStream(writer)) {
+            follow(new Session(master, sync.id(), link, clock, writer, held, renewal), onWait);
           } finally {
             clock.keepSkipped();
             writer.commit(clock.takeUpTo(writer.received()));
@@ -234,6 +246,7 @@ final class ShardBackup {
       ReplicationLink link,
       MasterClock clock,
       BranchWriter writer,
+      HeldStream held,
       BaseRenewal renewal) {}
 
   private void follow(Session session, ReplicationLink.WaitCallback onWait) throws IOException {
@@ -248,9 +261,9 @@ final class ShardBackup {
       if (caughtUp || System.nanoTime() - committedNanos >= COMMIT_NANOS) {
         committedNanos = System.nanoTime();
         writer.commit(session.clock.takeUpTo(writer.received()));
-        session.link.acknowledge(writer.received(), writer.committed());
+        acknowledge(session);
         writer.rollIfOld();
-        if (renewBase(session, onWait)
+        if (renewBase(session)
             || caughtUp
             || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
           prunedNanos = System.nanoTime();
@@ -260,38 +273,76 @@ final class ShardBackup {
           return;
         }
       }
-      writer.append(buffer, session.link.read(buffer, 0, buffer.length));
-      if (writer.takeAckRequest()) {
-        session.link.acknowledge(writer.received(), writer.committed());
+      store(session, buffer, session.link.read(buffer, 0, buffer.length));
+      // A request for an acknowledgement is not seen while it is held.
+      if (writer.takeAckRequest() || session.renewal.awaitsOffset() || isMasterShuttingDown) {
+        acknowledge(session);
       }
     }
   }
 
+  private void store(Session session, byte[] bytes, int length) throws IOException {
+    try {
+      session.renewal.downloadIfAnswered(session.id);
+    } catch (IOException e) {
+      renewalFailed(e);
+    }
+    if (session.renewal.awaitsOffset()) {
+      session.held.hold(bytes, length, Environment.SYSTEM.monotonicMillis());
+    } else {
+      session.held.release();
+      session.writer.append(bytes, length);
+    }
+  }
+
   /**
-   * Adds a new base snapshot to the backup if its download has finished. Otherwise starts a
-   * download if one is due. A failure is only reported, unless {@code --once} is set.
+   * A stock master's FAILOVER hands over to the first replica that has acknowledged exactly its
+   * offset, so a backup acknowledges one byte less. That satisfies WAIT, whose GETACK follows the
+   * awaited write. Only a shutdown needs the last byte.
+   */
+  private void acknowledge(Session session) throws IOException {
+    long offset = session.held.received();
+    if (session.link.isStock() && !isMasterShuttingDown) {
+      // The master starts from 0 and ignores less. No command ends at offset 1.
+      offset = offset == 0 ? 1 : offset - 1;
+    }
+    session.link.acknowledge(offset, session.writer.committed());
+  }
+
+  /**
+   * Adds a new base snapshot to the backup if its download has finished. Otherwise requests one if
+   * it is due.
    *
    * @return whether a snapshot was added
    */
-  private boolean renewBase(Session session, ReplicationLink.WaitCallback onWait)
-      throws IOException {
+  private boolean renewBase(Session session) throws IOException {
     try {
       if (session.renewal.adoptIfReady()) {
         report.accept("took a new base at replication offset " + session.renewal.baseOffset());
         return true;
       }
-      session.renewal.startIfDue(session.master, session.id, onWait);
-    } catch (IOException e) {
-      if (plan.once()) {
-        throw e;
+      if (isMasterShuttingDown) {
+        // The shutdown would wait for the base's connection too.
+        session.renewal.close();
+      } else {
+        session.renewal.requestIfDue(session.master, source);
       }
-      reportFailure(
-          (target.heldPart() == null
-                  ? "cannot take a new base, retrying in a minute: "
-                  : "the transfer of a new base broke, and will be resumed: ")
-              + FileErrors.of(e));
+    } catch (IOException e) {
+      renewalFailed(e);
     }
     return false;
+  }
+
+  /** Only reports the failure, unless {@code --once} is set. */
+  private void renewalFailed(IOException failure) throws IOException {
+    if (plan.once()) {
+      throw failure;
+    }
+    reportFailure(
+        (target.heldPart() == null
+                ? "cannot take a new base, retrying in a minute: "
+                : "the transfer of a new base broke, and will be resumed: ")
+            + FileErrors.of(failure));
   }
 
   private void requireActive(Address master) throws IOException {
@@ -304,12 +355,14 @@ final class ShardBackup {
     }
   }
 
-  private void poll(MasterClock clock) throws IOException {
+  private void poll(MasterClock clock, ReplicationLink link) throws IOException {
     if (polledNanos != 0 && System.nanoTime() - polledNanos < POLL_NANOS) {
       return;
     }
+    isMasterShuttingDown = false;
     try {
       clock.poll();
+      isMasterShuttingDown = link.isStock() && clock.isShuttingDown();
     } catch (IOException e) {
       if (plan.once()) {
         throw e;

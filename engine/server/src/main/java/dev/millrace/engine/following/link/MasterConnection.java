@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only one thread reads at a time: the link thread or its read-ahead thread. Any thread may call
  * {@link #send}.
  */
-public final class MasterConnection implements AutoCloseable {
+public final class MasterConnection implements MasterHandshake.Requests, AutoCloseable {
   private static final int BUFFER_BYTES = 64 << 10;
   private static final ReplyLimits LIMITS = ReplyLimits.SMALL.withLineBytes(1024);
   private static final int INFO_BYTES_MAX = 1 << 20;
@@ -142,11 +142,9 @@ public final class MasterConnection implements AutoCloseable {
     }
   }
 
-  /**
-   * Offers zstd compression for the data after PSYNC. A master without support ignores the offer.
-   */
+  /** See {@link MasterHandshake#offerZstd}. */
   void offerZstd() throws IOException {
-    String _ = request("REPLCONF", "capa", "zstd", "capa", "millrace");
+    MasterHandshake.offerZstd(this);
     hasOfferedZstd = true;
   }
 
@@ -154,7 +152,7 @@ public final class MasterConnection implements AutoCloseable {
     return hasOfferedZstd;
   }
 
-  /** Sends a command and returns the first line of its reply. */
+  @Override
   public String request(String... args) throws IOException {
     send(args);
     return line();

@@ -10,12 +10,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The replica's handshake before PSYNC: authentication, listening address and capabilities.
+ * The replica's handshake before PSYNC: authentication, listening address and capabilities. The
+ * backup tool shares the public steps.
  *
- * <p>Owned by: the master link thread.
+ * <p>Owned by: the thread that reads the connection.
  */
-final class MasterHandshake {
+public final class MasterHandshake {
   private static final Logger LOG = LoggerFactory.getLogger(MasterHandshake.class);
+
+  /** A connection to the master. */
+  @FunctionalInterface
+  public interface Requests {
+    /** Sends a command and returns the first line of its reply, with the type byte. */
+    String request(String... args) throws IOException;
+  }
 
   private MasterHandshake() {}
 
@@ -40,33 +48,43 @@ final class MasterHandshake {
     }
     connection.authenticate(settings.user(), settings.password());
     settings.masterCheck().verify(connection);
-    // REPLCONF errors are ignored: old masters lack the command, and the information is optional.
-    sendOptional(
-        connection, "REPLCONF", "listening-port", Integer.toString(settings.listeningPort()));
-    if (!settings.announcedAddress().isEmpty()) {
-      sendOptional(connection, "REPLCONF", "ip-address", settings.announcedAddress());
-    }
-    if (!settings.nodeName().isEmpty()) {
-      sendOptional(connection, "REPLCONF", "node-name", settings.nodeName());
-    }
-    announceVersion(connection);
+    introduce(
+        connection, settings.listeningPort(), settings.announcedAddress(), settings.nodeName());
     if (settings.compresses()) {
       connection.offerZstd();
     }
     boolean withoutDataset = settings.syncLess() && requestSyncLess(connection);
-    List<String> args = new ArrayList<>(List.of("REPLCONF", "capa", "eof", "capa", "psync2"));
+    List<String> capabilities = new ArrayList<>(List.of("eof", "psync2"));
     if (settings.isDelayed()) {
-      args.addAll(List.of("capa", "delayed"));
+      capabilities.add("delayed");
     }
     if (settings.rdbChannel()) {
       // Redis 8 and Millrace call this capability rdb-channel-repl; Valkey calls it dual-channel.
-      args.addAll(List.of("capa", "rdb-channel-repl", "capa", "dual-channel"));
+      capabilities.addAll(List.of("rdb-channel-repl", "dual-channel"));
     }
     if (resumesBases) {
-      args.addAll(List.of("capa", BasePart.OPTION, "capa", BaseTrailer.CAPABILITY));
+      capabilities.addAll(List.of(BasePart.OPTION, BaseTrailer.CAPABILITY));
     }
-    sendOptional(connection, args.toArray(String[]::new));
+    offer(connection, capabilities);
     return withoutDataset;
+  }
+
+  /**
+   * Announces the replica's address and version. An empty address or name is not announced.
+   *
+   * @param port 0 if the replica accepts no connections
+   */
+  public static void introduce(Requests connection, int port, String address, String nodeName)
+      throws IOException {
+    // REPLCONF errors are ignored: old masters lack the command, and the information is optional.
+    sendOptional(connection, "REPLCONF", "listening-port", Integer.toString(port));
+    if (!address.isEmpty()) {
+      sendOptional(connection, "REPLCONF", "ip-address", address);
+    }
+    if (!nodeName.isEmpty()) {
+      sendOptional(connection, "REPLCONF", "node-name", nodeName);
+    }
+    announceVersion(connection);
   }
 
   /**
@@ -76,8 +94,22 @@ final class MasterHandshake {
    * <p>Other masters are unaffected. Redis replies with a harmless error. Millrace sees {@code capa
    * millrace} in the same command, and keeps sending its own format.
    */
-  static void announceVersion(MasterConnection connection) throws IOException {
+  static void announceVersion(Requests connection) throws IOException {
     String _ = connection.request("REPLCONF", "version", "9.0.0", "capa", "millrace");
+  }
+
+  /**
+   * Offers zstd compression for the data after PSYNC. A master without support ignores the offer.
+   */
+  public static void offerZstd(Requests connection) throws IOException {
+    String _ = connection.request("REPLCONF", "capa", "zstd", "capa", "millrace");
+  }
+
+  /** Announces capabilities. A master ignores those that it does not know. */
+  public static void offer(Requests connection, List<String> capabilities) throws IOException {
+    List<String> args = new ArrayList<>(List.of("REPLCONF"));
+    capabilities.forEach(capability -> args.addAll(List.of("capa", capability)));
+    sendOptional(connection, args.toArray(String[]::new));
   }
 
   private static boolean requestSyncLess(MasterConnection connection) throws IOException {
@@ -88,7 +120,7 @@ final class MasterHandshake {
     return reply.startsWith("+");
   }
 
-  static void sendOptional(MasterConnection connection, String... args) throws IOException {
+  static void sendOptional(Requests connection, String... args) throws IOException {
     String reply = connection.request(args);
     if (reply.startsWith("-NOAUTH")) {
       throw MasterRefusal.of("the master refuses replication: ", reply);
