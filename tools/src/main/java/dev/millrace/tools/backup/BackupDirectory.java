@@ -2,6 +2,7 @@ package dev.millrace.tools.backup;
 
 import dev.millrace.aof.BackupIndex;
 import dev.millrace.aof.files.DirectoryLock;
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.backlog.Environment;
@@ -32,6 +33,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   private final Path data;
   private final Consumer<String> report;
   private final PartialBaseFile partial;
+  private BackupManifest manifest = new BackupManifest();
   private @Nullable DirectoryLock lock;
 
   BackupDirectory(Path data, Consumer<String> report) {
@@ -53,6 +55,22 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     Files.createDirectories(data);
     lock = lock(current());
     partial.restore();
+    correctManifest();
+  }
+
+  /**
+   * Adds the barrier that earlier releases omitted. This reads the newest segments, so it is done
+   * before the master buffers writes for this backup.
+   */
+  private void correctManifest() {
+    try {
+      List<DirectoryBranch> branches = branches();
+      if (!branches.isEmpty() && isContinuable(branches.getLast())) {
+        manifest.update(new FileSegmentStore(current()));
+      }
+    } catch (IOException e) {
+      report.accept("cannot update the manifest yet: " + FileErrors.of(e));
+    }
   }
 
   static DirectoryLock lock(Path path) throws IOException {
@@ -92,22 +110,24 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
   @Override
   public void begin(ReplicationId id, long offset, long ownFrom, NewBase.Dataset dataset)
       throws IOException {
-    try (DirectoryWriter writer = newTempWriter(ownFrom, id, offset)) {
+    BackupManifest next = new BackupManifest();
+    try (DirectoryWriter writer = newTempWriter(ownFrom, id, offset, next)) {
       addBase(writer, dataset);
     }
-    install();
+    install(next);
   }
 
   @Override
   public void fork(RestorePoint divergence, ReplicationId id) throws IOException {
     Branch.Base base = Objects.requireNonNull(divergence.base());
-    try (DirectoryWriter writer = newTempWriter(divergence.offset(), id, base.offset())) {
+    BackupManifest next = new BackupManifest();
+    try (DirectoryWriter writer = newTempWriter(divergence.offset(), id, base.offset(), next)) {
       addBase(writer, out -> Files.copy(divergence.branch().fileOf(base), out));
       for (Branch.Segment segment : divergence.segments()) {
         writer.copy(divergence.branch(), segment);
       }
     }
-    install();
+    install(next);
   }
 
   private static void addBase(DirectoryWriter writer, NewBase.Dataset dataset) throws IOException {
@@ -127,7 +147,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         id,
         branch.segments().getLast().start(),
         branch.end(),
-        partial);
+        partial,
+        manifest);
   }
 
   /**
@@ -142,8 +163,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
     return temp;
   }
 
-  private DirectoryWriter newTempWriter(long ownFrom, ReplicationId id, long offset)
-      throws IOException {
+  private DirectoryWriter newTempWriter(
+      long ownFrom, ReplicationId id, long offset, BackupManifest next) throws IOException {
     Path temp = clearTempPath();
     long previous = branches().stream().mapToLong(Branch::identity).max().orElse(0);
     return new DirectoryWriter(
@@ -153,7 +174,8 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         id,
         offset,
         offset,
-        partial);
+        partial,
+        next);
   }
 
   /**
@@ -161,7 +183,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
    * directory gets another name, and then the new directory gets the default name. After a crash
    * between the two, the next run continues from the old directory.
    */
-  private void install() throws IOException {
+  private void install(BackupManifest next) throws IOException {
     if (Files.exists(current())) {
       String name =
           CURRENT
@@ -181,6 +203,7 @@ final class BackupDirectory implements BackupTarget, Pruning.Subject {
         data.resolve(DirectoryLocation.UNFINISHED + CURRENT),
         current(),
         StandardCopyOption.ATOMIC_MOVE);
+    manifest = next;
     FileSegmentStore.syncDirectory(data);
   }
 

@@ -1,10 +1,8 @@
 package dev.millrace.tools.backup;
 
 import dev.millrace.aof.BackupIndex;
-import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.BaseName;
-import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.integrity.Checksum;
@@ -39,8 +37,7 @@ import java.util.zip.CheckedOutputStream;
  *       detect a missing last segment.
  * </ol>
  *
- * <p>This class also writes an AOF manifest, replacing the whole file each time. A restore does not
- * need the manifest.
+ * <p>It also keeps the {@link BackupManifest} up to date, which a restore does not need.
  *
  * <p>Owned by: one thread.
  */
@@ -50,6 +47,7 @@ final class DirectoryWriter extends BranchWriter {
   private final long ownFrom;
   private final ReplicationId id;
   private final PartialBaseFile partial;
+  private final BackupManifest manifest;
   private FileChannel segment;
   private FileChannel index;
   private long fileStart;
@@ -67,7 +65,8 @@ final class DirectoryWriter extends BranchWriter {
       ReplicationId id,
       long start,
       long end,
-      PartialBaseFile partial)
+      PartialBaseFile partial,
+      BackupManifest manifest)
       throws IOException {
     super(start, end, InstantSource.system());
     this.store = new FileSegmentStore(directory);
@@ -75,10 +74,11 @@ final class DirectoryWriter extends BranchWriter {
     this.ownFrom = ownFrom;
     this.id = id;
     this.partial = partial;
+    this.manifest = manifest;
     committed = end;
     index = openIndex(start);
     segment = openSegment(start);
-    writeManifest();
+    manifest.update(store);
   }
 
   private FileChannel openIndex(long start) throws IOException {
@@ -158,7 +158,7 @@ final class DirectoryWriter extends BranchWriter {
       write(finished, ByteBuffer.wrap(BackupIndex.seal()));
       finished.force(false);
     }
-    writeManifest();
+    manifest.update(store);
   }
 
   @Override
@@ -214,19 +214,8 @@ final class DirectoryWriter extends BranchWriter {
     }
     createIndex(name, BackupIndex.of(checksum));
     Files.move(file, store.path(name), StandardCopyOption.ATOMIC_MOVE);
-    writeManifest();
+    manifest.update(store);
     return true;
-  }
-
-  private void writeManifest() throws IOException {
-    List<String> names = store.list();
-    Manifest manifest = Manifest.EMPTY;
-    for (SegmentName name :
-        names.stream().flatMap(one -> SegmentName.parse(one).stream()).sorted().toList()) {
-      BaseName base = new BaseName(name.startOffset());
-      manifest = (store.exists(base.fileName()) ? manifest.withBase(base) : manifest).plus(name);
-    }
-    manifest.write(store, LogOptions.DEFAULTS.name());
   }
 
   @Override

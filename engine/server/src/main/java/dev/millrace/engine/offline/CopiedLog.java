@@ -8,14 +8,11 @@ import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.recovery.CommandScanner;
 import dev.millrace.engine.recovery.RdbAux;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
-import java.nio.charset.StandardCharsets;
 
 /**
  * Completes the manifest of an AOF that a tool has put together from verified files.
@@ -23,11 +20,6 @@ import java.nio.charset.StandardCharsets;
  * <p>Owned by: one thread.
  */
 public final class CopiedLog {
-
-  private int database;
-  private long argumentPosition;
-  private int argumentLength;
-
   private CopiedLog() {}
 
   /**
@@ -41,10 +33,10 @@ public final class CopiedLog {
    * empty segment. The server trusts all segments except the last, because they have been fsynced.
    */
   public static Manifest completed(SegmentStore store, Manifest listed) throws IOException {
-    CopiedLog log = new CopiedLog();
+    int database = 0;
     BaseName base = listed.base();
     if (base != null) {
-      log.database = RdbAux.selectedDatabase(RdbAux.of(store.path(base.fileName()), new Config()));
+      database = RdbAux.selectedDatabase(RdbAux.of(store.path(base.fileName()), new Config()));
     }
     Manifest manifest = listed;
     for (Manifest.Entry entry : listed.segments()) {
@@ -52,11 +44,11 @@ public final class CopiedLog {
       try (SegmentFile file = store.openToRead(name.fileName());
           Arena arena = Arena.ofShared()) {
         MemorySegment content = file.map(arena, file.size());
-        if (log.database != 0 && file.size() > 0 && !StockBarrier.beginsWithSelect(content)) {
+        if (database != 0 && file.size() > 0 && !StockBarrier.beginsWithSelect(content)) {
           manifest = manifest.misreadAt(name.startOffset());
         }
         if (!entry.equals(listed.segments().getLast())) {
-          log.followSelects(content);
+          database = SelectedDatabase.after(content, database);
         } else if (!TailCheck.of(store, name, content, name.startOffset(), new UnitScanner())
             .doubtful()
             .isEmpty()) {
@@ -67,20 +59,5 @@ public final class CopiedLog {
       }
     }
     return manifest;
-  }
-
-  private void followSelects(MemorySegment content) {
-    CommandScanner commands =
-        new CommandScanner((_, position, length) -> {
-          argumentPosition = position;
-          argumentLength = length;
-        });
-    while (commands.scan(content, commands.position()) == CommandScanner.Found.COMMAND) {
-      if (commands.count() == 2 && commands.isNamed("select")) {
-        byte[] number =
-            content.asSlice(argumentPosition, argumentLength).toArray(ValueLayout.JAVA_BYTE);
-        database = Integer.parseInt(new String(number, StandardCharsets.US_ASCII));
-      }
-    }
   }
 }
