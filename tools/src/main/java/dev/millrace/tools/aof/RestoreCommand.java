@@ -1,5 +1,7 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.engine.recovery.UnsupportedCommandException;
+import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
@@ -77,6 +79,12 @@ public final class RestoreCommand implements Callable<Integer> {
           "Make NEW the directory of a new replica of this master, which continues by partial resync.")
   private @Nullable String master;
 
+  @Option(
+      names = "--for-redis",
+      description =
+          "Make NEW a directory for the source's own program (Valkey, or Redis 7.0 or later), with all types and commands, also those that Millrace lacks.")
+  private boolean forRedis;
+
   @Mixin private final KeyChoice choice = new KeyChoice();
 
   @Option(
@@ -123,6 +131,10 @@ public final class RestoreCommand implements Callable<Integer> {
       throw new ParameterException(
           line, "--replica-of requires NEW, and excludes --to, --to-offset and --keep-expired");
     }
+    if (forRedis && (made == null || master != null || keepExpired)) {
+      throw new ParameterException(
+          line, "--for-redis requires NEW, and excludes --replica-of and --keep-expired");
+    }
     if (Files.exists(Path.of(where)) && !Files.isDirectory(Path.of(where))) {
       importFile(Path.of(where), line);
       return CommandLine.ExitCode.OK;
@@ -143,12 +155,17 @@ public final class RestoreCommand implements Callable<Integer> {
         report(where + " holds no backup yet; nothing was restored.");
       } else if (made == null) {
         restoreKeys(pointsIn(location, line));
+      } else if (forRedis) {
+        makeRedisDirectories(pointsIn(location, line), made);
       } else if (master == null) {
         makeDirectories(pointsIn(location, line), made);
       } else {
         makeReplica(location, new NewReplica(login, Address.parse(master)), made);
       }
       downloads.clear();
+    } catch (UnsupportedCommandException | RdbFormatException e) {
+      // The checksums were verified, so the data is intact.
+      throw forRedis ? e : new IOException(e.getMessage() + ". " + RedisDirectory.HINT, e);
     }
     return CommandLine.ExitCode.OK;
   }
@@ -158,11 +175,15 @@ public final class RestoreCommand implements Callable<Integer> {
     out.flush();
   }
 
+  private void note(String text) {
+    report("note: " + text);
+  }
+
   private List<RestorePoint> pointsIn(Location location, CommandLine line) throws IOException {
     Set<String> notes = new LinkedHashSet<>();
     List<RestorePoint> points =
         LiveFiles.retrying(() -> held(time.pointsIn(location, line, notes::add)));
-    notes.forEach(note -> report("note: " + note));
+    notes.forEach(this::note);
     if (!location.shards().isEmpty()) {
       requireNoLostKeys(location, time.clusterMillis(line), points);
     }
@@ -222,7 +243,7 @@ public final class RestoreCommand implements Callable<Integer> {
     ServerHistory.Shared start = replica.startIn(branch);
     RestorePoint point = RestorePoint.verified(branch, start.offset(), null);
     point.holdIn(files);
-    RestoredDirectory.requireSupported(point);
+    RestoredDirectory.requireSupported(point, this::note);
     // The master may have lost writes while we downloaded the backup. Check again that its history
     // still includes the restore point.
     if (replica.startIn(branch).offset() < point.offset()) {
@@ -243,12 +264,17 @@ public final class RestoreCommand implements Callable<Integer> {
     out.println(data + " has the dataset as of " + point.describe() + ". To serve it, run:");
     boolean isInstalled =
         Files.exists(Path.of(System.getProperty("millrace.home", ""), "bin", "millrace"));
+    printCommand(isInstalled ? "millrace server" : "./millrace server", data, directives);
+  }
+
+  private void printCommand(String program, Path data, String directives) {
     out.println(
-        (isInstalled ? "  " : "  ./")
-            + "millrace server --dir "
-            + shellWord(data.toString())
-            + " --appendonly yes"
-            + directives);
+        "  " + program + " --dir " + shellWord(data.toString()) + " --appendonly yes" + directives);
+  }
+
+  private static String clusterDirective(RestorePoint point) {
+    boolean isShard = point.branch().shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
+    return isShard ? " --cluster-enabled yes" : "";
   }
 
   private static String shellWord(String text) {
@@ -257,7 +283,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void makeDirectories(List<RestorePoint> points, Path root) throws IOException {
     for (RestorePoint point : points) {
-      RestoredDirectory.requireSupported(point);
+      RestoredDirectory.requireSupported(point, this::note);
     }
     try (OwnedKeys keys = new OwnedKeys()) {
       keys.loadMoved(points);
@@ -283,8 +309,25 @@ public final class RestoreCommand implements Callable<Integer> {
         String directives =
             RestoredDirectory.write(
                 point, data, keepExpired, reader -> keys.forEachUnowned(index, reader), null);
-        boolean isShard = point.branch().shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
-        printStart(data, point, directives + (isShard ? " --cluster-enabled yes" : ""));
+        printStart(data, point, directives + clusterDirective(point));
+      }
+    }
+  }
+
+  private void makeRedisDirectories(List<RestorePoint> points, Path root) throws IOException {
+    List<RedisDirectory> directories = RedisDirectory.of(points);
+    for (int i = 0; i < points.size(); i++) {
+      RestorePoint point = points.get(i);
+      SourceProgram program = directories.get(i).program();
+      Path data = points.size() > 1 ? root.resolve(point.branch().shard()) : root;
+      if (dryRun) {
+        out.println(data + " would have the dataset as of " + point.describe());
+      } else {
+        String directives = directories.get(i).write(data, this::note);
+        out.printf(
+            "%s has the dataset as of %s. It needs %s, with the source's modules and their settings. To serve it, run:%n",
+            data, point.describe(), program.requirement());
+        printCommand(program.executable(), data, directives + clusterDirective(point));
       }
     }
   }

@@ -7,6 +7,8 @@ import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.integrity.SuspectCommands;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.engine.keyspace.SkippedData;
+import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.offline.CopiedLog;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
@@ -24,6 +26,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -40,16 +43,32 @@ final class RestoredDirectory {
     void forEach(PastKeys.Reader reader) throws IOException;
   }
 
+  /** The files of an AOF directory. */
+  @FunctionalInterface
+  interface Content {
+    void writeTo(FileSegmentStore store) throws IOException;
+  }
+
   private RestoredDirectory() {}
 
   /**
    * Throws if the backup contains an unsupported command. Without this check, the restored server
-   * would skip the command with only a warning, and then serve wrong data.
+   * would skip the command with only a warning, and then serve wrong data. A base with
+   * unsupported data gets only a note, because a server can be told to skip that data.
    */
-  static void requireSupported(RestorePoint point) throws IOException {
+  static void requireSupported(RestorePoint point, Consumer<String> notes) throws IOException {
     try (StreamCheck check = new StreamCheck()) {
       for (int part = 0; part < point.parts(); part++) {
         point.read(part, check);
+      }
+    }
+    Branch.Base base = point.base();
+    if (base != null && !SourceProgram.isMillrace(point.branch().auxFields(base))) {
+      String unsupported = BaseSurvey.of(point.baseFile()).unsupported();
+      if (!unsupported.isEmpty()) {
+        notes.accept(
+            "the base has data that Millrace does not support (%s), which a server refuses or, with %s yes, leaves out. %s"
+                .formatted(unsupported, SkippedData.DIRECTIVE, RedisDirectory.HINT));
       }
     }
   }
@@ -73,6 +92,13 @@ final class RestoredDirectory {
       throws IOException {
     String name = point.branch().directoryName();
     String logName = point.branch().logName();
+    create(data, name, store -> fill(store, point, keepExpired, excluded, master));
+    return (name.equals(Branch.DIRECTORY) ? "" : " --appenddirname " + name)
+        + (logName.equals("appendonly.aof") ? "" : " --appendfilename " + logName);
+  }
+
+  /** Creates the AOF directory {@code name} in {@code data}, completely or not at all. */
+  static void create(Path data, String name, Content content) throws IOException {
     Files.createDirectories(data);
     // Use a temporary name, so that no server loads an incomplete AOF.
     Path unfinished = data.resolve(DirectoryLocation.UNFINISHED + name);
@@ -80,43 +106,7 @@ final class RestoredDirectory {
       LocalFiles.delete(unfinished);
     }
     try {
-      FileSegmentStore store = new FileSegmentStore(unfinished);
-      Manifest manifest = Manifest.EMPTY;
-      Branch.Base base = point.base();
-      if (base != null) {
-        BaseName baseName = new BaseName(base.offset());
-        point.branch().copy(base, unfinished.resolve(baseName.fileName()));
-        store.sync(baseName.fileName());
-        manifest = manifest.withBase(baseName);
-      }
-      for (Branch.Segment segment : point.segments()) {
-        try (FileChannel copy =
-            FileChannel.open(
-                unfinished.resolve(segment.fileName()),
-                StandardOpenOption.CREATE_NEW,
-                StandardOpenOption.WRITE)) {
-          point.branch().copy(segment.start(), segment.end(), copy);
-          if (segment.equals(point.segments().getLast())) {
-            OutputStream out = new BufferedOutputStream(Channels.newOutputStream(copy));
-            excluded.forEach(key -> append(out, "UNLINK", key));
-            if (keepExpired) {
-              persistExpired(point, out);
-            }
-            out.flush();
-          }
-          copy.force(false);
-        }
-        manifest = manifest.plus(new SegmentName(segment.start()));
-      }
-      SuspectCommands.mark(
-          store,
-          point.branch().suspectOffsets().stream()
-              .filter(doubt -> doubt < point.offset())
-              .toList());
-      CopiedLog.completed(store, manifest).write(store, logName);
-      if (master != null) {
-        NewReplica.writeLedger(store, master, point.offset());
-      }
+      content.writeTo(new FileSegmentStore(unfinished));
       Files.move(unfinished, data.resolve(name), StandardCopyOption.ATOMIC_MOVE);
       FileSegmentStore.syncDirectory(data);
     } catch (IOException e) {
@@ -126,8 +116,51 @@ final class RestoredDirectory {
         LocalFiles.delete(unfinished);
       }
     }
-    return (name.equals(Branch.DIRECTORY) ? "" : " --appenddirname " + name)
-        + (logName.equals("appendonly.aof") ? "" : " --appendfilename " + logName);
+  }
+
+  private static void fill(
+      FileSegmentStore store,
+      RestorePoint point,
+      boolean keepExpired,
+      ExcludedKeys excluded,
+      @Nullable ReplicationId master)
+      throws IOException {
+    Manifest manifest = Manifest.EMPTY;
+    Branch.Base base = point.base();
+    if (base != null) {
+      BaseName baseName = new BaseName(base.offset());
+      point.branch().copy(base, store.path(baseName.fileName()));
+      store.sync(baseName.fileName());
+      manifest = manifest.withBase(baseName);
+    }
+    for (Branch.Segment segment : point.segments()) {
+      try (FileChannel copy =
+          FileChannel.open(
+              store.path(segment.fileName()),
+              StandardOpenOption.CREATE_NEW,
+              StandardOpenOption.WRITE)) {
+        point.branch().copy(segment.start(), segment.end(), copy);
+        if (segment.equals(point.segments().getLast())) {
+          OutputStream out = new BufferedOutputStream(Channels.newOutputStream(copy));
+          excluded.forEach(key -> append(out, "UNLINK", key));
+          if (keepExpired) {
+            persistExpired(point, out);
+          }
+          out.flush();
+        }
+        copy.force(false);
+      }
+      manifest = manifest.plus(new SegmentName(segment.start()));
+    }
+    SuspectCommands.mark(
+        store,
+        point.branch().suspectOffsets().stream()
+            .filter(doubt -> doubt < point.offset())
+            .toList());
+    CopiedLog.completed(store, manifest).write(store, point.branch().logName());
+    if (master != null) {
+      NewReplica.writeLedger(store, master, point.offset());
+    }
   }
 
   private static void persistExpired(RestorePoint point, OutputStream out) throws IOException {

@@ -3,6 +3,7 @@ package dev.millrace.tools.aof;
 import dev.millrace.engine.recovery.CommandScanner;
 import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -75,6 +76,13 @@ final class StreamCursor {
       same = (at(0, i) | 0x20) == name.charAt(i);
     }
     return same;
+  }
+
+  /** An argument as text, with one char for each byte. */
+  String text(int argument) {
+    return new String(
+        bytes.asSlice(positions[argument], lengths[argument]).toArray(BYTE),
+        StandardCharsets.ISO_8859_1);
   }
 
   /** One byte of an argument. */

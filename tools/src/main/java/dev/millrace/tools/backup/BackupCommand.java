@@ -37,7 +37,7 @@ import picocli.CommandLine.Spec;
     name = "backup",
     description = {
       "Back up a server continuously: copy its dataset, then follow its replication stream until stopped, so that the backup lags by less than a second in a directory, and by about 10 s in a bucket. A restarted backup resumes where it stopped. Works with Millrace, Redis and Valkey, and keeps no dataset in memory.",
-      "`millrace restore` and `history` read the backup; a server can start from a copy of it."
+      "`millrace restore` and `history` read the backup; a Millrace server can start from a copy of it, and `restore --for-redis` writes a directory for Redis or Valkey."
     },
     mixinStandardHelpOptions = true,
     sortOptions = false)

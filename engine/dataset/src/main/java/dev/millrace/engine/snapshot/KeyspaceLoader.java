@@ -110,7 +110,7 @@ public final class KeyspaceLoader implements RdbVisitor {
     return this;
   }
 
-  /** Loads only the keys that match the predicate. */
+  /** Loads only the keys that match the predicate. The others may have unsupported types. */
   public KeyspaceLoader only(Predicate<RdbEntry> test) {
     wanted = test;
     return this;
@@ -207,10 +207,15 @@ public final class KeyspaceLoader implements RdbVisitor {
       load(entry, rdbType, from);
     } catch (ValueFormatException e) {
       String absent = e.skippableTypeName();
-      if (absent == null || !keyspace.skipped().isAllowed()) {
+      boolean isAllowed = keyspace.skipped().isAllowed();
+      if (absent == null || (!isAllowed && wants(entry))) {
         throw e;
       }
       AbsentValue.skip(rdbType, from);
+      if (!isAllowed) {
+        // The dataset lacks nothing that was asked for.
+        return;
+      }
       hasSkipped = true;
       keysExpired = expiredBefore;
       keyspace

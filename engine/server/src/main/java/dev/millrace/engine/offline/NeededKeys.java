@@ -7,8 +7,10 @@ import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.command.LaterTypeGuard;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.pipeline.AbsentFeatures;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.CommandScanner;
+import dev.millrace.engine.recovery.UnsupportedCommandException;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.lang.foreign.MemorySegment;
@@ -18,6 +20,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
@@ -35,6 +38,7 @@ import java.util.TreeSet;
  */
 final class NeededKeys {
   private static final int CHUNK_BYTES = 64 << 10;
+  private static final int NAME_BYTES_MAX = 128;
 
   /** The dependencies in this much of the stream are on the Java heap together. */
   private static final int PIECE_BYTES = 4 << 20;
@@ -45,11 +49,16 @@ final class NeededKeys {
   private static final Set<String> ALWAYS_NEEDED =
       Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
 
+  /** Commands of stock servers that delete all keys of some slots. */
+  private static final Set<String> SLOT_DELETIONS = Set.of("sflush", "trimslots");
+
   /**
-   * A command that makes keys depend on each other. An empty key list means that the command may
-   * access any key.
+   * A command that makes keys depend on each other.
+   *
+   * @param keys empty if the command may write any key
+   * @param readsAny whether it may read keys that it does not name
    */
-  private record Dependency(long offset, List<ByteBuffer> keys) {}
+  private record Dependency(long offset, List<ByteBuffer> keys, boolean readsAny) {}
 
   @FunctionalInterface
   private interface Visitor {
@@ -97,8 +106,8 @@ final class NeededKeys {
               || INDEPENDENT.contains(command.fullName())) {
             return;
           }
-          if (usesUndeclaredKeys(command, request)) {
-            dependencies.add(new Dependency(offset, List.of()));
+          if (isScript(command)) {
+            dependencies.add(new Dependency(offset, List.of(), true));
           }
           List<KeyFinder.Key> keys = KeyFinder.find(command.resolveSubcommand(request), request, 0);
           if (keys.size() > 1) {
@@ -111,14 +120,16 @@ final class NeededKeys {
                 chosen.add(names.getLast());
               }
             }
-            dependencies.add(new Dependency(offset, names));
+            dependencies.add(new Dependency(offset, names, sortsByPattern(command, request)));
           }
         });
     for (Dependency dependency : dependencies.reversed()) {
-      if (dependency.keys.isEmpty()) {
-        allNeededUpTo = Math.max(allNeededUpTo, dependency.offset);
-      } else if (dependency.keys.stream().anyMatch(key -> chosen.contains(key) || isSource(key))) {
+      if (dependency.keys.isEmpty()
+          || dependency.keys.stream().anyMatch(key -> chosen.contains(key) || isSource(key))) {
         dependency.keys.forEach(key -> neededUpTo.putIfAbsent(key, dependency.offset));
+        if (dependency.readsAny) {
+          allNeededUpTo = Math.max(allNeededUpTo, dependency.offset);
+        }
       }
     }
   }
@@ -128,12 +139,7 @@ final class NeededKeys {
     return neededUpTo.containsKey(key);
   }
 
-  /**
-   * Whether a command may access keys that are not among its key arguments. That is true of SORT
-   * with a pattern, and of scripts. Scripts can occur in the replication stream, because a master
-   * older than Redis 7 may send a script instead of its writes.
-   */
-  private static boolean usesUndeclaredKeys(Command command, Request request) {
+  private static boolean sortsByPattern(Command command, Request request) {
     if (command.fullName().equals("sort")) {
       for (int i = 2; i + 1 < request.argc(); i++) {
         String word = request.text(i);
@@ -143,6 +149,11 @@ final class NeededKeys {
         }
       }
     }
+    return false;
+  }
+
+  /** A master older than Redis 7 may send a script instead of its writes. It may use any key. */
+  private static boolean isScript(Command command) {
     return command.fullName().startsWith("eval") || command.fullName().startsWith("fcall");
   }
 
@@ -167,6 +178,8 @@ final class NeededKeys {
   /**
    * Replays one part of the replication stream, skipping the commands that the selected keys do not
    * depend on.
+   *
+   * @throws UnsupportedCommandException if they may depend on an unknown command
    */
   void filter(long start, MemorySegment bytes, ReplayTarget target) throws IOException {
     try (Arena arena = Arena.ofShared()) {
@@ -197,24 +210,60 @@ final class NeededKeys {
     }
   }
 
-  private boolean isNeeded(Request request, long offset) {
+  private boolean isNeeded(Request request, long offset) throws UnsupportedCommandException {
     if (request.command() instanceof Command command) {
       // MULTI and EXEC are never needed, because the replay never stops inside a transaction.
       return ALWAYS_NEEDED.contains(command.fullName())
           || LaterTypeGuard.isMark(request)
-          || usesUndeclaredKeys(command, request)
+          || isScript(command)
           || KeyFinder.find(command.resolveSubcommand(request), request, 0).stream()
               .anyMatch(key ->
                   isNeeded(
                       request.address(key.argument()), request.length(key.argument()), offset));
     }
-    for (int i = 1; i < request.argc(); i++) {
+    if (changesUnnamedKeys(request)) {
+      throw mayHaveChanged(request, offset, "any key");
+    }
+    for (int i = lastPossibleKey(request); i > 0; i--) {
       if (isNeeded(request.address(i), request.length(i), offset)) {
-        return true;
+        throw mayHaveChanged(request, offset, "the key '" + printable(request, i) + "'");
       }
     }
     skipped.add(request.text(0));
     return false;
+  }
+
+  /** Whether an unknown command belongs to those of stock servers that delete keys in bulk. */
+  private static boolean changesUnnamedKeys(Request request) {
+    String name = request.text(0).toLowerCase(Locale.ROOT);
+    return SLOT_DELETIONS.contains(name)
+        || (name.equals("cluster")
+            && request.argc() > 1
+            && request.text(1).equalsIgnoreCase("flushslot"))
+        || (AbsentFeatures.of(name) != null && AbsentFeatures.ofSkippable(request) == null);
+  }
+
+  /** Any argument of an unknown command may be a key, unless its feature is known. */
+  private static int lastPossibleKey(Request request) {
+    String feature = AbsentFeatures.ofSkippable(request);
+    if (feature == null) {
+      return request.argc() - 1;
+    }
+    // An index is not a key, but a dictionary of suggestions is.
+    boolean isIndex =
+        feature.equals("search") && !request.text(0).toLowerCase(Locale.ROOT).contains(".sug");
+    return isIndex ? 0 : 1;
+  }
+
+  private static UnsupportedCommandException mayHaveChanged(
+      Request request, long offset, String key) {
+    return new UnsupportedCommandException(
+        "the unknown command '%s' at offset %d may have changed %s"
+            .formatted(printable(request, 0), offset, key));
+  }
+
+  private static String printable(Request request, int argument) {
+    return request.text(argument, NAME_BYTES_MAX).replaceAll("[^ -~]", ".");
   }
 
   private void decode(long start, MemorySegment bytes, Visitor visitor) throws IOException {

@@ -1,0 +1,98 @@
+package dev.millrace.tools.aof;
+
+import dev.millrace.aof.files.FileSegmentStore;
+import dev.millrace.engine.offline.BaseSurvey;
+import dev.millrace.engine.recovery.RdbAux;
+import java.io.IOException;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+
+/**
+ * Writes a {@link RestorePoint} as the data directory of a stock server: {@code restore
+ * --for-redis}. The data need not be of types that Millrace has.
+ *
+ * <p>The files have Redis's names, so that Millrace too takes them for Redis's AOF, in which
+ * offsets mean nothing. All segments become one file.
+ *
+ * <p>Owned by: one thread.
+ */
+final class RedisDirectory {
+  /** The advice for a restore that has met data which Millrace does not support. */
+  static final String HINT =
+      "To get all data back, restore into a directory with --for-redis, and load that with Redis or Valkey";
+
+  private static final String BASE = "appendonly.aof.1.base.rdb";
+  private static final String STREAM = "appendonly.aof.1.incr.aof";
+  private static final String MANIFEST = "appendonly.aof.manifest";
+  private static final int DEFAULT_DATABASES = 16;
+
+  private final RestorePoint point;
+  private final BaseSurvey survey;
+  private final SourceProgram program;
+  private int highestDatabase;
+
+  private RedisDirectory(RestorePoint point) throws IOException {
+    this.point = point;
+    survey = BaseSurvey.of(point.baseFile());
+    program = SourceProgram.of(survey.aux());
+    highestDatabase = survey.highestDatabase();
+  }
+
+  /** Returns one directory for each point. Throws if any of them would have wrong data. */
+  static List<RedisDirectory> of(List<RestorePoint> points) throws IOException {
+    Resharding resharding = new Resharding(points);
+    List<RedisDirectory> directories = new ArrayList<>();
+    for (RestorePoint point : points) {
+      RedisDirectory directory = new RedisDirectory(point);
+      resharding.requireNone(point, directory.survey);
+      directories.add(directory);
+    }
+    return directories;
+  }
+
+  SourceProgram program() {
+    return program;
+  }
+
+  /** Writes the directory, and returns the options that the server needs beyond the usual ones. */
+  String write(Path data, Consumer<String> notes) throws IOException {
+    RestoredDirectory.create(data, Branch.DIRECTORY, store -> fill(store, notes));
+    return highestDatabase < DEFAULT_DATABASES ? "" : " --databases " + (highestDatabase + 1);
+  }
+
+  private void fill(FileSegmentStore store, Consumer<String> notes) throws IOException {
+    String manifest = "file " + STREAM + " seq 1 type i\n";
+    Branch.Base base = point.base();
+    if (base != null) {
+      point.branch().copy(base, store.path(BASE));
+      store.sync(BASE);
+      manifest = "file " + BASE + " seq 1 type b\n" + manifest;
+    }
+    try (FileChannel file =
+        FileChannel.open(
+            store.path(STREAM), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+      RedisReplay replay = new RedisReplay(file, RdbAux.selectedDatabase(survey.aux()));
+      for (int part = 0; part < point.parts(); part++) {
+        point.read(part, (_, commands) -> replay.append(commands));
+      }
+      file.force(false);
+      highestDatabase = Math.max(highestDatabase, replay.highestDatabase());
+      byte[] counter = replay.doubtfulCounter();
+      if (counter != null && !program.isValkey()) {
+        notes.accept(
+            "Redis replays HINCRBY from 0 if the field's expiry at that write has passed, so"
+                + " counters whose expiry was later extended or removed may be wrong, as in '"
+                + KeyText.of(counter)
+                + "'. Restore such keys again with --keys and --into");
+      }
+    }
+    Files.writeString(store.path(MANIFEST), manifest);
+    store.sync(MANIFEST);
+    store.syncDirectory();
+  }
+}
