@@ -212,6 +212,8 @@ public final class PastKeys implements AutoCloseable {
           keys.collectLinks(wanted, linked);
         }
         if (loaded.isAll()) {
+          // A filtered replay has shown that the selected keys depend on no unsupported data.
+          keys.keyspace().skipped().allow(!selection.isAll());
           keys.loadAll(stream);
           return keys;
         }
