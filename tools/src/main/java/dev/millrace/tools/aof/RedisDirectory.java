@@ -35,12 +35,14 @@ final class RedisDirectory {
   private final BaseSurvey survey;
   private final SourceProgram program;
   private int highestDatabase;
+  private boolean needsCluster;
 
   private RedisDirectory(RestorePoint point) throws IOException {
     this.point = point;
     survey = BaseSurvey.of(point.baseFile());
     program = SourceProgram.of(survey.aux());
     highestDatabase = survey.highestDatabase();
+    needsCluster = point.isOfShard();
   }
 
   /** Returns one directory for each point. Throws if any of them would have wrong data. */
@@ -62,7 +64,8 @@ final class RedisDirectory {
   /** Writes the directory, and returns the options that the server needs beyond the usual ones. */
   String write(Path data, Consumer<String> notes) throws IOException {
     RestoredDirectory.create(data, Branch.DIRECTORY, store -> fill(store, notes));
-    return highestDatabase < DEFAULT_DATABASES ? "" : " --databases " + (highestDatabase + 1);
+    return (highestDatabase < DEFAULT_DATABASES ? "" : " --databases " + (highestDatabase + 1))
+        + (needsCluster ? " --cluster-enabled yes" : "");
   }
 
   private void fill(FileSegmentStore store, Consumer<String> notes) throws IOException {
@@ -82,6 +85,7 @@ final class RedisDirectory {
       }
       file.force(false);
       highestDatabase = Math.max(highestDatabase, replay.highestDatabase());
+      needsCluster |= replay.needsCluster();
       byte[] counter = replay.doubtfulCounter();
       if (counter != null && !program.isValkey()) {
         notes.accept(

@@ -31,6 +31,7 @@ final class RedisReplay {
   private final BitSet incrementedKeys = new BitSet();
   private @Nullable String doubtfulCounter;
   private int highestDatabase;
+  private boolean needsCluster;
 
   /** Begins the file with a SELECT, because a stock server begins each file in database 0. */
   RedisReplay(WritableByteChannel file, int database) throws IOException {
@@ -49,6 +50,10 @@ final class RedisReplay {
         write(commands.asSlice(copied, command.start() - copied));
         copied = command.start();
         write(postponement(command));
+      } else if (Resharding.isProgressReport(command)) {
+        // It names other nodes, and fails during a load.
+        write(commands.asSlice(copied, command.start() - copied));
+        copied = command.end();
       }
     }
     write(commands.asSlice(copied));
@@ -73,6 +78,10 @@ final class RedisReplay {
       databasesFrom(command, 2);
     } else if (command.isNamed("copy")) {
       databasesFrom(command, 3);
+    } else if (command.isNamed("trimslots")
+        || command.isNamed("sflush")
+        || command.isNamed("cluster")) {
+      needsCluster = true;
     } else if (command.isNamed("hincrby")) {
       incrementedKeys.set(keyHash(command));
     } else if ((command.isNamed("hpexpireat") || command.isNamed("hpersist"))
@@ -97,6 +106,11 @@ final class RedisReplay {
   /** The highest database that a command has named. Redis ignores one that it lacks, silently. */
   int highestDatabase() {
     return highestDatabase;
+  }
+
+  /** Whether a command works only in cluster mode, as those that delete whole slots do. */
+  boolean needsCluster() {
+    return needsCluster;
   }
 
   /** A hash whose fields' expiries were changed after an HINCRBY, or null if there is none. */

@@ -6,22 +6,28 @@ import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
+import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
 
 /**
  * Refuses restore points at which a slot migration could leave a key on two shards or on none. It
  * stands in for {@link OwnedKeys} where no key may be loaded.
  *
- * <p>MIGRATE moves a key in a moment, so it matters only within the clock skew of the points. An
- * atomic migration keeps copies for as long as it runs, and leaves commands in the stream that refer
- * to the other nodes, so it matters from the base on.
+ * <p>MIGRATE and the handoff of an atomic migration take a moment, so they matter only within the
+ * clock skew of the points. But the target of an atomic migration has copies from its start on.
  */
 final class Resharding {
   /** The aux field in which Redis records an unfinished import. */
   private static final String IMPORT_FIELD = "cluster-asm-task";
+
+  private static final Set<String> FINAL_STATES = Set.of("completed", "failed", "canceled");
+  private static final String OTHER_TIME =
+      "Choose a time at least 6 s before or after the resharding";
 
   private final boolean hasSeveralShards;
   private final long fromMillis;
@@ -41,22 +47,30 @@ final class Resharding {
 
   /** Throws if this shard may have taken part in a migration at its point. */
   void requireNone(RestorePoint point, BaseSurvey base) throws IOException {
+    // A stock server would resume such an import while it loads, and then delete its keys.
     if (base.aux().entrySet().stream().anyMatch(field -> isImport(field.getKey(), field.getValue()))
         || !BaseMarks.of(point.baseFile()).isEmpty()) {
-      throw atomicMigration(point, point.segments().getFirst().start());
+      throw refusal(
+          point,
+          "its base was taken during a slot migration",
+          "Choose a time before that base, or after the next one");
     }
     Span near = hasSeveralShards ? spanNear(point) : new Span(point.offset(), point.offset());
     long from = Math.min(near.from, point.segments().getFirst().start());
+    Set<String> unfinished = new HashSet<>();
     Branch branch = point.branch();
     for (Branch.Segment segment : branch.segments()) {
       long end = Math.min(segment.end(), near.to);
       if (segment.end() > from && segment.start() < end) {
-        if (!point.segments().contains(segment)) {
+        if (!point.segments().contains(new Branch.Segment(segment.start(), end, ""))) {
           branch.verify(segment, end);
         }
         branch.read(
-            segment.start(), end, (start, bytes) -> scan(point, near.from, from, start, bytes));
+            segment.start(), end, (start, bytes) -> scan(point, near, unfinished, start, bytes));
       }
+    }
+    if (!unfinished.isEmpty()) {
+      throw refusal(point, "a slot migration was unfinished", OTHER_TIME);
     }
   }
 
@@ -82,38 +96,61 @@ final class Resharding {
   }
 
   private static void scan(
-      RestorePoint point, long keysFrom, long slotsFrom, long start, MemorySegment bytes)
+      RestorePoint point, Span near, Set<String> unfinished, long start, MemorySegment bytes)
       throws IOException {
     StreamCursor command = new StreamCursor(bytes);
     while (command.next()) {
       long offset = start + command.start();
-      if (offset >= keysFrom && command.isNamed("restore-asking")) {
+      boolean isProgress = isProgressReport(command);
+      if (offset >= near.from
+          && (isProgress || command.isNamed("restore-asking") || command.isNamed("trimslots"))) {
+        throw refusal(point, "keys were being migrated at offset " + offset, OTHER_TIME);
+      }
+      if (isProgress) {
+        follow(command, unfinished);
+      } else if (changesCopyMarks(command)) {
         throw refusal(
-            point,
-            "MIGRATE brought it a key at offset " + offset,
-            "Choose a time at least 6 s before or after the resharding");
-      }
-      if (offset >= slotsFrom && isOfAtomicMigration(command)) {
-        throw atomicMigration(point, offset);
+            point, "Millrace migrated slots at offset " + offset, "Restore without --for-redis");
       }
     }
   }
 
-  private static boolean isOfAtomicMigration(StreamCursor command) {
-    if (command.count() < 2) {
-      return false;
-    }
-    return command.isNamed("trimslots")
-        || (command.isNamed("cluster") && command.text(1).equalsIgnoreCase("syncslots"))
-        || (command.length(1) == CopyMarks.NAME_BYTES
-            && command.text(1).startsWith(CopyMarks.PREFIX));
+  /** Whether the command only reports the progress of a stock server's atomic migration. */
+  static boolean isProgressReport(StreamCursor command) {
+    return command.isNamed("cluster")
+        && command.count() > 2
+        && command.text(1).equalsIgnoreCase("syncslots");
   }
 
-  private static IOException atomicMigration(RestorePoint point, long offset) {
-    return refusal(
-        point,
-        "it took part in an atomic slot migration at offset " + offset,
-        "Choose a time before the migration, or after the backup's next base");
+  /**
+   * Keeps track of the migrations that have begun and not ended. After CLUSTER SYNCSLOTS:
+   *
+   * <pre>
+   * Redis    CONF ASM-TASK id:source:target:operation:state:slots
+   * Valkey   ESTABLISH … NAME id …, and later FINISH … NAME id …
+   * </pre>
+   */
+  private static void follow(StreamCursor report, Set<String> unfinished) {
+    List<String> words = IntStream.range(2, report.count()).mapToObj(report::text).toList();
+    int name = words.indexOf("NAME") + 1;
+    if (words.size() == 3 && words.get(1).equals("ASM-TASK")) {
+      String[] task = words.get(2).split(":", -1);
+      unfinished.add(task[0]);
+      if (task.length > 4 && FINAL_STATES.contains(task[4])) {
+        unfinished.remove(task[0]);
+      }
+    } else if (name > 0 && name < words.size()) {
+      unfinished.add(words.get(name));
+      if (words.getFirst().equals("FINISH")) {
+        unfinished.remove(words.get(name));
+      }
+    }
+  }
+
+  private static boolean changesCopyMarks(StreamCursor command) {
+    return command.count() > 1
+        && command.length(1) == CopyMarks.NAME_BYTES
+        && command.text(1).startsWith(CopyMarks.PREFIX);
   }
 
   private static IOException refusal(RestorePoint point, String event, String remedy) {

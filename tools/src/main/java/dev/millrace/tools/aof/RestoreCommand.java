@@ -272,11 +272,6 @@ public final class RestoreCommand implements Callable<Integer> {
         "  " + program + " --dir " + shellWord(data.toString()) + " --appendonly yes" + directives);
   }
 
-  private static String clusterDirective(RestorePoint point) {
-    boolean isShard = point.branch().shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
-    return isShard ? " --cluster-enabled yes" : "";
-  }
-
   private static String shellWord(String text) {
     return text.matches("[\\w./@%+=:,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
@@ -309,7 +304,7 @@ public final class RestoreCommand implements Callable<Integer> {
         String directives =
             RestoredDirectory.write(
                 point, data, keepExpired, reader -> keys.forEachUnowned(index, reader), null);
-        printStart(data, point, directives + clusterDirective(point));
+        printStart(data, point, directives + (point.isOfShard() ? " --cluster-enabled yes" : ""));
       }
     }
   }
@@ -327,7 +322,7 @@ public final class RestoreCommand implements Callable<Integer> {
         out.printf(
             "%s has the dataset as of %s. It needs %s, with the source's modules and their settings. To serve it, run:%n",
             data, point.describe(), program.requirement());
-        printCommand(program.executable(), data, directives + clusterDirective(point));
+        printCommand(program.executable(), data, directives);
       }
     }
   }

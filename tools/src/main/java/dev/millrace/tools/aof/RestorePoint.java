@@ -120,6 +120,11 @@ public record RestorePoint(
     branch.read(segments.get(part).start(), segments.get(part).end(), target);
   }
 
+  /** Whether this point is in the backup of one shard of a cluster. */
+  boolean isOfShard() {
+    return branch.shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
+  }
+
   /** The offset and the time, for a message. */
   String describe() {
     String when =

@@ -94,11 +94,21 @@ class BackupPageTest {
   }
 
   private static Stream<String> commands() throws IOException {
-    return Files.readAllLines(Path.of("../docs/backup.md")).stream()
-        .filter(line -> line.startsWith("./millrace "));
+    return page().replace(stockSection(), "").lines().filter(line -> line.startsWith("./millrace "));
   }
 
-  private static List<String> words(String command, Map<String, String> replacements) {
+  static String page() throws IOException {
+    return Files.readString(Path.of("../docs/backup.md"));
+  }
+
+  /** The section whose commands {@link StockBackupTest} runs. */
+  static String stockSection() throws IOException {
+    String page = page();
+    int start = page.indexOf("## Backing up Redis or Valkey");
+    return page.substring(start, page.indexOf("\n## ", start));
+  }
+
+  static List<String> words(String command, Map<String, String> replacements) {
     return Pattern.compile("\"[^\"]*\"|'[^']*'|\\S+")
         .matcher(command.replaceAll(" #.*", ""))
         .results()

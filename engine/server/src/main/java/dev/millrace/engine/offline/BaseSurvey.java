@@ -1,8 +1,8 @@
 package dev.millrace.engine.offline;
 
+import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
@@ -34,14 +34,13 @@ public record BaseSurvey(Map<String, String> aux, int highestDatabase, String un
     if (base == null) {
       return new BaseSurvey(Map.of(), 0, "");
     }
+    Config config = ToolConfig.with(List.of("--databases", Integer.toString(RdbFile.DATABASES)));
     try (PastDataset scratch =
-            new PastDataset(
-                ToolConfig.with(List.of("--" + SkippedData.DIRECTIVE, "yes")),
-                ServerParts.load(),
-                EvictionPolicy.NOEVICTION);
+            new PastDataset(config, ServerParts.load(), EvictionPolicy.NOEVICTION);
         FileChannel file = FileChannel.open(base);
-        RdbReader reader = new RdbReader(file, Integer.MAX_VALUE, false)) {
+        RdbReader reader = new RdbReader(file, RdbFile.DATABASES, false)) {
       Keyspace keyspace = scratch.dataset().keyspace;
+      keyspace.skipped().allow(true);
       IntSummaryStatistics databases = new IntSummaryStatistics();
       KeyspaceLoader loader =
           new KeyspaceLoader(keyspace, KeyspaceLoader.KEEP_EXPIRED).only(entry -> {

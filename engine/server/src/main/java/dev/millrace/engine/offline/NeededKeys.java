@@ -47,10 +47,7 @@ final class NeededKeys {
   private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
 
   private static final Set<String> ALWAYS_NEEDED =
-      Set.of("select", "flushall", "flushdb", "swapdb", "function", "script");
-
-  /** Commands of stock servers that delete all keys of some slots. */
-  private static final Set<String> SLOT_DELETIONS = Set.of("sflush", "trimslots");
+      Set.of("select", "flushall", "flushdb", "swapdb", "function", "script", "trimslots", "cluster");
 
   /**
    * A command that makes keys depend on each other.
@@ -236,10 +233,7 @@ final class NeededKeys {
   /** Whether an unknown command belongs to those of stock servers that delete keys in bulk. */
   private static boolean changesUnnamedKeys(Request request) {
     String name = request.text(0).toLowerCase(Locale.ROOT);
-    return SLOT_DELETIONS.contains(name)
-        || (name.equals("cluster")
-            && request.argc() > 1
-            && request.text(1).equalsIgnoreCase("flushslot"))
+    return name.equals("sflush")
         || (AbsentFeatures.of(name) != null && AbsentFeatures.ofSkippable(request) == null);
   }
 

@@ -1,0 +1,287 @@
+package dev.millrace.tools.backup;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.client.RequestWriter;
+import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.aof.ShardList;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Backups of a stock server's data, without a server: what is restored, and what Redis is given. */
+@Tag("slow")
+class StockDataTest {
+  private static final ReplicationId ID = new ReplicationId("a".repeat(40));
+  private static final long START = 1_700_000_000L;
+  private static final String REDIS_8 = aux("redis-ver", "8.8.0");
+
+  /** The key "array", whose value is an empty array of Redis 8.8. */
+  private static final String ARRAY = "\034\005array\0\0";
+
+  @TempDir Path root;
+  private final List<Shard> opened = new ArrayList<>();
+
+  /** The backup of one server. */
+  private final class Shard {
+    final Path path;
+    final BranchWriter writer;
+    long second = START;
+
+    Shard(String name, String base) throws IOException {
+      path = Files.createDirectories(root.resolve("backup").resolve(name));
+      BackupDirectory directory = new BackupDirectory(path, _ -> {});
+      directory.begin(ID, 1, 0, out -> out.write(rdb(base)));
+      writer = directory.append(ID);
+      opened.add(this);
+      pass(1);
+    }
+
+    /** Appends commands that are separated by semicolons. */
+    Shard write(String commands) throws IOException {
+      byte[] bytes = resp(commands).getBytes(ISO_8859_1);
+      writer.append(bytes, bytes.length);
+      return pass(1);
+    }
+
+    Shard pass(int seconds) throws IOException {
+      List<TimeMark> marks = new ArrayList<>();
+      for (int i = 0; i < seconds; i++) {
+        marks.add(new TimeMark(writer.received(), second++ * 1000 + 999, TimeMark.Origin.MASTER));
+      }
+      writer.commit(marks);
+      return this;
+    }
+
+    Shard roll() throws IOException {
+      writer.roll();
+      return this;
+    }
+
+    Path manifest() {
+      return path.resolve("appendonlydir/appendonly.aof.manifest");
+    }
+
+    boolean isRefusedByRedis() throws IOException {
+      return Manifest.parse(Files.readString(manifest())).misread() != Manifest.NOT_MISREAD;
+    }
+  }
+
+  @AfterEach
+  void close() throws IOException {
+    for (Shard shard : opened) {
+      shard.writer.close();
+    }
+  }
+
+  private static String aux(String name, String value) {
+    return "\372" + (char) name.length() + name + (char) value.length() + value;
+  }
+
+  private static byte[] rdb(String content) {
+    return ("REDIS0014" + content + "\377" + "\0".repeat(8)).getBytes(ISO_8859_1);
+  }
+
+  private static String resp(String commands) {
+    StringBuilder all = new StringBuilder();
+    for (String command : commands.split(";", -1)) {
+      List<String> words = List.of(command.split(" ", -1));
+      all.append(new String(RequestWriter.encode(ISO_8859_1, words), ISO_8859_1));
+    }
+    return all.toString();
+  }
+
+  private CommandLineRun restore(Object... options) {
+    return CommandLineRun.of(
+        Stream.concat(Stream.of("restore", root.resolve("backup")), Stream.of(options)).toArray());
+  }
+
+  private CommandLineRun forRedis() {
+    return restore(root.resolve("new"), "--for-redis");
+  }
+
+  private CommandLineRun tryForRedisAt(int second) {
+    return restore(root.resolve("new"), "--for-redis", "--dry-run", "--to", "@" + (START + second));
+  }
+
+  private Path restoredStream() {
+    return root.resolve("new/appendonlydir/appendonly.aof.1.incr.aof");
+  }
+
+  @Test
+  void theManifestShouldRefuseRedisOnlyWhileASegmentBeginsInAnotherDatabase() throws IOException {
+    Shard shard = new Shard("", REDIS_8).write("SELECT 3;SET a 1;SELECT 0").roll();
+    assertThat(shard.write("SELECT 3").isRefusedByRedis()).isFalse();
+    assertThat(shard.roll().isRefusedByRedis()).isTrue();
+    assertThat(shard.write("SET a 2;SELECT 0").roll().isRefusedByRedis()).isTrue();
+
+    try (NewBase base = shard.writer.newBase(shard.writer.received())) {
+      base.store(out -> out.write(rdb(REDIS_8)));
+      base.adopt();
+    }
+    assertThat(shard.isRefusedByRedis()).isFalse();
+  }
+
+  @Test
+  void aBackupShouldCorrectTheManifestOfAnEarlierReleaseBeforeItConnects() throws IOException {
+    Shard shard = new Shard("", aux("repl-stream-db", "3")).write("SET a 1");
+    assertThat(shard.isRefusedByRedis()).isTrue();
+    Files.writeString(
+        shard.manifest(), Files.readString(shard.manifest()).replaceAll(".* type h\n", ""));
+    assertThat(shard.isRefusedByRedis()).isFalse();
+
+    try (BackupDirectory directory = new BackupDirectory(shard.path, _ -> {})) {
+      directory.acquire();
+    }
+    assertThat(shard.isRefusedByRedis()).isTrue();
+  }
+
+  @Test
+  void heldBytesShouldReachTheWriterInOrderOnceTheyAreTooOldOrTooMany() throws IOException {
+    BranchWriter writer = new Shard("", REDIS_8).writer;
+    byte[] small = resp("SET a 1").getBytes(ISO_8859_1);
+    byte[] large = resp("SET a " + "x".repeat(1 << 20)).getBytes(ISO_8859_1);
+    long total = 1 + 2L * small.length + 20L * large.length;
+    try (HeldStream held = new HeldStream(writer)) {
+      held.hold(small, small.length, 0);
+      held.hold(small, small.length, HeldStream.MILLIS_MAX - 1);
+      assertThat(writer.received()).isOne();
+      held.hold(small, 0, HeldStream.MILLIS_MAX);
+      assertThat(writer.received()).isEqualTo(1 + small.length);
+      for (int i = 0; i < 20; i++) {
+        held.hold(large, large.length, HeldStream.MILLIS_MAX);
+      }
+      assertThat(held.received()).isEqualTo(total);
+      assertThat(total - writer.received()).isBetween(1L, HeldStream.BYTES_MAX);
+    }
+    assertThat(writer.received()).isEqualTo(total);
+  }
+
+  @Test
+  void redisShouldGetUnknownDataUnchangedAfterASelect() throws IOException {
+    String base = REDIS_8 + aux("repl-stream-db", "3") + ARRAY;
+    new Shard("", base).write("VFUTURE v 1").roll().write("MOVE v 40");
+
+    assertThat(forRedis().out()).contains("Redis 8.8 or later", "--appendonly yes --databases 41");
+    assertThat(restoredStream()).hasContent(resp("SELECT 3;VFUTURE v 1;MOVE v 40"));
+    assertThat(restoredStream().resolveSibling("appendonly.aof.1.base.rdb"))
+        .hasBinaryContent(rdb(base));
+  }
+
+  @Test
+  void redisShouldGetNothingFromACorruptBackup() throws IOException {
+    Shard shard = new Shard("", REDIS_8).write("SET a 1");
+    Path segment = shard.manifest().resolveSibling(new SegmentName(1).fileName());
+    Files.writeString(segment, resp("SET a 2"));
+
+    assertThat(forRedis().status()).isOne();
+    assertThat(root.resolve("new/appendonlydir")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "redis-ver, 6.2.14, the source was Redis 6.2.14",
+    "millrace-skipped-0, keys vectorset 1 faces, had skipped data",
+    "cluster-asm-task, id:a:b:import:connecting:1-2, base was taken during a slot migration"
+  })
+  void aBaseThatCannotGiveTheRightDataShouldBeRefused(String field, String value, String cause)
+      throws IOException {
+    new Shard("", aux(field, value)).write("SET a 1");
+    assertThat(forRedis().err()).contains(cause);
+  }
+
+  @Test
+  void aCounterThatRedisMayReplayFromZeroShouldBeNamed() throws IOException {
+    new Shard("", REDIS_8).write("HINCRBY hits f 1;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY other f 1");
+    assertThat(forRedis().out()).contains("HINCRBY", "'hits'");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "RESTORE-ASKING k 0 payload, RESTORE-ASKING l 0 payload, 0",
+    "CLUSTER SYNCSLOTS CONF ASM-TASK id:a:b:import:connecting:1-2,"
+        + "CLUSTER SYNCSLOTS CONF ASM-TASK id:a:b:import:completed:1-2, 1",
+    "CLUSTER SYNCSLOTS ESTABLISH SOURCE a NAME id, CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id, 1"
+  })
+  void redisShouldGetAClusterOnlyOutsideResharding(String first, String last, int statusBetween)
+      throws IOException {
+    new Shard("shard-a", REDIS_8).pass(60);
+    new Shard("shard-b", REDIS_8).pass(9).write(first).pass(29).write(last).pass(20);
+    ShardList.write(
+        root.resolve("backup"),
+        Stream.of("shard-a", "shard-b")
+            .map(name -> new ShardList.Shard(name, 0, 0, Set.of("id")))
+            .toList());
+
+    assertThat(Stream.of(3, 9, 12, 25, 42, 46).map(second -> tryForRedisAt(second).status()))
+        .containsExactly(0, 1, 1, statusBetween, 1, 0);
+    assertThat(tryForRedisAt(10).err()).contains("during resharding", "shard-b");
+    assertThat(forRedis().status()).isZero();
+    assertThat(root.resolve("new/shard-b/appendonlydir/appendonly.aof.1.incr.aof"))
+        .content()
+        .doesNotContain("SYNCSLOTS");
+  }
+
+  @Test
+  void aPlainRestoreShouldNameTheOptionWhenItMeetsUnknownData() throws IOException {
+    Shard shard = new Shard("", REDIS_8 + ARRAY);
+    assertThat(restore(root.resolve("new")).out()).contains("examples=array", "--for-redis");
+    assertThat(restore("--dry-run").err()).contains("array", "--for-redis");
+
+    shard.write("VADD faces VALUES 1 1 ada");
+    assertThat(restore(root.resolve("other")).err()).contains("VADD", "--for-redis");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "VADD faces VALUES 1 1 user:1",
+        "MULTI;ARSET array 0 user:1;EXEC;RENAME array other",
+        "FT.CREATE user:index PREFIX 1 user: SCHEMA name TEXT",
+        "RPUSH list 1;SORT list BY weight:* STORE sorted"
+      })
+  void chosenKeysShouldBeRestoredBesideUnrelatedUnknownData(String commands) throws IOException {
+    new Shard("", REDIS_8 + ARRAY).write("SET user:1 ada;" + commands);
+    CommandLineRun run = restore("--dry-run", "--keys", "user:*");
+    assertThat(run.err()).isEmpty();
+    assertThat(run.out()).contains("db 0  user:1");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "VADD user:2 VALUES 1 1 ada, 'VADD'",
+    "VADD faces VALUES 1 1 ada;RENAME faces user:2, 'VADD'",
+    "MODULE.COPY from user:1, MODULE.COPY",
+    "FT.DROPINDEX index DD, FT.DROPINDEX",
+    "RENAME array user:2, in key \"array\""
+  })
+  void unknownDataThatMayHaveChangedAChosenKeyShouldBeNamed(String commands, String cause)
+      throws IOException {
+    new Shard("", REDIS_8 + ARRAY).write("SET user:1 ada;" + commands);
+    assertThat(restore("--dry-run", "--keys", "user:*").err()).contains(cause, "--for-redis");
+  }
+
+  @Test
+  void aChosenKeyThatWasDeletedWithItsSlotShouldNotBeRestored() throws IOException {
+    new Shard("", REDIS_8).write("SET user:1 ada;TRIMSLOTS RANGES 1 0 16383;SET user:2 bob");
+    assertThat(restore("--dry-run", "--keys", "user:*").out())
+        .contains("user:2")
+        .doesNotContain("user:1");
+  }
+}
