@@ -53,8 +53,8 @@ final class RestoredDirectory {
 
   /**
    * Throws if the backup contains an unsupported command. Without this check, the restored server
-   * would skip the command with only a warning, and then serve wrong data. A base with
-   * unsupported data gets only a note, because a server can be told to skip that data.
+   * would skip the command with only a warning, and then serve wrong data. A base with unsupported
+   * data gets only a note, because a server can be told to skip that data.
    */
   static void requireSupported(RestorePoint point, Consumer<String> notes) throws IOException {
     try (StreamCheck check = new StreamCheck()) {
@@ -154,9 +154,7 @@ final class RestoredDirectory {
     }
     SuspectCommands.mark(
         store,
-        point.branch().suspectOffsets().stream()
-            .filter(doubt -> doubt < point.offset())
-            .toList());
+        point.branch().suspectOffsets().stream().filter(doubt -> doubt < point.offset()).toList());
     CopiedLog.completed(store, manifest).write(store, point.branch().logName());
     if (master != null) {
       NewReplica.writeLedger(store, master, point.offset());

@@ -124,8 +124,8 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   /**
-   * Call first. Returns the facts that will be added to a stock master's RDB, or
-   * null for a Millrace master, whose RDB has them.
+   * Call first. Returns the facts that will be added to a stock master's RDB, or null for a
+   * Millrace master, whose RDB has them.
    */
   @Nullable MasterFacts identifyMaster(Consumer<String> report) throws IOException {
     // No other server accepts this option.

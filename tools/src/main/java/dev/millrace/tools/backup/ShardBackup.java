@@ -263,9 +263,7 @@ final class ShardBackup {
         writer.commit(session.clock.takeUpTo(writer.received()));
         acknowledge(session);
         writer.rollIfOld();
-        if (renewBase(session)
-            || caughtUp
-            || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
+        if (renewBase(session) || caughtUp || System.nanoTime() - prunedNanos >= MINUTE_NANOS) {
           prunedNanos = System.nanoTime();
           target.prune(plan.retention());
         }

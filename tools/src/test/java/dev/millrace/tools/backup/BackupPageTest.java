@@ -94,7 +94,10 @@ class BackupPageTest {
   }
 
   private static Stream<String> commands() throws IOException {
-    return page().replace(stockSection(), "").lines().filter(line -> line.startsWith("./millrace "));
+    return page()
+        .replace(stockSection(), "")
+        .lines()
+        .filter(line -> line.startsWith("./millrace "));
   }
 
   static String page() throws IOException {

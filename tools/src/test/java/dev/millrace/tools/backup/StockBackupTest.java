@@ -163,9 +163,7 @@ class StockBackupTest {
             .results()
             .findFirst()
             .orElseThrow()
-            .group(1)
-            // A stock server refuses rules for commands that it lacks.
-            .replaceAll(" \\+millrace\\S*", "");
+            .group(1);
     RealRedis server = start(null, List.of("--databases", "20"));
     EveryType.send(server, "ACL SETUSER backup on >secret " + rules);
     return server;

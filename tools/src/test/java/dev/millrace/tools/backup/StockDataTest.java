@@ -25,7 +25,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Backups of a stock server's data, without a server: what is restored, and what Redis is given. */
+/**
+ * Backups of a stock server's data, without a server: what is restored, and what Redis is given.
+ */
 @Tag("slow")
 class StockDataTest {
   private static final ReplicationId ID = new ReplicationId("a".repeat(40));

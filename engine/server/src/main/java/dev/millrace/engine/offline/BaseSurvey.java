@@ -43,10 +43,11 @@ public record BaseSurvey(Map<String, String> aux, int highestDatabase, String un
       keyspace.skipped().allow(true);
       IntSummaryStatistics databases = new IntSummaryStatistics();
       KeyspaceLoader loader =
-          new KeyspaceLoader(keyspace, KeyspaceLoader.KEEP_EXPIRED).only(entry -> {
-            databases.accept(entry.database());
-            return false;
-          });
+          new KeyspaceLoader(keyspace, KeyspaceLoader.KEEP_EXPIRED)
+              .only(entry -> {
+                databases.accept(entry.database());
+                return false;
+              });
       String unsupported;
       try {
         reader.read(loader);

@@ -47,7 +47,8 @@ final class NeededKeys {
   private static final Set<String> INDEPENDENT = Set.of("del", "unlink", "mset");
 
   private static final Set<String> ALWAYS_NEEDED =
-      Set.of("select", "flushall", "flushdb", "swapdb", "function", "script", "trimslots", "cluster");
+      Set.of(
+          "select", "flushall", "flushdb", "swapdb", "function", "script", "trimslots", "cluster");
 
   /**
    * A command that makes keys depend on each other.

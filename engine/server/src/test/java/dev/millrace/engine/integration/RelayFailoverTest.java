@@ -22,17 +22,22 @@ class RelayFailoverTest {
   private static final String ID = "a".repeat(40);
 
   @ParameterizedTest
-  @CsvSource({"0, VADD v VALUES 1 1 e, true", "100, VADD v VALUES 1 1 e, false", "0, SET k v, false"})
+  @CsvSource({
+    "0, VADD v VALUES 1 1 e, true",
+    "100, VADD v VALUES 1 1 e, false",
+    "0, SET k v, false"
+  })
   void onlyAReplicaWithPriority0ThatHasSkippedDataShouldRefuse(
       String priority, String write, boolean refuses) {
     byte[] stream = RequestWriter.encode(ISO_8859_1, List.of(write.split(" ", -1)));
-    try (ScriptedMaster master = ScriptedMaster.start(link -> {
-          link.handshake();
-          link.send("+FULLRESYNC " + ID + " 0\r\n");
-          link.sendDataset(("REDIS0010\377" + "\0".repeat(8)).getBytes(ISO_8859_1));
-          link.send(stream);
-          link.readUntilClosed();
-        });
+    try (ScriptedMaster master =
+            ScriptedMaster.start(link -> {
+              link.handshake();
+              link.send("+FULLRESYNC " + ID + " 0\r\n");
+              link.sendDataset(("REDIS0010\377" + "\0".repeat(8)).getBytes(ISO_8859_1));
+              link.send(stream);
+              link.readUntilClosed();
+            });
         InProcessServer relay =
             InProcessServer.start(
                 "--skip-unsupported-types", "yes", "--replica-priority", priority)) {
