@@ -19,7 +19,6 @@ final class HeldStream implements AutoCloseable {
   static final long MILLIS_MAX = 2000;
   static final long BYTES_MAX = 16 << 20;
 
-  @SuppressWarnings("ArrayRecordComponent") // Never compared.
   private record Piece(byte[] bytes, long receivedMillis) {}
 
   private final BranchWriter writer;
