@@ -214,16 +214,19 @@ final class ServerCheck {
       report.next("server", "millrace.conf", "--cluster-enabled", "yes");
       return;
     }
-    List<String> next =
-        new ArrayList<>(
-            List.of("server", "millrace.conf", "--replicaof", address.host(), "" + address.port()));
+    String port = Integer.toString(address.port());
     if (isUnderSentinel(info)) {
       report.steps(Steps.SENTINEL);
-      next.addAll(List.of("--replica-priority", "0"));
+      report.add(
+          Section.NOT_REPLICATED,
+          "role",
+          "put 'replicaof %s %s' and 'replica-priority 0' into millrace.conf. On the command line they would undo the cutover at the next start"
+              .formatted(address.host(), port));
+      report.next("server", "millrace.conf");
     } else {
       report.steps(Steps.REPLICATION);
+      report.next("server", "millrace.conf", "--replicaof", address.host(), port);
     }
-    report.next(next.toArray(String[]::new));
   }
 
   /** Each Sentinel subscribes to one channel on the servers that it watches. */

@@ -206,7 +206,9 @@ class CheckServerTest {
       assertThat(check(redis).out()).contains("Steps: \"By replication\"");
 
       subscriber.call("SUBSCRIBE", "__sentinel__:hello");
-      assertThat(check(redis).out()).contains("Steps: \"Under Sentinel\"", "--replica-priority 0");
+      assertThat(sentences(check(redis)))
+          .contains("Steps: \"Under Sentinel\"", "'replica-priority 0' into millrace.conf")
+          .doesNotContain("--replicaof");
 
       admin.call("ACL", "SETUSER", "default", "-pubsub");
       assertThat(check(redis).out()).contains("If Sentinels watch this server");
