@@ -10,6 +10,7 @@ import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 
 /**
@@ -29,6 +30,7 @@ final class RedisDirectory {
   private static final String BASE = "appendonly.aof.1.base.rdb";
   private static final String STREAM = "appendonly.aof.1.incr.aof";
   private static final String MANIFEST = "appendonly.aof.manifest";
+  private static final String COUNTERS = "doubtful-counters.txt";
   private static final int DEFAULT_DATABASES = 16;
 
   private final RestorePoint point;
@@ -36,6 +38,7 @@ final class RedisDirectory {
   private final SourceProgram program;
   private int highestDatabase;
   private boolean needsCluster;
+  private Set<String> doubtfulCounters = Set.of();
 
   private RedisDirectory(RestorePoint point) throws IOException {
     this.point = point;
@@ -63,12 +66,21 @@ final class RedisDirectory {
 
   /** Writes the directory, and returns the options that the server needs beyond the usual ones. */
   String write(Path data, Consumer<String> notes) throws IOException {
-    RestoredDirectory.create(data, Branch.DIRECTORY, store -> fill(store, notes));
+    RestoredDirectory.create(data, Branch.DIRECTORY, this::fill);
+    if (!doubtfulCounters.isEmpty() && !program.isValkey()) {
+      Path list = Files.write(data.resolve(COUNTERS), doubtfulCounters);
+      notes.accept(
+          "Redis replays HINCRBY from 0 if the field's expiry at that write has passed, so counters whose expiry was later extended or removed may be wrong. %s lists %s%d hashes: restore them again with --key and --into"
+              .formatted(
+                  list,
+                  doubtfulCounters.size() == RedisReplay.COUNTERS_MAX ? "the first " : "",
+                  doubtfulCounters.size()));
+    }
     return (highestDatabase < DEFAULT_DATABASES ? "" : " --databases " + (highestDatabase + 1))
         + (needsCluster ? " --cluster-enabled yes" : "");
   }
 
-  private void fill(FileSegmentStore store, Consumer<String> notes) throws IOException {
+  private void fill(FileSegmentStore store) throws IOException {
     String manifest = "file " + STREAM + " seq 1 type i\n";
     Branch.Base base = point.base();
     if (base != null) {
@@ -79,21 +91,16 @@ final class RedisDirectory {
     try (FileChannel file =
         FileChannel.open(
             store.path(STREAM), StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
-      RedisReplay replay = new RedisReplay(file, RdbAux.selectedDatabase(survey.aux()));
+      RedisReplay replay =
+          new RedisReplay(
+              file, RdbAux.selectedDatabase(survey.aux()), SourceProgram.isMillrace(survey.aux()));
       for (int part = 0; part < point.parts(); part++) {
         point.read(part, (_, commands) -> replay.append(commands));
       }
       file.force(false);
       highestDatabase = Math.max(highestDatabase, replay.highestDatabase());
       needsCluster |= replay.needsCluster();
-      byte[] counter = replay.doubtfulCounter();
-      if (counter != null && !program.isValkey()) {
-        notes.accept(
-            "Redis replays HINCRBY from 0 if the field's expiry at that write has passed, so"
-                + " counters whose expiry was later extended or removed may be wrong, as in '"
-                + KeyText.of(counter)
-                + "'. Restore such keys again with --keys and --into");
-      }
+      doubtfulCounters = replay.doubtfulCounters();
     }
     Files.writeString(store.path(MANIFEST), manifest);
     store.sync(MANIFEST);

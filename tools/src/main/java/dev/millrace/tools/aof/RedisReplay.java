@@ -8,15 +8,19 @@ import java.nio.channels.WritableByteChannel;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.LinkedHashSet;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /**
  * Copies a replication stream into an AOF file of a stock server. Unknown commands pass unchanged.
  *
  * <p>While Redis loads an AOF, it treats a hash field as missing once the field's expiry has passed
  * by its own clock. HPERSIST then loses the field, so a command that postpones the expiry is put
- * before it. HINCRBY then counts from 0, which cannot be repaired without the dataset.
+ * before it. HSETEX loses its condition FXX, which held on the master. HINCRBY counts from 0, which
+ * cannot be repaired without the dataset.
  *
  * <p>Owned by: one thread.
  */
@@ -24,18 +28,30 @@ final class RedisReplay {
   /** In the year 2255, and below every server's limit. */
   private static final String DISTANT_MILLIS = "9000000000000";
 
+  private static final List<String> BEFORE_REDIS_7 =
+      List.of("expire", "pexpire", "setex", "psetex", "eval", "evalsha");
+
   private static final int KEY_HASHES = 1 << 27;
   private static final int PIECE_BYTES = 8 << 20;
 
+  /** The most names that {@link #doubtfulCounters} returns. */
+  static final int COUNTERS_MAX = 100_000;
+
   private final WritableByteChannel file;
+  private final boolean mayBeFromRedis6;
   private final BitSet incrementedKeys = new BitSet();
-  private @Nullable String doubtfulCounter;
+  private final Set<String> doubtfulCounters = new LinkedHashSet<>();
   private int highestDatabase;
   private boolean needsCluster;
 
-  /** Begins the file with a SELECT, because a stock server begins each file in database 0. */
-  RedisReplay(WritableByteChannel file, int database) throws IOException {
+  /**
+   * Begins the file with a SELECT, because a stock server begins each file in database 0.
+   *
+   * @param mayBeFromRedis6 whether the base leaves the version of the stream's master open
+   */
+  RedisReplay(WritableByteChannel file, int database, boolean mayBeFromRedis6) throws IOException {
     this.file = file;
+    this.mayBeFromRedis6 = mayBeFromRedis6;
     highestDatabase = database;
     write(List.of("SELECT", Integer.toString(database)));
   }
@@ -45,11 +61,22 @@ final class RedisReplay {
     StreamCursor command = new StreamCursor(commands);
     long copied = 0;
     while (command.next()) {
+      if (mayBeFromRedis6 && mayStartTtl(command)) {
+        throw new IOException(
+            "the stream has %s from a Redis before 7.0, whose relative TTLs Redis would start again: restore without --for-redis"
+                .formatted(command.text(0)));
+      }
       observe(command);
       if (command.isNamed("hpersist") && command.count() > 2) {
         write(commands.asSlice(copied, command.start() - copied));
         copied = command.start();
         write(postponement(command));
+      } else if (command.isNamed("hsetex") && indexOfFxx(command) > 0) {
+        write(commands.asSlice(copied, command.start() - copied));
+        copied = command.end();
+        List<String> words = new ArrayList<>(words(command, 0).toList());
+        words.remove(indexOfFxx(command));
+        write(words);
       } else if (Resharding.isProgressReport(command)) {
         // It names other nodes, and fails during a load.
         write(commands.asSlice(copied, command.start() - copied));
@@ -59,13 +86,37 @@ final class RedisReplay {
     write(commands.asSlice(copied));
   }
 
-  private static List<String> postponement(StreamCursor hpersist) {
-    List<String> words =
-        new ArrayList<>(List.of("HPEXPIREAT", hpersist.text(1), DISTANT_MILLIS, "XX"));
-    for (int i = 2; i < hpersist.count(); i++) {
-      words.add(hpersist.text(i));
+  private static Stream<String> words(StreamCursor command, int first) {
+    return IntStream.range(first, command.count()).mapToObj(command::text);
+  }
+
+  /** Redis 7.0 and later replicate times instead of TTLs, and a script's writes instead of it. */
+  private static boolean mayStartTtl(StreamCursor command) {
+    if (command.isNamed("set")) {
+      return words(command, 3).anyMatch(word -> word.matches("(?i)EX|PX"));
     }
-    return words;
+    if (command.isNamed("restore") || command.isNamed("restore-asking")) {
+      return command.count() > 2
+          && !command.text(2).equals("0")
+          && words(command, 4).noneMatch("ABSTTL"::equalsIgnoreCase);
+    }
+    return BEFORE_REDIS_7.stream().anyMatch(command::isNamed);
+  }
+
+  /** Returns 0 if the options of this HSETEX lack FXX. */
+  private static int indexOfFxx(StreamCursor hsetex) {
+    for (int i = 2; i < hsetex.count() && !hsetex.text(i).equalsIgnoreCase("FIELDS"); i++) {
+      if (hsetex.text(i).equalsIgnoreCase("FXX")) {
+        return i;
+      }
+    }
+    return 0;
+  }
+
+  private static List<String> postponement(StreamCursor hpersist) {
+    return Stream.concat(
+            Stream.of("HPEXPIREAT", hpersist.text(1), DISTANT_MILLIS, "XX"), words(hpersist, 2))
+        .toList();
   }
 
   private void observe(StreamCursor command) {
@@ -85,8 +136,9 @@ final class RedisReplay {
     } else if (command.isNamed("hincrby")) {
       incrementedKeys.set(keyHash(command));
     } else if ((command.isNamed("hpexpireat") || command.isNamed("hpersist"))
-        && incrementedKeys.get(keyHash(command))) {
-      doubtfulCounter = command.text(1);
+        && incrementedKeys.get(keyHash(command))
+        && doubtfulCounters.size() < COUNTERS_MAX) {
+      doubtfulCounters.add(KeyText.of(command.text(1).getBytes(StandardCharsets.ISO_8859_1)));
     }
   }
 
@@ -113,9 +165,9 @@ final class RedisReplay {
     return needsCluster;
   }
 
-  /** A hash whose fields' expiries were changed after an HINCRBY, or null if there is none. */
-  byte @Nullable [] doubtfulCounter() {
-    return doubtfulCounter == null ? null : doubtfulCounter.getBytes(StandardCharsets.ISO_8859_1);
+  /** The printable names of the hashes whose fields' expiries were changed after an HINCRBY. */
+  Set<String> doubtfulCounters() {
+    return doubtfulCounters;
   }
 
   private void write(List<String> command) throws IOException {

@@ -1,5 +1,7 @@
 package dev.millrace.tools.backup;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import dev.millrace.aof.LogOptions;
 import dev.millrace.aof.files.SegmentFile;
 import dev.millrace.aof.files.SegmentStore;
@@ -13,6 +15,8 @@ import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
@@ -20,11 +24,16 @@ import java.util.List;
  *
  * <p>Redis begins each file in database 0. If a segment begins in another one, the manifest makes
  * Redis refuse the directory (decision 0055). To know that, this class reads each finished segment
- * after the newest base once.
+ * after the newest base once. A comment in the manifest records that, so that a restarted backup
+ * connects without reading them again.
  *
  * <p>Owned by: one thread.
  */
 final class BackupManifest {
+  private static final String NAME = Manifest.fileName(LogOptions.DEFAULTS.name());
+  private static final String SCANNED =
+      "# The database at the start of each segment was checked.\n";
+
   private long scannedUpTo = -1;
 
   /** The database that is selected at {@link #scannedUpTo}. */
@@ -34,6 +43,10 @@ final class BackupManifest {
 
   /** Lists the newest base and the segments after it. Call before a new segment gets any bytes. */
   void update(SegmentStore store) throws IOException {
+    String stored = store.exists(NAME) ? Files.readString(store.path(NAME), ISO_8859_1) : "";
+    if (scannedUpTo < 0 && stored.endsWith(SCANNED)) {
+      resume(stored);
+    }
     Manifest manifest = Manifest.EMPTY;
     for (SegmentName name :
         store.list().stream().flatMap(one -> SegmentName.parse(one).stream()).sorted().toList()) {
@@ -45,8 +58,23 @@ final class BackupManifest {
       scan(store, base, manifest.segments());
     }
     manifest = manifest.misreadAt(misread);
-    if (!manifest.isStoredIn(store, LogOptions.DEFAULTS.name())) {
-      manifest.write(store, LogOptions.DEFAULTS.name());
+    if (!stored.equals(manifest.format() + SCANNED)) {
+      String temporary = manifest.writeTemporary(store, LogOptions.DEFAULTS.name());
+      Files.writeString(store.path(temporary), SCANNED, StandardOpenOption.APPEND);
+      store.sync(temporary);
+      store.rename(temporary, NAME);
+      store.syncDirectory();
+    }
+  }
+
+  private void resume(String stored) {
+    try {
+      Manifest earlier = Manifest.parse(stored);
+      scannedUpTo = earlier.lastSegment();
+      misread = earlier.misread();
+      database = misread == scannedUpTo ? SelectedDatabase.UNKNOWN : 0;
+    } catch (IllegalArgumentException corrupt) {
+      // The segments are read again, and the manifest is replaced.
     }
   }
 

@@ -191,7 +191,8 @@ class StockBackupTest {
       EveryType.send(
           master,
           ("HSET late a 1 b 2;HPEXPIRE late %1$d FIELDS 1 a;HPERSIST late FIELDS 3 a b missing;"
-                  + "HSETEX alone PX %1$d FIELDS 1 a 1;HGETEX alone PERSIST FIELDS 1 a")
+                  + "HSETEX alone PX %1$d FIELDS 1 a 1;HGETEX alone PERSIST FIELDS 1 a;"
+                  + "HSETEX renewed PX %1$d FIELDS 1 a 1;HSETEX renewed FXX EX 9000 FIELDS 1 a 2")
               .formatted(FIELD_MILLIS));
     }
   }

@@ -3,6 +3,7 @@ package dev.millrace.tools.backup;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.Manifest;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.TimeMark;
@@ -145,13 +146,49 @@ class StockDataTest {
     Shard shard = new Shard("", aux("repl-stream-db", "3")).write("SET a 1");
     assertThat(shard.isRefusedByRedis()).isTrue();
     Files.writeString(
-        shard.manifest(), Files.readString(shard.manifest()).replaceAll(".* type h\n", ""));
+        shard.manifest(), Files.readString(shard.manifest()).replaceAll("(.* type h|#.*)\n", ""));
     assertThat(shard.isRefusedByRedis()).isFalse();
 
     try (BackupDirectory directory = new BackupDirectory(shard.path, _ -> {})) {
       directory.acquire();
     }
     assertThat(shard.isRefusedByRedis()).isTrue();
+  }
+
+  @Test
+  void aRestartedBackupShouldNotReadItsSegmentsAgain() throws IOException {
+    Shard shard = new Shard("", REDIS_8).write("SELECT 0").roll().write("SET a 1");
+    // Only a second scan could notice this.
+    Files.writeString(
+        shard.manifest().resolveSibling(new SegmentName(1).fileName()), resp("SELECT 3"));
+
+    new BackupManifest().update(new FileSegmentStore(shard.path.resolve("appendonlydir")));
+    assertThat(shard.isRefusedByRedis()).isFalse();
+  }
+
+  @Test
+  void aConditionThatRedisMayJudgeByItsClockShouldBeLeftOut() throws IOException {
+    new Shard("", REDIS_8).write("HSETEX FXX fxx PXAT 1 FIELDS 1 FXX FXX;HSETEX h FIELDS 1 FXX v");
+    assertThat(forRedis().status()).isZero();
+    assertThat(restoredStream())
+        .hasContent(resp("SELECT 0;HSETEX FXX PXAT 1 FIELDS 1 FXX FXX;HSETEX h FIELDS 1 FXX v"));
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "SET k v PX 100, 1",
+    "SET k v NX ex 100, 1",
+    "EXPIRE k 100, 1",
+    "RESTORE k 100 payload, 1",
+    "EVALSHA digest 0, 1",
+    "SET EX PX PXAT 100, 0",
+    "RESTORE k 100 payload ABSTTL, 0",
+    "RESTORE k 0 payload, 0"
+  })
+  void theRelativeTtlsOfAReplicaOfRedis6ShouldBeRefused(String command, int status)
+      throws IOException {
+    new Shard("", aux("aof-base", "1")).write(command);
+    assertThat(forRedis().status()).isEqualTo(status);
   }
 
   @Test
@@ -210,8 +247,11 @@ class StockDataTest {
 
   @Test
   void aCounterThatRedisMayReplayFromZeroShouldBeNamed() throws IOException {
-    new Shard("", REDIS_8).write("HINCRBY hits f 1;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY other f 1");
-    assertThat(forRedis().out()).contains("HINCRBY", "'hits'");
+    new Shard("", REDIS_8)
+        .write(
+            "HINCRBY hits f 1;HPEXPIREAT hits 1 FIELDS 1 f;HINCRBY other f 1;HINCRBY b f 1;HPERSIST b FIELDS 1 f");
+    assertThat(forRedis().out()).contains("HINCRBY", "2 hashes", "doubtful-counters.txt");
+    assertThat(root.resolve("new/doubtful-counters.txt")).hasContent("hits\nb\n");
   }
 
   @ParameterizedTest

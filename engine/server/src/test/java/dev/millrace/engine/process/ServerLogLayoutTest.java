@@ -26,7 +26,9 @@ class ServerLogLayoutTest {
 
     String entry = new ServerLogLayout().doLayout(event);
 
-    assertThat(entry.lines().findFirst().orElseThrow()).contains("hello from id").endsWith("forged");
+    assertThat(entry.lines().findFirst().orElseThrow())
+        .contains("hello from id")
+        .endsWith("forged");
     assertThat(entry.lines().skip(1)).isNotEmpty().allMatch(line -> line.startsWith(" "));
   }
 }
