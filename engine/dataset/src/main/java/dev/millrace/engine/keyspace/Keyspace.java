@@ -580,11 +580,7 @@ public final class Keyspace implements AutoCloseable {
     return random;
   }
 
-  /**
-   * Sets whether lookups skip LRU/LFU updates.
-   *
-   * @return the previous setting
-   */
+  /** Sets whether lookups skip LRU/LFU updates, and returns the previous setting. */
   public boolean withoutTouch(boolean value) {
     boolean before = recency.frozen();
     recency.freeze(value);

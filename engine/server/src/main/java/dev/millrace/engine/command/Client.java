@@ -412,10 +412,7 @@ public final class Client {
     seen = seen == Seen.NOTHING ? Seen.CHANNELS : seen;
   }
 
-  /**
-   * Whether the client's unsent replies may depend on keys. If the client has only {@link
-   * #published} messages, this is false although {@link #sawData} is true.
-   */
+  /** Like {@link #sawData}, but false if the client has only {@link #published} messages. */
   public boolean sawKeys() {
     return seen == Seen.KEYS;
   }
@@ -448,10 +445,7 @@ public final class Client {
     this.writtenOffset = offset;
   }
 
-  /**
-   * Whether the unsent replies acknowledge a key whose sender, such as MIGRATE, may now delete its
-   * own copy.
-   */
+  /** Whether the unsent replies acknowledge a RESTORE, whose sender may then delete the key. */
   public boolean tookOverKey() {
     return tookOverKey;
   }

@@ -14,7 +14,6 @@ import dev.millrace.engine.command.Pauses.Held;
 import dev.millrace.engine.command.Pauses.Reason;
 import dev.millrace.engine.command.Preparation;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.RequestBatch;
 import dev.millrace.engine.pipeline.Slices.Turn;
 import dev.millrace.engine.protocol.ProtocolError;
@@ -24,8 +23,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
  * The single thread that runs every command. Each loop iteration ("round") runs the request batches
@@ -40,7 +37,6 @@ import org.slf4j.LoggerFactory;
  * <p>Owned by: executor thread.
  */
 public final class Executor implements Runnable {
-  private static final Logger LOG = LoggerFactory.getLogger(Executor.class);
   private static final int BATCHES_PER_ROUND = 64;
 
   /** Commands with at most this many arguments do not benefit from prefetching their keys. */
@@ -70,6 +66,7 @@ public final class Executor implements Runnable {
   private final ReplyGate gate;
   private final Clock clock;
   private final FlowControl flow;
+  private final RoundOutput output;
   private final BackPressure backPressure;
   private final Runnable network;
   private final LookAhead lookAhead;
@@ -124,6 +121,7 @@ public final class Executor implements Runnable {
     this.clock = clock;
     this.lookAhead = new LookAhead(keyspace);
     this.flow = new FlowControl(ring, clients, replies.bound(), clock);
+    this.output = new RoundOutput(dispatcher, clients, stream, gate, flow);
     this.backPressure = backPressure;
     this.network = replies.wakeLoops();
     dispatcher.streams().serveReadyKeysBy(this::serveReady);
@@ -366,7 +364,7 @@ public final class Executor implements Runnable {
     }
     List<Client> withOutput = clients.withOutput();
     boolean pending = withOutput.remove(running);
-    sendAndPublish();
+    output.sendAndPublish();
     if (pending) {
       withOutput.add(running);
     }
@@ -499,11 +497,7 @@ public final class Executor implements Runnable {
         return at;
       }
       if (client.dropsReplies()) {
-        if (isReplica(client) && client.reply().bytesPending() > mark) {
-          disconnectReplica(client, current, client.reply().errors() - errors);
-        }
-        client.reply().truncate(mark);
-        client.flushDeferredMessages();
+        output.drop(client, current, mark, errors);
       }
       client.afterCommand();
       if (busyError == null && dispatcher.hasReady()) {
@@ -526,25 +520,6 @@ public final class Executor implements Runnable {
     if (command.lastKey() == -1 && !betweenKeys) {
       lookAhead.loadKeys(current, command, client.database());
     }
-  }
-
-  /**
-   * Disconnects a replica whose command produced a reply. The replica would mistake the reply for
-   * part of the replication stream (law L1).
-   */
-  private void disconnectReplica(Client client, Request answered, long errors) {
-    Connection connection = client.connection();
-    if (connection != null) {
-      LOG.warn(
-          "Replica generated a reply to command '{}', disconnecting it: {}",
-          UnexpectedErrors.nameOf(answered),
-          connection.remoteAddress());
-      connection.close();
-    }
-    if (errors > 0) {
-      dispatcher.unexpectedErrors().toReplica(answered, client.reply(), errors);
-    }
-    client.closeAfterReply();
   }
 
   private long dispatch(Client client, Request current, long nowMillis, long startNanos) {
@@ -604,44 +579,9 @@ public final class Executor implements Runnable {
     roundEnd.run();
     // Release held replies again, because a replica's ACK may just have committed more writes.
     gate.release();
-    sendAndPublish();
+    output.sendAndPublish();
     backPressure.published();
     network.run();
-  }
-
-  private void sendAndPublish() {
-    List<Client> withOutput = clients.withOutput();
-    long offset = stream.offset();
-    try {
-      for (int i = 0; i < withOutput.size(); i++) {
-        send(withOutput.get(i), offset);
-      }
-      withOutput.clear();
-    } finally {
-      // Even after an internal error, the journal must get every write that was acknowledged.
-      stream.publish();
-    }
-    gate.published(stream.offset());
-  }
-
-  private void send(Client client, long offset) {
-    client.outputPending(false);
-    client.flushDeferredMessages();
-    if (dispatcher.isSealed()) {
-      client.reply().truncate(0);
-      client.closeAfterReply();
-    }
-    flow.beforeSend(client);
-    RequestBatch batch = client.batch();
-    boolean finished =
-        batch != null
-            && !client.isBlocked()
-            && !client.isSuspended()
-            && (client.nextCommand() >= batch.count() || client.isClosing());
-    if (finished) {
-      client.batch(null);
-    }
-    gate.send(client, finished ? batch : null, offset);
   }
 
   /** Hands a disconnected client's request batch back to its connection. Executor thread. */
