@@ -156,7 +156,8 @@ abstract class SketchType implements ModuleType {
     if (machineBytes > 0 && bytes > machineBytes - memory.usedBytes()) {
       return false;
     }
-    return keyspace.evictionPolicy() == EvictionPolicy.NOEVICTION
+    // Eviction makes room afterwards, and so does freeing garbage.
+    return keyspace.evictionPolicy() == EvictionPolicy.NOEVICTION && keyspace.lazyFree().isIdle()
         ? memory.hasRoomFor(bytes)
         : bytes < memory.softLimitBytes();
   }

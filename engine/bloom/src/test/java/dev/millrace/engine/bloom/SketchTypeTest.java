@@ -13,6 +13,7 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -122,6 +123,15 @@ class SketchTypeTest {
     }
     assertThat(slices).isGreaterThan(2);
     assertThat(master.runner.keyspace().usedBytes()).isLessThan(100_000);
+  }
+
+  @Test
+  void garbageShouldNotMakeASketchBeRefused() {
+    master.runner.keyspace().softLimit(20 << 20);
+    master.run("CMS.INITBYDIM old 4000000 1;UNLINK old");
+    assertThat(master.runner.keyspace().usedBytes()).isGreaterThan(15_000_000);
+    assertThat(master.run("CMS.INITBYDIM new 4000000 1")).startsWith("+OK");
+    assertThat(master.run("CMS.INITBYDIM another 4000000 1")).startsWith("-");
   }
 
   @ParameterizedTest
