@@ -320,6 +320,13 @@ class StockDataTest {
   }
 
   @Test
+  void aChosenKeyShouldFollowASwapOfDatabases() throws IOException {
+    new Shard("", REDIS_8).write("SET k v;SWAPDB 0 1");
+    assertThat(restore("--dry-run", "--key", "k").out()).contains("db 1  k");
+    assertThat(restore(root.resolve("new")).status()).isZero();
+  }
+
+  @Test
   void aChosenKeyThatWasDeletedWithItsSlotShouldNotBeRestored() throws IOException {
     new Shard("", REDIS_8).write("SET user:1 ada;TRIMSLOTS RANGES 1 0 16383;SET user:2 bob");
     assertThat(restore("--dry-run", "--keys", "user:*").out())

@@ -1,6 +1,7 @@
 package dev.millrace.engine.admin;
 
 import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
@@ -45,7 +46,7 @@ public final class ServerCommands implements CommandGroup {
   @Override
   public void declare(CommandTable table) {
     table.add(ServerDeclarations.time().handledBy(this::time));
-    table.add(ServerDeclarations.swapdb().handledBy(ServerCommands::swap));
+    table.add(swapdb());
     table.add(ServerDeclarations.lolwut().handledBy(this::lolwut));
   }
 
@@ -54,6 +55,11 @@ public final class ServerCommands implements CommandGroup {
     call.reply().array(2);
     call.reply().bulkInteger(micros / 1_000_000);
     call.reply().bulkInteger(micros % 1_000_000);
+  }
+
+  /** SWAPDB, which a replay of the AOF needs too. */
+  public static Command.Builder swapdb() {
+    return ServerDeclarations.swapdb().handledBy(ServerCommands::swap);
   }
 
   private static void swap(Call call) {

@@ -2,6 +2,7 @@ package dev.millrace.engine.recovery;
 
 import static dev.millrace.engine.command.Command.named;
 
+import dev.millrace.engine.admin.ServerCommands;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
@@ -45,6 +46,7 @@ final class LogCommands {
   private static CommandGroup controlCommands() {
     return table -> {
       table.add(named("select").arity(2).handledBy(LogCommands::select));
+      table.add(ServerCommands.swapdb());
       table.add(
           named("cluster")
               .arity(-2)
