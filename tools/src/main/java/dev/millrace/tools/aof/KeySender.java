@@ -104,7 +104,9 @@ final class KeySender implements AutoCloseable {
     } catch (IOException e) {
       throw new IOException(
           (request == Request.RESTORE
-                  ? "the restore is incomplete after " + restored + " keys: "
+                  ? "the restore is incomplete after "
+                      + restored
+                      + " keys, and more of the same batch may be written: "
                   : "cannot tell whether restored keys were evicted: ")
               + e.getMessage(),
           e);
@@ -230,7 +232,14 @@ final class KeySender implements AutoCloseable {
   }
 
   private static String refusal(Address address, Item item, ErrorReply error) {
-    return address + " refused the key '" + KeyText.of(item.name) + "': " + error.text();
+    return address
+        + " refused the key '"
+        + KeyText.of(item.name)
+        + "': "
+        + error.text()
+        + (error.text().matches("ERR (DUMP payload version|Bad data format).*")
+            ? ". The target must be Millrace, Valkey or Redis 7.0 or later, and know the key's type. Valkey takes expiring hash fields only from `restore --for-redis`"
+            : "");
   }
 
   private void write(Item item, RequestWriter out) throws IOException {

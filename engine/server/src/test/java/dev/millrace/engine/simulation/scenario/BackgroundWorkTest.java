@@ -30,7 +30,7 @@ class BackgroundWorkTest {
   private static final int MEMBER_BYTES = 8000;
 
   /** A background task, and its share of the executor's time. */
-  private enum Job {
+  enum Job {
     AWAITED_SNAPSHOT(0.5),
     ROUTINE_SNAPSHOT(1.0 / 16),
     EXPIRY(0.25),
@@ -77,8 +77,10 @@ class BackgroundWorkTest {
   }
 
   private static void forEachKey(RespClient client, int step, String lua) {
-    String script = "for i = 0, %d, %d do local key = 'key:' .. i %s end";
-    client.text("EVAL", script.formatted(KEYS - 1, step, lua), 0);
+    client.text(
+        "EVAL",
+        "for i = 0, %d, %d do local key = 'key:' .. i %s end".formatted(KEYS - 1, step, lua),
+        0);
   }
 
   private static long number(String info, String field) {
