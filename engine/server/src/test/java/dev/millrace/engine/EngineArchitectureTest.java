@@ -163,6 +163,8 @@ class EngineArchitectureTest {
                     "OwnProcess", "Supervision", "StopSignals", "OomScore", "StandardOutputLog"),
             "offline",
                 List.of(
+                    "BaseSurvey",
+                    "SelectedDatabase",
                     "CopiedLog",
                     "KeySelection",
                     "PastStream",
