@@ -53,6 +53,7 @@ class ConfigAgainstRedisTest {
           "cluster-announce-client-port",
           "cluster-announce-client-tls-port",
           "cluster-announce-human-nodename",
+          "auto-aof-rewrite-postpone",
           "aof-write-before-reply",
           "aof-retention-grace",
           "aof-scrub-rate",
