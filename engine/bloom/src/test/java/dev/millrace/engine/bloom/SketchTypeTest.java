@@ -127,11 +127,11 @@ class SketchTypeTest {
 
   @Test
   void garbageShouldNotMakeASketchBeRefused() {
-    master.runner.keyspace().softLimit(20 << 20);
-    master.run("CMS.INITBYDIM old 4000000 1;UNLINK old");
-    assertThat(master.runner.keyspace().usedBytes()).isGreaterThan(15_000_000);
-    assertThat(master.run("CMS.INITBYDIM new 4000000 1")).startsWith("+OK");
-    assertThat(master.run("CMS.INITBYDIM another 4000000 1")).startsWith("-");
+    master.runner.keyspace().softLimit(40 << 20);
+    master.run("CMS.INITBYDIM old 8000000 1;UNLINK old");
+    assertThat(master.runner.keyspace().usedBytes()).isGreaterThan(30_000_000);
+    assertThat(master.run("CMS.INITBYDIM new 8000000 1")).startsWith("+OK");
+    assertThat(master.run("CMS.INITBYDIM another 8000000 1")).startsWith("-");
   }
 
   @ParameterizedTest
