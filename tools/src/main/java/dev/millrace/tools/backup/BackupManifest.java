@@ -70,6 +70,10 @@ final class BackupManifest {
   private void resume(String stored) {
     try {
       Manifest earlier = Manifest.parse(stored);
+      if (earlier.base() == null) {
+        // A new branch has a manifest before its base, and nothing was scanned then.
+        return;
+      }
       scannedUpTo = earlier.lastSegment();
       misread = earlier.misread();
       database = misread == scannedUpTo ? SelectedDatabase.UNKNOWN : 0;
