@@ -21,10 +21,7 @@ final class MeasuredServer implements Peer, AutoCloseable {
 
   MeasuredServer(Path directory, int port, List<String> arguments)
       throws IOException, InterruptedException {
-    List<String> command = new ArrayList<>();
-    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
-    Stream.of("jvm", "program", "server")
-        .forEach(name -> command.add("@" + CONFIG.resolve(name + ".flags")));
+    List<String> command = java("jvm", "program", "server");
     // The tests' AOT cache is used only with the module options with which it was made.
     command.add("--add-opens=java.base/java.lang=ALL-UNNAMED");
     command.addAll(LiveServer.classPath());
@@ -38,6 +35,14 @@ final class MeasuredServer implements Peer, AutoCloseable {
     process = new ServerProcess(name, port, program, directory.resolveSibling(name + ".log"));
     process.awaitReady();
     client = RespClient.connect(port);
+  }
+
+  /** The start of a command line, with these files of flags from the directory {@code config}. */
+  static List<String> java(String... flags) {
+    List<String> command = new ArrayList<>();
+    command.add(Path.of(System.getProperty("java.home"), "bin", "java").toString());
+    Stream.of(flags).forEach(name -> command.add("@" + CONFIG.resolve(name + ".flags")));
+    return command;
   }
 
   @Override

@@ -8,7 +8,7 @@ import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.testing.RespClient;
 import dev.millrace.engine.testing.RespError;
 import dev.millrace.process.ServerProcess;
-import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.Millrace;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -31,6 +31,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 @Timeout(1200)
 class ResidentMemoryTest {
   private static final int MAXMEMORY_MEGABYTES = 24;
+  private static final int SEGMENT_MEGABYTES = 6;
   private static final int PIPELINES_PER_PEAK = 80;
 
   @TempDir private Path directory;
@@ -72,10 +73,18 @@ class ResidentMemoryTest {
       digest = master.digest();
     }
     assertLoads("master", digest, "a restart");
-    CommandLineRun restore =
-        CommandLineRun.of("restore", directory.resolve("master"), directory.resolve("restored"));
-    assertThat(restore.status()).as(restore.err()).isZero();
+    restore(directory.resolve("master"), directory.resolve("restored"));
     assertLoads("restored", digest, "a restore");
+  }
+
+  /** In this JVM, the memory checks would make a restore take most of the test's time. */
+  private static void restore(Path from, Path to) throws IOException, InterruptedException {
+    List<String> command = MeasuredServer.java("jvm", "program");
+    command.addAll(List.of("-cp", System.getProperty("java.class.path"), Millrace.class.getName()));
+    command.addAll(List.of("restore", from.toString(), to.toString()));
+    Process tool = new ProcessBuilder(command).redirectErrorStream(true).start();
+    String output = new String(tool.getInputStream().readAllBytes(), US_ASCII);
+    assertThat(tool.waitFor()).as(output).isZero();
   }
 
   /** Rewrites are off, so that a start replays as much as after a postponed one. */
@@ -83,6 +92,8 @@ class ResidentMemoryTest {
     String directives =
         "--maxmemory %dmb --maxmemory-policy %s --auto-aof-rewrite-percentage 0"
                 .formatted(MAXMEMORY_MEGABYTES * scale, load.policy)
+            // A replay maps one segment, so segments are scaled with the dataset.
+            + " --aof-segment-size %dmb".formatted(SEGMENT_MEGABYTES * scale)
             + " --enable-debug-command yes --warm-up "
             // A replica's warm-up takes more CPU time than a whole short run.
             + (scale == 1 ? "no" : "yes");
