@@ -92,6 +92,12 @@ public final class Slices {
       creditNanos = Math.max(creditNanos, Math.min(earned, creditNanosMax));
     }
 
+    /** The longest step that leaves no more than the maximum debt, with what it earns meanwhile. */
+    long chargeNanosMax() {
+      return Math.round(
+          (double) (Math.max(0, creditNanos) + DEBT_NANOS_MAX) / (1 - grantedFraction));
+    }
+
     long restNanos() {
       return creditNanos >= 0 ? 0 : Math.round((double) -creditNanos / grantedFraction);
     }
@@ -114,6 +120,9 @@ public final class Slices {
   // The parts of this round that were not clients' commands.
   private long taskNanos;
   private long foregroundNanos;
+
+  /** The part of {@link #taskNanos} that the tasks pay for. */
+  private long chargedNanos;
 
   /** The tasks take their steps in list order. */
   Slices(Slice masterStream, List<Task> tasks, LongSupplier nanoClock) {
@@ -167,7 +176,9 @@ public final class Slices {
     account.step(nowMillis);
     long nanos = nanoClock.getAsLong() - start;
     taskNanos += nanos;
-    account.creditNanos = account.hasWork ? account.creditNanos - nanos : 0;
+    long charged = Math.min(nanos, account.chargeNanosMax());
+    chargedNanos += charged;
+    account.creditNanos = account.hasWork ? account.creditNanos - charged : 0;
     account.grantedFraction = account.hasWork ? account.grantedFraction : 0;
   }
 
@@ -198,7 +209,9 @@ public final class Slices {
         streamHasWork
             ? Math.min(Math.max(0, streamCreditNanos) + clientNanos - streamNanos, DELAY_NANOS_MAX)
             : 0;
-    boolean isTaskOwed = tasksHaveWork && payShares(nanos);
+    // Time for which no task pays earns no credit, or tasks would keep each other owed forever.
+    long paidNanos = chargedNanos + (turn == Turn.TASKS ? 0 : nanos - taskNanos);
+    boolean isTaskOwed = tasksHaveWork && payShares(paidNanos);
     delayedNanos = turn == Turn.CLIENTS ? taskNanos : delayedNanos + nanos;
     if (delayedNanos >= OWED_NANOS_MAX) {
       turn = Turn.CLIENTS;
@@ -210,6 +223,7 @@ public final class Slices {
     }
     roundEnd = nowNanos;
     taskNanos = 0;
+    chargedNanos = 0;
     foregroundNanos = 0;
   }
 

@@ -100,6 +100,17 @@ class SlicesTest {
   }
 
   @Test
+  void tasksWhoseStepsOverrunShouldNotKeepEachOtherOwed() {
+    Work expiry = new Work(Share.firm(0.5), 3 * MILLISECOND);
+    Work snapshot = new Work(HALF, 3 * MILLISECOND);
+
+    run(300_000, expiry, snapshot);
+
+    // At least one round of 0.3 ms for each pair of steps, not one in 100 ms.
+    assertThat(1 - expiry.part() - snapshot.part()).isGreaterThan(0.04);
+  }
+
+  @Test
   void sharesShouldShrinkAboveTwoThirdsExceptTheFirmOnes() {
     Work firm = new Work(Share.firm(0.25));
     Work large = new Work(HALF);
