@@ -99,8 +99,7 @@ public final class Decimal {
       return to + 1;
     }
     if (value >= 0 && value < 100) {
-      int tens = (int) value / 10;
-      Memory.putShort(to, (short) ('0' + tens | ('0' + (int) value - 10 * tens) << 8));
+      Memory.putShort(to, twoDigits((int) value));
       return to + 2;
     }
     return writeAny(to, value);
@@ -111,16 +110,24 @@ public final class Decimal {
     // Use negative numbers, because Long.MIN_VALUE has no positive counterpart.
     long rest = value < 0 ? value : -value;
     long at = end;
-    do {
-      long tens = rest / 10;
-      at--;
-      Memory.putByte(at, (byte) ('0' + (tens * 10 - rest)));
-      rest = tens;
-    } while (rest != 0);
+    while (rest <= -10) {
+      long hundreds = rest / 100;
+      at -= 2;
+      Memory.putShort(at, twoDigits((int) (hundreds * 100 - rest)));
+      rest = hundreds;
+    }
+    if (rest != 0) {
+      Memory.putByte(at - 1, (byte) ('0' - rest));
+    }
     if (value < 0) {
       Memory.putByte(to, (byte) '-');
     }
     return end;
+  }
+
+  private static short twoDigits(int value) {
+    int tens = value / 10;
+    return (short) ('0' + tens | ('0' + value - 10 * tens) << 8);
   }
 
   /** Like {@link #write}, but returns the length, which is at most {@link #MAX_LENGTH}. */

@@ -1,11 +1,11 @@
 package dev.millrace.engine.memory;
 
 import java.lang.foreign.MemorySegment;
-import java.lang.foreign.ValueLayout;
 import java.lang.reflect.Field;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.security.SecureRandom;
+import java.util.Objects;
 import sun.misc.Unsafe;
 
 /**
@@ -29,7 +29,7 @@ public final class Memory {
   public static final boolean CHECKED = Boolean.getBoolean("millrace.memory.checked");
 
   private static final Unsafe UNSAFE = theUnsafe();
-  private static final boolean SWAPPED = ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN;
+  private static final long ARRAY_BASE = Unsafe.ARRAY_BYTE_BASE_OFFSET;
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
   /**
@@ -53,6 +53,9 @@ public final class Memory {
   private Memory() {}
 
   private static Unsafe theUnsafe() {
+    if (ByteOrder.nativeOrder() != ByteOrder.LITTLE_ENDIAN) {
+      throw new ExceptionInInitializerError("Millrace needs a little-endian CPU");
+    }
     try {
       Field field = Unsafe.class.getDeclaredField("theUnsafe");
       field.setAccessible(true);
@@ -67,60 +70,63 @@ public final class Memory {
     return fixed != null ? fixed : new SecureRandom().nextLong();
   }
 
+  // The accessors call Unsafe directly, and in its form with a base object, which is the shortest
+  // way to the intrinsic. The JIT compiler parses every layer again at each of thousands of uses.
+
   public static byte getByte(long address) {
     if (CHECKED) {
       CheckedMemory.require(address, 1);
     }
-    return rawByte(address);
+    return UNSAFE.getByte(null, address);
   }
 
   public static short getShort(long address) {
     if (CHECKED) {
       CheckedMemory.require(address, 2);
     }
-    return rawShort(address);
+    return UNSAFE.getShort(null, address);
   }
 
   public static int getInt(long address) {
     if (CHECKED) {
       CheckedMemory.require(address, 4);
     }
-    return rawInt(address);
+    return UNSAFE.getInt(null, address);
   }
 
   public static long getLong(long address) {
     if (CHECKED) {
       CheckedMemory.require(address, 8);
     }
-    return rawLong(address);
+    return UNSAFE.getLong(null, address);
   }
 
   public static void putByte(long address, byte value) {
     if (CHECKED) {
       CheckedMemory.require(address, 1);
     }
-    rawPutByte(address, value);
+    UNSAFE.putByte(null, address, value);
   }
 
   public static void putShort(long address, short value) {
     if (CHECKED) {
       CheckedMemory.require(address, 2);
     }
-    rawPutShort(address, value);
+    UNSAFE.putShort(null, address, value);
   }
 
   public static void putInt(long address, int value) {
     if (CHECKED) {
       CheckedMemory.require(address, 4);
     }
-    rawPutInt(address, value);
+    UNSAFE.putInt(null, address, value);
   }
 
   public static void putLong(long address, long value) {
     if (CHECKED) {
       CheckedMemory.require(address, 8);
     }
-    rawPutLong(address, value);
+    UNSAFE.putLong(null, address, value);
   }
 
   /**
@@ -145,38 +151,27 @@ public final class Memory {
    * code owns, and for ranges that are already validated.
    */
   public static byte rawByte(long address) {
-    return UNSAFE.getByte(address);
+    return UNSAFE.getByte(null, address);
   }
 
   public static void rawPutByte(long address, byte value) {
-    UNSAFE.putByte(address, value);
-  }
-
-  static short rawShort(long address) {
-    short value = UNSAFE.getShort(address);
-    return SWAPPED ? Short.reverseBytes(value) : value;
-  }
-
-  static void rawPutShort(long address, short value) {
-    UNSAFE.putShort(address, SWAPPED ? Short.reverseBytes(value) : value);
+    UNSAFE.putByte(null, address, value);
   }
 
   public static int rawInt(long address) {
-    int value = UNSAFE.getInt(address);
-    return SWAPPED ? Integer.reverseBytes(value) : value;
+    return UNSAFE.getInt(null, address);
   }
 
-  static void rawPutInt(long address, int value) {
-    UNSAFE.putInt(address, SWAPPED ? Integer.reverseBytes(value) : value);
+  public static void rawPutInt(long address, int value) {
+    UNSAFE.putInt(null, address, value);
   }
 
   public static long rawLong(long address) {
-    long value = UNSAFE.getLong(address);
-    return SWAPPED ? Long.reverseBytes(value) : value;
+    return UNSAFE.getLong(null, address);
   }
 
   public static void rawPutLong(long address, long value) {
-    UNSAFE.putLong(address, SWAPPED ? Long.reverseBytes(value) : value);
+    UNSAFE.putLong(null, address, value);
   }
 
   static void rawFill(long address, long bytes, byte value) {
@@ -184,7 +179,25 @@ public final class Memory {
   }
 
   public static void rawCopy(long from, long to, long bytes) {
-    UNSAFE.copyMemory(from, to, bytes);
+    // Keys and arguments are short, and Unsafe's checks and dispatch cost more than their copy.
+    // Both ends are read before either is written, because the ranges may overlap.
+    if (bytes > 2 * Long.BYTES || bytes < 0) {
+      UNSAFE.copyMemory(null, from, null, to, bytes);
+    } else if (bytes >= Long.BYTES) {
+      long last = rawLong(from + bytes - Long.BYTES);
+      rawPutLong(to, rawLong(from));
+      rawPutLong(to + bytes - Long.BYTES, last);
+    } else if (bytes >= Integer.BYTES) {
+      int last = rawInt(from + bytes - Integer.BYTES);
+      rawPutInt(to, rawInt(from));
+      rawPutInt(to + bytes - Integer.BYTES, last);
+    } else if (bytes > 0) {
+      byte middle = rawByte(from + bytes / 2);
+      byte last = rawByte(from + bytes - 1);
+      rawPutByte(to, rawByte(from));
+      rawPutByte(to + bytes / 2, middle);
+      rawPutByte(to + bytes - 1, last);
+    }
   }
 
   /** Copies {@code bytes} bytes; the ranges may overlap. */
@@ -288,7 +301,8 @@ public final class Memory {
     if (CHECKED) {
       CheckedMemory.require(address, n);
     }
-    MemorySegment.copy(ALL, ValueLayout.JAVA_BYTE, address, to, offset, n);
+    Objects.checkFromIndexSize(offset, n, to.length);
+    UNSAFE.copyMemory(null, address, to, ARRAY_BASE + offset, n);
   }
 
   /** Copies {@code n} bytes from an array into memory. */
@@ -296,7 +310,8 @@ public final class Memory {
     if (CHECKED) {
       CheckedMemory.require(address, n);
     }
-    MemorySegment.copy(from, offset, ALL, ValueLayout.JAVA_BYTE, address, n);
+    Objects.checkFromIndexSize(offset, n, from.length);
+    UNSAFE.copyMemory(from, ARRAY_BASE + offset, null, address, n);
   }
 
   /** Copies the range into a new array. Allocates, so avoid it on the hot path. */
@@ -316,8 +331,7 @@ public final class Memory {
     }
     int i = 0;
     for (; n - i >= 8; i += 8) {
-      if (UNSAFE.getLong(address + i)
-          != UNSAFE.getLong(other, (long) Unsafe.ARRAY_BYTE_BASE_OFFSET + i)) {
+      if (rawLong(address + i) != UNSAFE.getLong(other, ARRAY_BASE + i)) {
         return false;
       }
     }

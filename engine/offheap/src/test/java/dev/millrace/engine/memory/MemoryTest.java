@@ -1,6 +1,7 @@
 package dev.millrace.engine.memory;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIndexOutOfBoundsException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
@@ -67,14 +68,27 @@ class MemoryTest {
   }
 
   @Test
-  void shouldCopyOverlappingRangesBothWays() {
-    put(base, "abcdefghijklmnopqrstuvwxyz");
-    Memory.copy(base, base + 5, 20);
-    assertThat(new String(Memory.bytes(base, 26), StandardCharsets.ISO_8859_1))
-        .isEqualTo("abcdeabcdefghijklmnopqrstz");
-    Memory.copy(base + 5, base, 20);
-    assertThat(new String(Memory.bytes(base, 20), StandardCharsets.ISO_8859_1))
-        .isEqualTo("abcdefghijklmnopqrst");
+  void shouldCopyOverlappingRangesOfEveryLengthBothWays() {
+    SplittableRandom random = new SplittableRandom(4);
+    for (int bytes = 0; bytes <= 40; bytes++) {
+      for (int to = 0; to <= 80; to++) {
+        byte[] model = new byte[120];
+        random.nextBytes(model);
+        Memory.put(base, model, 0, model.length);
+
+        Memory.copy(base + 40, base + to, bytes);
+
+        System.arraycopy(model, 40, model, to, bytes);
+        assertThat(Memory.bytes(base, model.length)).as("%d to %d", bytes, to).isEqualTo(model);
+      }
+    }
+  }
+
+  @Test
+  void shouldRefuseToCopyBeyondTheEndsOfAnArray() {
+    byte[] array = new byte[8];
+    assertThatIndexOutOfBoundsException().isThrownBy(() -> Memory.get(base, array, 4, 5));
+    assertThatIndexOutOfBoundsException().isThrownBy(() -> Memory.put(base, array, -1, 5));
   }
 
   @Test

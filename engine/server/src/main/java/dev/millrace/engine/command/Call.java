@@ -332,15 +332,26 @@ public final class Call {
    * clients blocked on it are rechecked after the current command or transaction.
    */
   public void keyChanged(int argument) {
-    if ((watches.watchedKeys() | waiters.waitedKeys() | tracked.interest()) != 0) {
+    if (isAnyKeyObserved()) {
       keyChanged(
           database(), request.address(argument), request.length(argument), keyHash(argument));
     }
   }
 
+  /** Like {@link #keyChanged(Database, long, int, long)}, for a caller without the key's hash. */
+  public void keyChanged(Database database, long keyAddress, int keyLength) {
+    if (isAnyKeyObserved()) {
+      keyChanged(database, keyAddress, keyLength, keyspace.hash(keyAddress, keyLength));
+    }
+  }
+
+  private boolean isAnyKeyObserved() {
+    return (watches.watchedKeys() | waiters.waitedKeys() | tracked.interest()) != 0;
+  }
+
   /** Call after modifying a key in the given database. */
   public void keyChanged(Database database, long keyAddress, int keyLength, long hash) {
-    if ((watches.watchedKeys() | waiters.waitedKeys() | tracked.interest()) != 0) {
+    if (isAnyKeyObserved()) {
       watches.touched(database, keyAddress, keyLength, hash);
       waiters.touched(database, keyAddress, keyLength, hash);
       tracked.changed(database, keyAddress, keyLength, hash);

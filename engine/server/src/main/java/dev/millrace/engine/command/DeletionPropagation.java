@@ -5,6 +5,7 @@ import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.value.hash.FieldExpiredListener;
 import dev.millrace.engine.value.hash.HashType;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Propagates expired and evicted keys as DEL, and expired hash fields as HDEL. The deletion is
@@ -14,6 +15,9 @@ import dev.millrace.engine.value.hash.HashType;
  * <p>Owned by: executor thread.
  */
 public final class DeletionPropagation implements FieldExpiredListener {
+  private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] HDEL = "HDEL".getBytes(StandardCharsets.US_ASCII);
+
   private final Effects effects;
   private final Call call;
 
@@ -44,9 +48,9 @@ public final class DeletionPropagation implements FieldExpiredListener {
   }
 
   private void deleted(int eventClass, String event, Database database, long key, int length) {
-    effects.command(database.index(), 2).argument("DEL").argument(key, length);
+    effects.command(database.index(), 2).argument(DEL).argument(key, length);
     call.notify(eventClass, event, database, key, length);
-    call.keyChanged(database, key, length, call.keyspace().hash(key, length));
+    call.keyChanged(database, key, length);
   }
 
   @Override
@@ -63,10 +67,10 @@ public final class DeletionPropagation implements FieldExpiredListener {
   public void expired(Database database, long key, int length, long field, int fieldLength) {
     effects
         .command(database.index(), 3)
-        .argument("HDEL")
+        .argument(HDEL)
         .argument(key, length)
         .argument(field, fieldLength);
     call.expiredFields().add(call, database, key, length, field, fieldLength);
-    call.keyChanged(database, key, length, call.keyspace().hash(key, length));
+    call.keyChanged(database, key, length);
   }
 }

@@ -22,6 +22,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 public final class Effects implements AutoCloseable {
+  private static final short CRLF = '\r' | '\n' << 8;
+  private static final int CRLF_BYTES = 2;
+  private static final int HEADER_BYTES_MAX = 1 + Decimal.MAX_LENGTH + CRLF_BYTES;
   private static final int SCORE_TEXT_AT = 64;
   private static final int ELEMENT_BYTES_PER_COMMAND = 4 << 20;
   private static final int SCRATCH_BYTES = 64 * 1024;
@@ -112,10 +115,7 @@ public final class Effects implements AutoCloseable {
    */
   private void withOriginalName(int databaseIndex, Request request, Command command) {
     command(databaseIndex, request.argc());
-    argument(command.nameBytes());
-    for (int i = 1; i < request.argc(); i++) {
-      argument(request.address(i), request.length(i));
-    }
+    argument(command.nameBytes()).arguments(request, 1, request.argc());
   }
 
   /** How many stored elements to put into one command, since no reader takes more than 2 GB. */
@@ -125,53 +125,57 @@ public final class Effects implements AutoCloseable {
 
   /**
    * Starts a command to propagate, with {@code argc} arguments including the name. Exactly {@code
-   * argc} calls to {@code argument} must follow.
+   * argc} arguments must follow.
    */
   public Effects command(int databaseIndex, int argc) {
     if (discards) {
       return this;
     }
     add(databaseIndex, ~scratchUsed, 0);
-    header((byte) '*', argc);
+    writtenUpTo(header(reserve(HEADER_BYTES_MAX), '*', argc));
     return this;
   }
 
   public Effects argument(long address, long bytes) {
-    if (discards) {
+    if (!discards) {
+      Memory.copy(address, openArgument(bytes), bytes);
+    }
+    return this;
+  }
+
+  /** Adds the request's arguments {@code [from, end)}, which must not include its name. */
+  public Effects arguments(Request request, int from, int end) {
+    if (discards || request.wireLength() == 0) {
+      for (int i = from; i < end; i++) {
+        argument(request.address(i), request.length(i));
+      }
       return this;
     }
-    header((byte) '$', bytes);
-    reserve(bytes + 2);
-    Memory.copy(address, scratch.address() + scratchUsed, bytes);
-    scratchUsed += bytes;
-    lineEnd();
+    long start = request.address(from - 1) + request.length(from - 1);
+    long bytes = request.address(end - 1) + request.length(end - 1) - start;
+    long to = reserve(bytes);
+    // The arguments are encoded already. Shifting by a CRLF drops the one before and takes the
+    // last.
+    Memory.copy(start + CRLF_BYTES, to, bytes);
+    writtenUpTo(to + bytes);
     return this;
   }
 
   public Effects argument(byte[] value) {
-    if (discards) {
-      return this;
+    if (!discards) {
+      Memory.put(openArgument(value.length), value, 0, value.length);
     }
-    header((byte) '$', value.length);
-    reserve(value.length + 2L);
-    Memory.put(scratch.address() + scratchUsed, value, 0, value.length);
-    scratchUsed += value.length;
-    lineEnd();
     return this;
   }
 
   public Effects argument(String value) {
-    return argument(value.getBytes(StandardCharsets.UTF_8));
+    return discards ? this : argument(value.getBytes(StandardCharsets.UTF_8));
   }
 
   public Effects argument(long value) {
-    if (discards) {
-      return this;
+    if (!discards) {
+      Decimal.write(openArgument(Decimal.length(value)), value);
     }
-    header((byte) '$', Decimal.length(value));
-    reserve(22);
-    scratchUsed += Decimal.format(value, scratch.address() + scratchUsed);
-    lineEnd();
     return this;
   }
 
@@ -189,13 +193,10 @@ public final class Effects implements AutoCloseable {
     if (discards) {
       return this;
     }
-    header((byte) '$', Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
-    reserve(2 * Decimal.MAX_LENGTH + 3);
-    long start = scratch.address() + scratchUsed;
-    long hyphen = Decimal.writeUnsigned(start, millis);
+    long at = openArgument(Decimal.unsignedLength(millis) + 1L + Decimal.unsignedLength(sequence));
+    long hyphen = Decimal.writeUnsigned(at, millis);
     Memory.putByte(hyphen, (byte) '-');
-    scratchUsed += Decimal.writeUnsigned(hyphen + 1, sequence) - start;
-    lineEnd();
+    Decimal.writeUnsigned(hyphen + 1, sequence);
     return this;
   }
 
@@ -304,30 +305,37 @@ public final class Effects implements AutoCloseable {
     length.add(bytes);
   }
 
-  private void header(byte kind, long value) {
-    reserve(24);
-    Memory.putByte(scratch.address() + scratchUsed++, kind);
-    scratchUsed += Decimal.format(value, scratch.address() + scratchUsed);
-    lineEnd();
+  /** Writes an argument's length and line ends, and returns the address for its content. */
+  private long openArgument(long bytes) {
+    long content = header(reserve(HEADER_BYTES_MAX + bytes + CRLF_BYTES), '$', bytes);
+    Memory.putShort(content + bytes, CRLF);
+    writtenUpTo(content + bytes + CRLF_BYTES);
+    return content;
   }
 
-  private void lineEnd() {
-    reserve(2);
-    Memory.putByte(scratch.address() + scratchUsed++, (byte) '\r');
-    Memory.putByte(scratch.address() + scratchUsed++, (byte) '\n');
+  private static long header(long at, char kind, long value) {
+    Memory.putByte(at, (byte) kind);
+    long end = Decimal.write(at + 1, value);
+    Memory.putShort(end, CRLF);
+    return end + CRLF_BYTES;
+  }
+
+  /** Extends the last command to this address in the scratch buffer. */
+  private void writtenUpTo(long end) {
+    scratchUsed = end - scratch.address();
     long last = location.size() - 1;
     length.set(last, scratchUsed - ~location.get(last));
   }
 
-  private void reserve(long bytes) {
-    long needed = scratchUsed + bytes;
-    if (needed <= scratch.bytes()) {
-      return;
+  /** Returns the end of the scratch buffer's content, with room for this many bytes after it. */
+  private long reserve(long bytes) {
+    if (scratchUsed + bytes > scratch.bytes()) {
+      Region larger = new Region(Math.max(scratchUsed + bytes, scratch.bytes() * 2));
+      Memory.copy(scratch.address(), larger.address(), scratchUsed);
+      scratch.close();
+      scratch = larger;
     }
-    Region larger = new Region(Math.max(needed, scratch.bytes() * 2));
-    Memory.copy(scratch.address(), larger.address(), scratchUsed);
-    scratch.close();
-    scratch = larger;
+    return scratch.address() + scratchUsed;
   }
 
   @Override

@@ -9,7 +9,6 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
-import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
@@ -202,11 +201,11 @@ final class ExpireCommands implements CommandGroup {
    * is safe, because a condition that held on the master also holds when the command is replayed.
    */
   private static void propagate(Call call, long at) {
-    Effects effect = call.effect(call.argc());
-    effect.argument(PEXPIREAT).argument(call.address(1), call.length(1)).argument(at);
-    for (int i = 3; i < call.argc(); i++) {
-      effect.argument(call.address(i), call.length(i));
-    }
+    call.effect(call.argc())
+        .argument(PEXPIREAT)
+        .arguments(call.request(), 1, 2)
+        .argument(at)
+        .arguments(call.request(), 3, call.argc());
   }
 
   private void persist(Call call) {

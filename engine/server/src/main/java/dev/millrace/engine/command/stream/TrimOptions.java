@@ -235,21 +235,22 @@ final class TrimOptions {
    */
   void propagate(Call call, StreamType type, long stream, int idArgument) {
     Effects effect = call.effect(call.argc());
-    for (int i = 0; i < call.argc(); i++) {
-      if (isApproximate() && i == threshold - 1) {
-        effect.argument(EXACTLY);
-      } else if (isApproximate() && i == threshold) {
-        if (byLength) {
-          effect.argument(StreamHead.length(stream));
-        } else {
-          type.oldestEntry(stream, minId);
-          effect.argumentId(minId.millis, minId.sequence);
-        }
-      } else if (i == idArgument && i > 0) {
-        effect.argumentId(id.millis, id.sequence);
+    effect.argument(call.address(0), call.length(0));
+    int next = 1;
+    if (isApproximate()) {
+      effect.arguments(call.request(), next, threshold - 1).argument(EXACTLY);
+      if (byLength) {
+        effect.argument(StreamHead.length(stream));
       } else {
-        effect.argument(call.address(i), call.length(i));
+        type.oldestEntry(stream, minId);
+        effect.argumentId(minId.millis, minId.sequence);
       }
+      next = threshold + 1;
     }
+    if (idArgument > 0) {
+      effect.arguments(call.request(), next, idArgument).argumentId(id.millis, id.sequence);
+      next = idArgument + 1;
+    }
+    effect.arguments(call.request(), next, call.argc());
   }
 }
