@@ -1,6 +1,7 @@
 package dev.millrace.engine.keyspace;
 
 import dev.millrace.engine.struct.Dict;
+import dev.millrace.engine.struct.EntrySample;
 import dev.millrace.engine.struct.EntryVisitor;
 
 /**
@@ -12,8 +13,9 @@ import dev.millrace.engine.struct.EntryVisitor;
  * <p>Owned by: executor thread.
  */
 final class ActiveExpiry {
-  private static final int KEYS_PER_LOOP = 20;
-  private static final int BUCKETS_PER_KEY = 20;
+  /** Enough keys to overlap their cache misses. */
+  private static final int KEYS_PER_LOOP = 48;
+
   private static final int ACCEPTABLE_STALE_PERCENT = 10;
   private static final int EFFORT_MAX = 10;
   private static final int SHARE_PERCENT = 25;
@@ -22,7 +24,9 @@ final class ActiveExpiry {
 
   private final Keyspace keyspace;
   private final EntryVisitor sample = this::sample;
+  private final EntrySample keys = new EntrySample();
   private final LongQueue candidates = new LongQueue();
+  private final LongQueue hashes = new LongQueue();
   private int effort;
   private int nextDatabase;
   private int nextFieldDatabase;
@@ -205,27 +209,40 @@ final class ActiveExpiry {
 
   /** Samples about {@link #KEYS_PER_LOOP} keys of one database and deletes the expired ones. */
   private int loop(Database database) {
-    int keysPerLoop = KEYS_PER_LOOP + KEYS_PER_LOOP / 4 * effort;
-    long wanted = Math.min(keysPerLoop, database.expiring());
+    EntryTables tables = database.tables();
     now = keyspace.clock().millis();
     sampled = 0;
     ttlSumMillis = 0;
     ttlSamples = 0;
-    int expired = 0;
-    for (int buckets = 0; sampled < wanted && buckets < keysPerLoop * BUCKETS_PER_KEY; buckets++) {
-      database.tables().scanExpiring(sample);
-      // Delete the expired keys before scanning the next bucket. The scan may visit a key again,
-      // and would then queue it for deletion twice.
-      while (!candidates.isEmpty()) {
-        long entry = candidates.remove();
-        if (!database.tables().isCopy(entry)) {
-          expired++;
-          database.expiry().expireNow(entry);
-        }
-      }
+    keys.clear();
+    tables.collectExpiring(KEYS_PER_LOOP + KEYS_PER_LOOP / 4 * effort, keys);
+    keys.prefetch();
+    for (int i = 0; i < keys.size(); i++) {
+      sample(keys.get(i));
     }
     if (ttlSamples > 0) {
-      database.tables().updateAverageTtl(ttlSumMillis / ttlSamples);
+      tables.updateAverageTtl(ttlSumMillis / ttlSamples);
+    }
+    return expireCandidates(database);
+  }
+
+  private int expireCandidates(Database database) {
+    EntryTables tables = database.tables();
+    int count = candidates.size();
+    for (int i = 0; i < count; i++) {
+      hashes.add(keyspace.hashOf(candidates.get(i)));
+    }
+    for (int i = 0; i < count; i++) {
+      tables.touchForUnlink(hashes.get(i));
+    }
+    int expired = 0;
+    while (!candidates.isEmpty()) {
+      long entry = candidates.remove();
+      long hash = hashes.remove();
+      if (!tables.isCopy(entry)) {
+        expired++;
+        database.expiry().expire(entry, hash);
+      }
     }
     return expired;
   }

@@ -2,6 +2,7 @@ package dev.millrace.engine.keyspace;
 
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.struct.Dict;
+import dev.millrace.engine.struct.EntrySample;
 import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.Relocation;
 import dev.millrace.engine.struct.Walk;
@@ -222,9 +223,15 @@ class EntryTables implements AutoCloseable {
     store.freeShallow(old);
   }
 
-  /** Scans the next bucket of the expiry table, for active expiry. */
-  void scanExpiring(EntryVisitor visitor) {
-    expiryCursor = expiring.scan(expiryCursor, visitor);
+  /** Adds about {@code wanted} entries with an expiry, continuing after those of the last call. */
+  void collectExpiring(int wanted, EntrySample into) {
+    expiryCursor = expiring.collect(expiryCursor, wanted, into);
+  }
+
+  /** Prefetches the buckets that {@link #unlink} will change. */
+  final void touchForUnlink(long hash) {
+    touch(hash);
+    expiring.touch(hash);
   }
 
   /** The hashes that have field TTLs. */
@@ -287,6 +294,11 @@ class EntryTables implements AutoCloseable {
   /** A random entry, or 0 when there is none. */
   long sample(boolean expiringOnly, RandomGenerator random) {
     return (expiringOnly ? expiring : entries).randomEntry(random);
+  }
+
+  /** Adds about {@code wanted} random entries, which may include {@linkplain #isCopy copies}. */
+  void sample(boolean expiringOnly, RandomGenerator random, int wanted, EntrySample into) {
+    long _ = (expiringOnly ? expiring : entries).collect(random.nextLong() >>> 1, wanted, into);
   }
 
   /**

@@ -1,12 +1,16 @@
 package dev.millrace.engine.keyspace;
 
 import dev.millrace.engine.keyspace.EvictionPolicy.Choice;
+import dev.millrace.engine.struct.EntrySample;
 import java.util.Arrays;
 
 /**
  * Selects keys to evict. Exact LRU would cost memory in every entry, so a few entries are sampled
  * from each database into a small pool of candidates that persists between evictions. The best
  * candidate is evicted.
+ *
+ * <p>In a large keyspace, the samples for several evictions are drawn together, so that their cache
+ * misses overlap.
  *
  * <p>The pool stores addresses and hashes. A candidate may have been freed or moved since it was
  * sampled, so its address is validated against the dict before it is read.
@@ -16,8 +20,18 @@ import java.util.Arrays;
 final class Eviction {
   private static final int POOL_SIZE = 16;
 
+  /** The most evictions that share one round of sampling. */
+  private static final int SHARED_MAX = POOL_SIZE / 2;
+
+  /** Evictions share a round only while each takes less than one in this many keys. */
+  private static final int KEYS_PER_SHARED = 128;
+
+  private static final int SAMPLED_AT_ONCE = 64;
+
   private final Keyspace keyspace;
+  private final EntrySample sample = new EntrySample();
   private int samples = 5;
+  private int evictionsUntilSampling;
   private int nextDatabase;
 
   // The eviction candidates, sorted by ascending unsigned score. The last one is the best to evict.
@@ -59,20 +73,23 @@ final class Eviction {
       nextDatabase = (nextDatabase + 1) % keyspace.databases();
       long entry = database.tables().sample(policy.isExpiringOnly(), keyspace.random());
       if (entry != 0) {
-        return evict(database, entry);
+        return evict(database, entry, keyspace.hashOf(entry));
       }
     }
     return 0;
   }
 
   private long evictBest(EvictionPolicy policy) {
-    while (sampleAll(policy)) {
+    while ((evictionsUntilSampling > 0 && pooled > 0) || sampleAll(policy)) {
       while (pooled > 0) {
         int best = --pooled;
         long entry = poolEntry[best];
         Database database = keyspace.database(poolDatabase[best]);
-        if (database.tables().holds(entry, poolHash[best], policy.isExpiringOnly())) {
-          return evict(database, entry);
+        // A lower score means that the key was used, or got a later expiry, after it was sampled.
+        if (database.tables().holds(entry, poolHash[best], policy.isExpiringOnly())
+            && Long.compareUnsigned(score(policy.choice(), entry), poolScore[best]) >= 0) {
+          evictionsUntilSampling--;
+          return evict(database, entry, poolHash[best]);
         }
       }
     }
@@ -80,9 +97,9 @@ final class Eviction {
   }
 
   /** Deletes an entry to make room; returns the bytes it occupied. */
-  private long evict(Database database, long entry) {
+  private long evict(Database database, long entry, long hash) {
     long bytes = keyspace.inspection().memoryUsage(entry);
-    database.tables().unlink(entry, keyspace.hashOf(entry));
+    database.tables().unlink(entry, hash);
     keyspace.reportEvicted(database, entry);
     keyspace.lazyFree().release(entry);
     return bytes;
@@ -92,20 +109,52 @@ final class Eviction {
    * Samples keys from every database into the candidate pool. Returns false if no key is eligible.
    */
   private boolean sampleAll(EvictionPolicy policy) {
+    long eligible = 0;
+    for (int i = 0; i < keyspace.databases(); i++) {
+      eligible += population(keyspace.database(i), policy);
+    }
+    evictionsUntilSampling = Math.clamp(eligible / KEYS_PER_SHARED, 1, SHARED_MAX);
     boolean any = false;
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(i);
-      long population = policy.isExpiringOnly() ? database.expiring() : database.size();
-      long count = Math.min(samples, population);
-      for (long sample = 0; sample < count; sample++) {
-        long entry = database.tables().sample(policy.isExpiringOnly(), keyspace.random());
-        if (entry != 0) {
-          offer(i, entry, score(policy.choice(), entry));
-          any = true;
-        }
+      long count = Math.min((long) samples * evictionsUntilSampling, population(database, policy));
+      for (; count > 0; count -= SAMPLED_AT_ONCE) {
+        any |= sample(database, policy, (int) Math.min(count, SAMPLED_AT_ONCE));
       }
     }
+    for (int i = Math.max(0, pooled - evictionsUntilSampling); i < pooled; i++) {
+      keyspace.database(poolDatabase[i]).tables().touchForUnlink(poolHash[i]);
+    }
     return any;
+  }
+
+  private static long population(Database database, EvictionPolicy policy) {
+    return policy.isExpiringOnly() ? database.expiring() : database.size();
+  }
+
+  /** Offers about {@code wanted} keys of one database. Returns false if it finds none. */
+  private boolean sample(Database database, EvictionPolicy policy, int wanted) {
+    EntryTables tables = database.tables();
+    sample.clear();
+    tables.sample(policy.isExpiringOnly(), keyspace.random(), wanted, sample);
+    sample.prefetch();
+    boolean any = false;
+    for (int i = 0; i < sample.size(); i++) {
+      long entry = sample.get(i);
+      if (!tables.isCopy(entry)) {
+        offer(database.index(), entry, score(policy.choice(), entry));
+        any = true;
+      }
+    }
+    if (any) {
+      return true;
+    }
+    // These buckets were empty, or held only copies. A single draw searches for longer.
+    long entry = tables.sample(policy.isExpiringOnly(), keyspace.random());
+    if (entry != 0) {
+      offer(database.index(), entry, score(policy.choice(), entry));
+    }
+    return entry != 0;
   }
 
   private long score(Choice choice, long entry) {
@@ -119,23 +168,25 @@ final class Eviction {
   }
 
   private void offer(int database, long entry, long score) {
+    if (pooled == POOL_SIZE && Long.compareUnsigned(score, poolScore[0]) <= 0) {
+      return;
+    }
+    int position = 0;
     for (int i = 0; i < pooled; i++) {
       if (poolEntry[i] == entry && poolDatabase[i] == database) {
         return;
       }
-    }
-    int position = 0;
-    while (position < pooled && Long.compareUnsigned(poolScore[position], score) < 0) {
-      position++;
+      position += Long.compareUnsigned(poolScore[i], score) < 0 ? 1 : 0;
     }
     if (pooled < POOL_SIZE) {
-      shift(position, position + 1, pooled - position);
-      pooled++;
-    } else if (position == 0) {
-      return;
+      for (int i = pooled++; i > position; i--) {
+        move(i - 1, i);
+      }
     } else {
       position--;
-      shift(1, 0, position);
+      for (int i = 0; i < position; i++) {
+        move(i + 1, i);
+      }
     }
     poolEntry[position] = entry;
     poolHash[position] = keyspace.hashOf(entry);
@@ -143,11 +194,11 @@ final class Eviction {
     poolScore[position] = score;
   }
 
-  private void shift(int from, int to, int count) {
-    System.arraycopy(poolEntry, from, poolEntry, to, count);
-    System.arraycopy(poolHash, from, poolHash, to, count);
-    System.arraycopy(poolDatabase, from, poolDatabase, to, count);
-    System.arraycopy(poolScore, from, poolScore, to, count);
+  private void move(int from, int to) {
+    poolEntry[to] = poolEntry[from];
+    poolHash[to] = poolHash[from];
+    poolDatabase[to] = poolDatabase[from];
+    poolScore[to] = poolScore[from];
   }
 
   @Override

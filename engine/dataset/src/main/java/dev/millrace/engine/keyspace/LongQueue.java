@@ -22,8 +22,13 @@ final class LongQueue {
   }
 
   long peek() {
-    assert size > 0;
-    return ring[head];
+    return get(0);
+  }
+
+  /** The value with this many others ahead of it. */
+  long get(int index) {
+    assert index < size;
+    return ring[(head + index) & (ring.length - 1)];
   }
 
   long remove() {

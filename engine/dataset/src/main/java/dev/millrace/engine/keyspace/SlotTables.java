@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.struct.Dict;
 import dev.millrace.engine.struct.DictWalks;
+import dev.millrace.engine.struct.EntrySample;
 import dev.millrace.engine.struct.EntryVisitor;
 import dev.millrace.engine.struct.PackedTable;
 import dev.millrace.engine.struct.Relocation;
@@ -299,8 +300,24 @@ final class SlotTables extends EntryTables {
     if (expiringOnly || counts.total() == 0) {
       return super.sample(expiringOnly, random);
     }
-    int slot = counts.slotOfKey(random.nextLong(counts.total()));
-    return loadDict(state(states, slot)).randomEntry(random);
+    return dictOfRandomKey(random).randomEntry(random);
+  }
+
+  /** Takes one bucket from each slot that it draws, or small slots would be sampled too rarely. */
+  @Override
+  void sample(boolean expiringOnly, RandomGenerator random, int wanted, EntrySample into) {
+    if (expiringOnly || counts.total() == 0) {
+      super.sample(expiringOnly, random, wanted, into);
+      return;
+    }
+    int end = into.size() + wanted;
+    for (int draws = 0; draws < wanted && into.size() < end; draws++) {
+      long _ = dictOfRandomKey(random).collect(random.nextLong() >>> 1, 1, into);
+    }
+  }
+
+  private Dict dictOfRandomKey(RandomGenerator random) {
+    return loadDict(state(states, counts.slotOfKey(random.nextLong(counts.total()))));
   }
 
   /**

@@ -69,6 +69,27 @@ class EvictionTest {
   }
 
   @Test
+  void shouldNotEvictACandidateThatWasReadAfterItWasSampled() {
+    fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
+    for (int i = 0; i < KEYS; i++) {
+      fixture.set(0, "k" + i, "v");
+    }
+    fixture.clock.millis += 60_000;
+    assertThat(fixture.keyspace.evictOne()).isPositive();
+    for (int i = 0; i < KEYS; i++) {
+      fixture.set(0, "new" + i, "v");
+    }
+    fixture.clock.millis += 60_000;
+    for (int i = 0; i < KEYS; i++) {
+      fixture.get(0, "k" + i);
+    }
+
+    assertThat(fixture.keyspace.evictOne()).isPositive();
+
+    assertThat(fixture.evicted.getLast()).contains("new");
+  }
+
+  @Test
   void shouldEvictTheLeastFrequentlyUsedKeys() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LFU);
     for (int i = 0; i < KEYS; i++) {

@@ -353,13 +353,16 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Samples distinct entries from consecutive buckets, starting at a random one. Cheaper than
-   * independent draws, and random enough for eviction.
+   * Adds distinct entries from consecutive buckets to a sample: about {@code wanted}, or fewer from
+   * a small or sparse table. Buckets are taken whole, so from a random position every entry is
+   * about equally likely.
    *
-   * @return the number of entries stored, at most {@code wanted}
+   * @param position any number that is not negative; the table wraps around
+   * @return the position after the last bucket. Calls that continue there reach every entry, but
+   *     may pass one over while the table is resized
    */
-  public int someEntries(RandomGenerator random, long[] into, int wanted) {
-    return size == 0 ? 0 : DictSample.some(this, random, into, wanted);
+  public long collect(long position, int wanted, EntrySample into) {
+    return DictSample.collect(this, position, wanted, into);
   }
 
   /**

@@ -2,7 +2,7 @@ package dev.millrace.engine.struct;
 
 import java.util.random.RandomGenerator;
 
-/** Draws entries at random from the tables of a dict. */
+/** Takes samples of the entries in the tables of a dict. */
 final class DictSample {
   /**
    * All entries are equally likely to be drawn, as long as no bucket chain has more entries than
@@ -11,6 +11,9 @@ final class DictSample {
   private static final int UNIFORM_CHAIN_MAX = 12;
 
   private static final int TRIES = 100;
+
+  /** Bounds the search in a table that is nearly empty. */
+  private static final int BUCKETS_PER_ENTRY_MAX = 20;
 
   private DictSample() {}
 
@@ -39,26 +42,18 @@ final class DictSample {
     throw new IllegalStateException("a dict that is not empty has no entry");
   }
 
-  /** Collects entries from consecutive buckets, starting at a random one; returns the count. */
-  static int some(DictSource tables, RandomGenerator random, long[] into, int wanted) {
+  /** Implements {@link Dict#collect}. */
+  static long collect(DictSource tables, long position, int wanted, EntrySample into) {
     long buckets = buckets(tables);
-    long start = random.nextLong(buckets);
-    long visits = Math.min(buckets, 10L * wanted);
-    int n = 0;
-    for (long i = 0; i < visits && n < wanted; i++) {
-      long bucket = headAt(tables, (start + i) % buckets);
-      while (bucket != 0 && n < wanted) {
-        int slots = Bucket.slots(bucket);
-        for (int s = 1; s <= slots && n < wanted; s++) {
-          long slot = Bucket.slot(bucket, s);
-          if (slot != 0) {
-            into[n++] = slot & Bucket.ADDRESS_MASK;
-          }
-        }
-        bucket = slots == Bucket.SLOTS ? 0 : Bucket.child(bucket);
-      }
+    long index = position < buckets ? position : position % buckets;
+    int end = into.size() + wanted;
+    for (long left = Math.min(buckets, (long) BUCKETS_PER_ENTRY_MAX * wanted);
+        left > 0 && into.size() < end;
+        left--) {
+      into.addChain(headAt(tables, index));
+      index = index + 1 == buckets ? 0 : index + 1;
     }
-    return n;
+    return index;
   }
 
   private static long buckets(DictSource tables) {

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.memory.Memory;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -181,20 +183,48 @@ class DictTest {
     }
   }
 
+  private List<Long> keysOf(EntrySample sample) {
+    return IntStream.range(0, sample.size()).mapToObj(i -> DictFixture.key(sample.get(i))).toList();
+  }
+
   @Test
-  void shouldSampleDistinctEntries() {
+  void aSampleShouldHoldDistinctEntriesWhateverTheSizeOfTheDict() {
+    SplittableRandom random = new SplittableRandom(6);
+    EntrySample sample = new EntrySample();
+    for (int size = 1; size <= 1000; size++) {
+      fill(size - 1, size);
+      sample.clear();
+      long _ = dict.collect(random.nextLong() >>> 1, 16, sample);
+      assertThat(keysOf(sample)).doesNotHaveDuplicates();
+      assertThat(sample.size()).isGreaterThanOrEqualTo(dict.isRehashing() ? 1 : Math.min(size, 16));
+    }
+  }
+
+  @Test
+  void samplesFromRandomPositionsShouldFavorNoEntryMuch() {
     SplittableRandom random = new SplittableRandom(6);
     fill(0, 3000);
-    long[] into = new long[16];
-    for (int i = 0; i < 1000; i++) {
-      int n = dict.someEntries(random, into, 16);
-      Set<Long> different = new HashSet<>();
-      for (int k = 0; k < n; k++) {
-        different.add(DictFixture.key(into[k]));
-      }
-      assertThat(different).hasSize(n);
-      assertThat(n).isPositive();
+    EntrySample sample = new EntrySample();
+    int[] drawn = new int[3000];
+    for (int i = 0; i < 30_000; i++) {
+      sample.clear();
+      long _ = dict.collect(random.nextLong() >>> 1, 40, sample);
+      keysOf(sample).forEach(key -> drawn[key.intValue()]++);
     }
+    // The mean is about 430. An entry behind sparse buckets is reached from more positions.
+    assertThat(Arrays.stream(drawn).min().orElseThrow()).isGreaterThan(200);
+    assertThat(Arrays.stream(drawn).max().orElseThrow()).isLessThan(800);
+  }
+
+  @Test
+  void consecutiveSamplesShouldReachEveryEntry() {
+    fill(0, 3000);
+    EntrySample sample = new EntrySample();
+    long position = 12_345;
+    while (sample.size() < 3000) {
+      position = dict.collect(position, 16, sample);
+    }
+    assertThat(new HashSet<>(keysOf(sample))).hasSize(3000);
   }
 
   @Test
