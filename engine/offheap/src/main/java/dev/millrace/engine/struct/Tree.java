@@ -30,6 +30,11 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   public interface Order {
     /** Negative, zero or positive as the item comes before, equals or comes after the other. */
     int compare(long item, long other);
+
+    /** Prefetches what {@link #compare} reads of an item, and returns any of those bytes. */
+    default byte touch(long item) {
+      return 0;
+    }
   }
 
   /**
@@ -79,7 +84,7 @@ public final class Tree extends TreeNodes implements AutoCloseable {
    * for a stored tree instead.
    */
   public Tree(SlabAllocator memory, Order order) {
-    super(memory);
+    super(memory, order);
     this.sought = new ItemTarget(order);
   }
 
@@ -135,7 +140,17 @@ public final class Tree extends TreeNodes implements AutoCloseable {
   /** Removes an item; returns whether it was present. */
   public boolean remove(long prefix, long item) {
     sought.wanted = item;
-    return remove(prefix, sought) != 0;
+    if (root == 0) {
+      return false;
+    }
+    long leaf = descend(prefix, sought, false);
+    int index = TreeNode.indexOf(leaf, prefix, item);
+    if (index < 0) {
+      // The tree may hold another item that is equal.
+      return remove(prefix, sought) != 0;
+    }
+    removeAt(leaf, index, 1);
+    return true;
   }
 
   /**
@@ -357,18 +372,10 @@ public final class Tree extends TreeNodes implements AutoCloseable {
 
   /** Binds this object to a tree saved by {@link #store}, leaving the previous tree untouched. */
   public void load(long state) {
-    root = storedRoot(state);
+    root = Memory.getLong(state);
     size = Memory.getLong(state + 8);
     nodeBytes = Memory.getLong(state + 16);
-    height = storedHeight(state);
-  }
-
-  static long storedRoot(long state) {
-    return Memory.getLong(state);
-  }
-
-  static int storedHeight(long state) {
-    return Memory.getInt(state + 24);
+    height = Memory.getInt(state + 24);
   }
 
   /** Binds this object to a new empty tree, leaving the previous tree untouched. */
@@ -394,6 +401,6 @@ public final class Tree extends TreeNodes implements AutoCloseable {
 
   @Override
   public String toString() {
-    return "Tree{size=" + size + ", height=" + height + "}";
+    return "Tree{size=" + size + ", height=" + height + ", touched=" + touched + "}";
   }
 }

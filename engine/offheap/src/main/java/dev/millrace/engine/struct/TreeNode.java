@@ -23,11 +23,11 @@ final class TreeNode {
   static final int LEAF_SLOTS = 62;
   static final int INNER_SLOTS = 31;
   static final int FIRST_LEAF_SLOTS = 2;
+  static final int LEAF_SLOT_SHIFT = 4;
+  static final int INNER_SLOT_SHIFT = 5;
 
   private static final int LEAF_HEADER = 24;
-  private static final int LEAF_SLOT_SHIFT = 4;
   private static final int INNER_HEADER = 8;
-  private static final int INNER_SLOT_SHIFT = 5;
   private static final int CAPACITY = 4;
   private static final int PREVIOUS = 8;
   private static final int NEXT = 16;
@@ -116,6 +116,17 @@ final class TreeNode {
 
   static void item(long slot, long item) {
     Memory.putLong(slot + ITEM, item);
+  }
+
+  /** The index of the leaf's slot with exactly this content, or -1. No item is read. */
+  static int indexOf(long leaf, long prefix, long item) {
+    for (int index = count(leaf) - 1; index >= 0; index--) {
+      long slot = leafSlot(leaf, index);
+      if (item(slot) == item && prefix(slot) == prefix) {
+        return index;
+      }
+    }
+    return -1;
   }
 
   /** Sets the prefix and item of a leaf or inner slot. */

@@ -24,7 +24,14 @@ abstract class TreeNodes {
 
   private static final int INNER_MERGED = TreeNode.INNER_SLOTS * 7 / 8;
 
+  /** The slots of a leaf in one cache line. */
+  private static final int STRIDE = 4;
+
+  /** The items that are prefetched together. Two rounds then search a whole leaf. */
+  private static final int PIVOTS = 8;
+
   final SlabAllocator memory;
+  private final Tree.Order order;
   long root;
   long size;
   long nodeBytes;
@@ -44,8 +51,12 @@ abstract class TreeNodes {
   private final long[] path = new long[MAX_HEIGHT];
   private final int[] indexes = new int[MAX_HEIGHT];
 
-  TreeNodes(SlabAllocator memory) {
+  /** Keeps the prefetching loads from being optimized away. */
+  int touched;
+
+  TreeNodes(SlabAllocator memory, Tree.Order order) {
     this.memory = memory;
+    this.order = order;
   }
 
   final void createRoot() {
@@ -68,46 +79,89 @@ abstract class TreeNodes {
    * set, the slot must be strictly after the target.
    */
   final int position(long leaf, long prefix, Tree.Target target, boolean after) {
-    exact = false;
-    int low = 0;
-    int high = TreeNode.count(leaf);
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      int order = compare(prefix, target, TreeNode.leafSlot(leaf, middle));
-      exact |= order == 0;
-      if (order > 0 || (after && order == 0)) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low;
+    return search(
+        TreeNode.leafSlot(leaf, 0),
+        TreeNode.LEAF_SLOT_SHIFT,
+        TreeNode.count(leaf),
+        prefix,
+        target,
+        after);
   }
 
-  private static int compare(long prefix, Tree.Target target, long slot) {
-    long other = TreeNode.prefix(slot);
-    if (prefix != other) {
-      return prefix < other ? -1 : 1;
+  /**
+   * Counts the slots that sort before the target, or with {@code after} also an equal one.
+   *
+   * @param first the address of the first slot
+   * @param shift log2 of a slot's size
+   */
+  private int search(
+      long first, int shift, int count, long prefix, Tree.Target target, boolean after) {
+    exact = false;
+    // The CPU loads the cache lines of a linear search together, and those of a binary search one
+    // after another.
+    int low = 0;
+    while (low + STRIDE < count && TreeNode.prefix(first + (low + STRIDE << shift)) < prefix) {
+      low += STRIDE;
     }
-    return target.compareTo(TreeNode.item(slot));
+    while (low < count && TreeNode.prefix(first + (low << shift)) < prefix) {
+      low++;
+    }
+    int high = low;
+    while (high + STRIDE < count && TreeNode.prefix(first + (high + STRIDE << shift)) == prefix) {
+      high += STRIDE;
+    }
+    while (high < count && TreeNode.prefix(first + (high << shift)) == prefix) {
+      high++;
+    }
+    return low == high
+        ? low
+        : low + searchItems(first + (low << shift), shift, high - low, target, after);
+  }
+
+  /**
+   * Like {@link #search}, among slots with the target's prefix. Each comparison may miss the cache,
+   * so a round prefetches evenly spaced items and then finds the gap between two of them.
+   */
+  private int searchItems(long first, int shift, int count, Tree.Target target, boolean after) {
+    int low = 0;
+    int high = count;
+    while (low < high) {
+      int step = Math.ceilDiv(high - low, PIVOTS);
+      int pivots = (high - low) / step;
+      for (int i = low + step - 1; i < high; i += step) {
+        touched += order.touch(TreeNode.item(first + (i << shift)));
+      }
+      int passed = 0;
+      int limit = pivots;
+      while (passed < limit) {
+        int middle = (passed + limit) >>> 1;
+        int sign =
+            target.compareTo(TreeNode.item(first + (low + (middle + 1) * step - 1 << shift)));
+        exact |= sign == 0;
+        if (sign > 0 || (after && sign == 0)) {
+          passed = middle + 1;
+        } else {
+          limit = middle;
+        }
+      }
+      low += passed * step;
+      high = passed < pivots ? low + step - 1 : high;
+    }
+    return low;
   }
 
   /**
    * Returns the index of the child in which a search continues: the last child whose first key is
    * at most the search key. Returns 0 if the search key precedes all children.
    */
-  private static int childOf(long inner, long prefix, Tree.Target target) {
-    int low = 1;
-    int high = TreeNode.count(inner);
-    while (low < high) {
-      int middle = (low + high) >>> 1;
-      if (compare(prefix, target, TreeNode.innerSlot(inner, middle)) >= 0) {
-        low = middle + 1;
-      } else {
-        high = middle;
-      }
-    }
-    return low - 1;
+  private int childOf(long inner, long prefix, Tree.Target target) {
+    return search(
+        TreeNode.innerSlot(inner, 1),
+        TreeNode.INNER_SLOT_SHIFT,
+        TreeNode.count(inner) - 1,
+        prefix,
+        target,
+        true);
   }
 
   /**

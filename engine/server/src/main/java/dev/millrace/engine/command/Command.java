@@ -60,6 +60,7 @@ public final class Command implements KnownCommand {
   private final int firstKey;
   private final int lastKey;
   private final int step;
+  private final int firstCountedKey;
   private final int member;
 
   private int number = -1;
@@ -123,6 +124,9 @@ public final class Command implements KnownCommand {
             ? 0
             : first.lastKey() >= 0 ? first.beginIndex() + first.lastKey() : first.lastKey();
     this.step = simple && first != null ? first.step() : 0;
+    boolean counted =
+        first != null && first.beginIndex() > 0 && first.find() == KeySpec.Find.KEYNUM;
+    this.firstCountedKey = counted && first != null ? first.beginIndex() + 1 : 0;
     this.member = builder.member;
     Map<String, Command> children = new LinkedHashMap<>();
     for (Builder child : builder.subcommands) {
@@ -372,6 +376,11 @@ public final class Command implements KnownCommand {
   @Override
   public int firstKey() {
     return firstKey;
+  }
+
+  @Override
+  public int firstCountedKey() {
+    return firstCountedKey;
   }
 
   @Override

@@ -31,6 +31,9 @@ public final class LookAhead {
   /** The maximum number of keys prefetched for one command; more would not stay in the caches. */
   private static final int KEYS_MAX = 1024;
 
+  /** An expiry table with fewer keys stays in the caches. */
+  private static final int EXPIRING_CACHED_MAX = 10_000;
+
   private final Keyspace keyspace;
   private final long[] keyHashes = new long[KEYS_MAX];
 
@@ -73,9 +76,24 @@ public final class LookAhead {
     Database database = keyspace.database(databaseIndex);
     int end = Math.min(batch.count(), from + GROUP);
     for (int i = from; i < end; i++) {
-      long hash = batch.keyHash(i);
+      long hash = batch.likelyKeyHash(i, keyspace.hashing());
       if (hash != 0) {
         database.prefetch(hash);
+      }
+    }
+    loadExpiryBuckets(batch, from, end, database);
+  }
+
+  /**
+   * Prefetches the buckets that the commands {@code [from, end)} may change in the expiry table.
+   */
+  static void loadExpiryBuckets(RequestBuffer batch, int from, int end, Database database) {
+    if (database.expiring() < EXPIRING_CACHED_MAX) {
+      return;
+    }
+    for (int i = from; i < end; i++) {
+      if (batch.command(i) instanceof Command command && command.isWrite()) {
+        database.expiry().prefetch(batch.keyHash(i));
       }
     }
   }
@@ -88,7 +106,7 @@ public final class LookAhead {
     Database database = keyspace.database(databaseIndex);
     int end = Math.min(batch.count(), from + GROUP);
     for (int i = from; i < end; i++) {
-      long hash = batch.keyHash(i);
+      long hash = batch.likelyKeyHash(i, keyspace.hashing());
       if (hash != 0) {
         addEntry(database.likely(hash));
       }

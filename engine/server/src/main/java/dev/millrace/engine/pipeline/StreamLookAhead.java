@@ -5,17 +5,13 @@ import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.CacheLines;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.memory.RealParser;
-import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.struct.Dict;
-import dev.millrace.engine.value.sortedset.ScorePaths;
-import java.util.Objects;
 
 /**
  * Prefetches the data of a replication stream's next commands. A stream is known far ahead and
- * consists of writes, so this goes further than {@link LookAhead}: larger groups, whole small
- * collections, and the trees of sorted sets.
+ * consists of writes, so this goes further than {@link LookAhead}: larger groups, and whole small
+ * collections.
  *
  * <p>Each stage reads only what the one before has loaded. The dataset does not change in between.
  *
@@ -28,21 +24,14 @@ public final class StreamLookAhead {
   /** Beyond this, the CPU's own prefetcher follows a sequential access. */
   private static final int VALUE_BYTES_MAX = 512;
 
-  /** In ZADD without options, the member is this argument and follows its score. */
-  private static final int SCORED_MEMBER = 3;
-
   private final Keyspace keyspace;
   private final CacheLines lines = new CacheLines();
-  private final ScorePaths scores = new ScorePaths();
-  private final RealParser parser = new RealParser();
-  private final Request request = new Request();
 
   // Parallel arrays. Each stage keeps the commands that the next one has work for.
   private final int[] commands = new int[GROUP];
   private final long[] entries = new long[GROUP];
   private final long[] dicts = new long[GROUP];
   private final long[] memberHashes = new long[GROUP];
-  private final long[] items = new long[GROUP];
 
   /** Keeps the loads from being optimized away. */
   private long touched;
@@ -59,12 +48,9 @@ public final class StreamLookAhead {
         database.prefetch(batch.keyHash(i));
       }
     }
+    LookAhead.loadExpiryBuckets(batch, from, end, database);
     int keys = loadEntries(batch, from, end, database);
-    int members = loadValues(batch, keys, database);
-    if (members > 0) {
-      loadItems(members);
-      loadScores(batch, members);
-    }
+    loadItems(loadValues(batch, keys, database));
   }
 
   private int loadEntries(RequestBuffer batch, int from, int end, Database database) {
@@ -99,8 +85,6 @@ public final class StreamLookAhead {
       } else {
         long bucket = Dict.bucketStored(dict, hash);
         lines.add(bucket, bucket + 1);
-        commands[count] = commands[i];
-        entries[count] = entry;
         dicts[count] = dict;
         memberHashes[count] = hash;
         count++;
@@ -112,29 +96,12 @@ public final class StreamLookAhead {
 
   private void loadItems(int members) {
     for (int i = 0; i < members; i++) {
-      items[i] = Dict.likelyStored(dicts[i], memberHashes[i]);
-      if (items[i] != 0) {
-        lines.add(items[i], items[i] + 1);
+      long item = Dict.likelyStored(dicts[i], memberHashes[i]);
+      if (item != 0) {
+        lines.add(item, item + 1);
       }
     }
     lines.load();
-  }
-
-  private void loadScores(RequestBuffer batch, int members) {
-    for (int i = 0; i < members; i++) {
-      if (Entry.type(entries[i]) != Entry.ZSET) {
-        continue;
-      }
-      if (items[i] != 0) {
-        scores.addItem(entries[i], items[i]);
-      }
-      batch.select(commands[i], request);
-      if (Objects.requireNonNull(request.command()).member() == SCORED_MEMBER) {
-        parser.parse(request.address(SCORED_MEMBER - 1), request.length(SCORED_MEMBER - 1));
-        scores.addScore(entries[i], parser.value());
-      }
-    }
-    scores.load();
   }
 
   @Override

@@ -155,13 +155,26 @@ public class RequestBuffer implements AutoCloseable {
    */
   public final long memberHash(int i) {
     KnownCommand command = commands[i];
-    int member = command == null ? 0 : command.member();
-    int at = firstArgument[i] + member;
-    if (member == 0 || at >= firstArgument[i + 1]) {
-      return 0;
+    long word = command == null ? 0 : optionalArgument(i, command.member());
+    return word == 0 ? 0 : Memory.hash(base + (word >>> 32), word & 0xffffffffL);
+  }
+
+  /**
+   * Like {@link #keyHash}, but also guesses the first key of a script. Good only for prefetching.
+   */
+  public final long likelyKeyHash(int i, KeyHashing hashing) {
+    KnownCommand command = commands[i];
+    if (keyHashes[i] != 0 || command == null) {
+      return keyHashes[i];
     }
-    long word = argumentWord(at);
-    return Memory.hash(base + (word >>> 32), word & 0xffffffffL);
+    long word = optionalArgument(i, command.firstCountedKey());
+    return word == 0 ? 0 : hashing.hash(base + (word >>> 32), word & 0xffffffffL);
+  }
+
+  /** The word of an argument of command i; 0 for the name, or if the command is too short. */
+  private long optionalArgument(int i, int argument) {
+    int at = firstArgument[i] + argument;
+    return argument == 0 || at >= firstArgument[i + 1] ? 0 : argumentWord(at);
   }
 
   /** The protocol error after the last command; null if there is none. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandRunner;
+import dev.millrace.engine.memory.KeyHashing;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.protocol.RequestBuffer;
@@ -90,6 +91,16 @@ class LookAheadTest {
     assertThat(batch.memberHash(0)).isZero();
     decode("UNKNOWN", "key", "member");
     assertThat(batch.memberHash(0)).isZero();
+  }
+
+  @Test
+  void shouldPrefetchTheFirstKeyOfAScript() {
+    KeyHashing hashing = runner.keyspace().hashing();
+    decode("EVAL", "return 1", "2", "first", "second");
+    assertThat(batch.likelyKeyHash(0, hashing)).isEqualTo(hash("first"));
+    assertThat(batch.keyHash(0)).isZero();
+    decode("EVAL", "return 1", "0");
+    assertThat(batch.likelyKeyHash(0, hashing)).isZero();
   }
 
   @Test

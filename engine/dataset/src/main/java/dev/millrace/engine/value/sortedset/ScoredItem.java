@@ -33,7 +33,18 @@ final class ScoredItem {
       };
 
   /** Orders items with equal scores by their member bytes. */
-  static final Tree.Order ORDER = ScoredItem::compare;
+  static final Tree.Order ORDER =
+      new Tree.Order() {
+        @Override
+        public int compare(long a, long b) {
+          return a == b ? 0 : Memory.compare(address(a), length(a), address(b), length(b));
+        }
+
+        @Override
+        public byte touch(long item) {
+          return Memory.getByte(item + MEMBER);
+        }
+      };
 
   private static final int MEMBER = 8;
 
@@ -72,10 +83,6 @@ final class ScoredItem {
 
   static long address(long item) {
     return MemberItem.address(item + MEMBER);
-  }
-
-  private static int compare(long a, long b) {
-    return a == b ? 0 : Memory.compare(address(a), length(a), address(b), length(b));
   }
 
   /** Maps a score to a long with the same sort order; -0 and +0 map to the same value. */

@@ -30,7 +30,7 @@ final class ScoredTable {
   /** The size of the state that a large sorted set stores inside its keyspace entry. */
   static final int STATE_BYTES = ItemTable.STATE_BYTES + Tree.STATE_BYTES;
 
-  static final int TREE = ItemTable.STATE_BYTES;
+  private static final int TREE = ItemTable.STATE_BYTES;
 
   /**
    * The approximate number of elements per tree node. Used to estimate how many elements must be
