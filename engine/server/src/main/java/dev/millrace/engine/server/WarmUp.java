@@ -119,7 +119,7 @@ final class WarmUp {
       }
       do {
         awaitSettledReplica();
-      } while (!runWorkload(this::awaitSpareTime));
+      } while (!awaitSpareTime() || !runWorkload(this::awaitSpareTime));
       LOG.info("The request path is warmed up for a promotion");
     } catch (ExecutionException e) {
       LOG.info(
@@ -130,8 +130,12 @@ final class WarmUp {
   }
 
   private boolean awaitSpareTime() throws InterruptedException {
-    long millis = pace.pauseMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
-    boolean _ = roleChanges.tryAcquire(millis, TimeUnit.MILLISECONDS);
+    long millis;
+    do {
+      // Even one round in a peak would make the JIT compiler discard the code that the peak runs.
+      millis = pace.pauseMillis(TimeUnit.NANOSECONDS.toMillis(System.nanoTime()));
+      boolean _ = roleChanges.tryAcquire(millis, TimeUnit.MILLISECONDS);
+    } while (millis == WarmUpPace.PEAK_PAUSE_MILLIS && link.isSet());
     return link.isSet() && isCurrent.getAsBoolean();
   }
 
@@ -210,6 +214,8 @@ final class WarmUp {
             "--dir", String.valueOf(socket.getParent()),
             "--appendonly", "no",
             "--save", "",
+            "--maxmemory", "4mb",
+            "--maxmemory-policy", "allkeys-lru",
             "--io-threads", "1",
             "--io-transport", config.network.ioTransport.text(),
             "--executor-affinity", config.network.executorAffinity.text(),

@@ -24,26 +24,36 @@ final class WarmUpClients implements AutoCloseable {
   private static final int CLIENTS = 32;
   private static final int REQUESTS = 2048;
   private static final int KEYS = 200;
+
+  /** The digits that make a key new each time that its request is sent. */
+  private static final String SERIAL = "@@@@@@";
+
+  /** How far into a request those digits reach. */
+  private static final int KEY_END_MAX = 32;
+
   private static final int PADDING_MAX = 50;
   private static final int PIPELINE_MAX = 100;
   private static final int VALUE_BYTES_MAX = 1500;
 
   /**
-   * Templates of the most frequent requests. {@code #} stands for a random number and {@code V} for
-   * a value.
+   * Templates of the most frequent requests. {@code #} stands for a random number, {@code @} for a
+   * new one, and {@code V} for a value. New keys expire, or fill the server until it evicts.
    */
   private static final List<String> USUAL = List.of("GET s:#", "GET s:#", "SET s:# V");
 
   private static final List<String> OTHERS =
       List.of(
           "SET s:# V EX 100",
+          "SET e:@ V PX 20",
+          "SET c:@ V EX 100",
           "DEL s:#",
           "EXISTS s:#",
           "EXPIRE s:# 100",
           "TTL s:#",
           "MGET s:# s:# s:#",
           "INCR n:#",
-          "HSET h:# f #",
+          "HSET h:# f # g 1700000# v abcdefghijklmnopqrstuvwxyz",
+          "EXPIRE h:# 100",
           "HGET h:# f",
           "HGETALL h:#",
           "LPUSH l #",
@@ -51,8 +61,16 @@ final class WarmUpClients implements AutoCloseable {
           "SADD t #",
           "SISMEMBER t #",
           "ZADD z # #",
+          "ZINCRBY z 1 m#",
           "ZRANGE z 0 9",
+          "XADD x MAXLEN ~ 500 * f # v V",
+          "EVAL S 1 r:# 50",
           "PING");
+
+  /** {@code S} in a template: a rate limiter. */
+  private static final String SCRIPT =
+      "local n = redis.call('INCR', KEYS[1])"
+          + " if n == 1 then redis.call('PEXPIRE', KEYS[1], ARGV[1]) end return n";
 
   /** The last request of each pipeline. Its reply marks the end of the pipeline's replies. */
   private static final byte[] LAST = encode(List.of("ECHO", "~~~~~~"));
@@ -70,9 +88,12 @@ final class WarmUpClients implements AutoCloseable {
     List<String> arguments = new ArrayList<>();
     for (String word : kinds.get(random.nextInt(kinds.size())).split(" ", -1)) {
       arguments.add(
-          word.equals("V")
-              ? "v".repeat(1 + random.nextInt(random.nextBoolean() ? 100 : VALUE_BYTES_MAX))
-              : word.replace("#", drawNumber(word.contains(":"))));
+          switch (word) {
+            case "S" -> SCRIPT;
+            case "V" ->
+                "v".repeat(1 + random.nextInt(random.nextBoolean() ? 100 : VALUE_BYTES_MAX));
+            default -> word.replace("#", drawNumber(word.contains(":"))).replace("@", SERIAL);
+          });
     }
     return encode(arguments);
   }
@@ -122,7 +143,7 @@ final class WarmUpClients implements AutoCloseable {
   private void send(SocketChannel socket, int count) throws IOException {
     buffer.clear();
     for (int i = 0; i < count; i++) {
-      buffer.put(requests.get(random.nextInt(REQUESTS)));
+      put(requests.get(random.nextInt(REQUESTS)));
     }
     if (count > 1) {
       buffer.put(LAST);
@@ -132,6 +153,16 @@ final class WarmUpClients implements AutoCloseable {
       socket.write(buffer);
     }
     buffer.clear();
+  }
+
+  private void put(byte[] request) {
+    int start = buffer.position();
+    buffer.put(request);
+    for (int i = 0; i < Math.min(request.length, KEY_END_MAX); i++) {
+      if (request[i] == '@') {
+        buffer.put(start + i, (byte) ('0' + random.nextInt(10)));
+      }
+    }
   }
 
   /** Blocks until some reply bytes arrive, and appends them to the buffer. */

@@ -18,14 +18,16 @@ final class WarmUpPace {
   private static final double IDLE_LOAD = 0.4;
   private static final double FULL_LOAD = 0.7;
   private static final long PAUSE_MILLIS_MAX = 100;
-  private static final long PEAK_PAUSE_MILLIS = 2000;
+
+  /** The pause in a peak. It is repeated until the peak ends, without a round in between. */
+  static final long PEAK_PAUSE_MILLIS = 2000;
 
   /** How long the warm-up waits for peaks in total. After that, a full load counts as normal. */
   private static final long PEAK_MILLIS_MAX = 120_000;
 
   private final DoubleSupplier cpuLoad;
   private long nextSampleMillis = Long.MIN_VALUE;
-  private double load;
+  private double load = 1;
   private long peakMillis;
 
   /**

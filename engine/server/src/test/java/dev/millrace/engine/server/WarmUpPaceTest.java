@@ -22,6 +22,11 @@ class WarmUpPaceTest {
   }
 
   @Test
+  void shouldNotRunItsFirstRoundInAPeak() {
+    assertThat(new WarmUpPace(() -> 1).pauseMillis(0)).isEqualTo(WarmUpPace.PEAK_PAUSE_MILLIS);
+  }
+
+  @Test
   void shouldWaitOutAPeakButEndUnderAFullLoadThatLasts() {
     assertThat(millisFor(50, 1)).isGreaterThan(90_000);
     assertThat(millisFor(1700, 1)).isLessThan(300_000);
