@@ -9,7 +9,7 @@ import java.lang.invoke.MethodHandle;
 
 /**
  * One-to-one bindings of the Lua C API functions that Millrace uses; pointers are raw addresses.
- * See chapter 3 of the Lua 5.1 reference manual.
+ * See chapter 3 of the Lua 5.1 reference manual. The simplest use {@link LuaLayout} instead of C.
  *
  * <p>Some functions raise Lua errors when misused (a nil key, unreserved stack space). Such an
  * error would longjmp across Java frames and crash the process, so callers must validate first.
@@ -42,10 +42,6 @@ public final class LuaApi {
       LuaLibrary.handle("lua_newstate", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG));
   private static final MethodHandle CLOSE =
       LuaLibrary.handle("lua_close", FunctionDescriptor.ofVoid(JAVA_LONG));
-  private static final MethodHandle TOP =
-      LuaLibrary.criticalHandle("lua_gettop", FunctionDescriptor.of(JAVA_INT, JAVA_LONG));
-  private static final MethodHandle SET_TOP =
-      LuaLibrary.criticalHandle("lua_settop", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_VALUE =
       LuaLibrary.criticalHandle("lua_pushvalue", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle REMOVE =
@@ -56,8 +52,6 @@ public final class LuaApi {
       LuaLibrary.handle("lua_replace", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle CHECK_STACK =
       LuaLibrary.handle("lua_checkstack", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
-  private static final MethodHandle TYPE =
-      LuaLibrary.criticalHandle("lua_type", FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_INT));
   private static final MethodHandle TO_NUMBER =
       LuaLibrary.criticalHandle(
           "lua_tonumber", FunctionDescriptor.of(JAVA_DOUBLE, JAVA_LONG, JAVA_INT));
@@ -82,13 +76,6 @@ public final class LuaApi {
   private static final MethodHandle OBJECT_LENGTH =
       LuaLibrary.criticalHandle(
           "lua_objlen", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_INT));
-  private static final MethodHandle PUSH_NIL =
-      LuaLibrary.criticalHandle("lua_pushnil", FunctionDescriptor.ofVoid(JAVA_LONG));
-  private static final MethodHandle PUSH_NUMBER =
-      LuaLibrary.criticalHandle(
-          "lua_pushnumber", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_DOUBLE));
-  private static final MethodHandle PUSH_BOOLEAN =
-      LuaLibrary.criticalHandle("lua_pushboolean", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle PUSH_LSTRING =
       LuaLibrary.handle(
           "lua_pushlstring", FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_LONG, JAVA_LONG));
@@ -165,19 +152,11 @@ public final class LuaApi {
   }
 
   public static int top(long state) {
-    try {
-      return (int) TOP.invokeExact(state);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
+    return LuaLayout.top(state);
   }
 
   public static void setTop(long state, int index) {
-    try {
-      SET_TOP.invokeExact(state, index);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
+    LuaLayout.setTop(state, index);
   }
 
   public static void pushValue(long state, int index) {
@@ -213,6 +192,9 @@ public final class LuaApi {
   }
 
   public static boolean checkStack(long state, int slots) {
+    if (LuaLayout.hasRoom(state, slots)) {
+      return true;
+    }
     try {
       return (int) CHECK_STACK.invokeExact(state, slots) != 0;
     } catch (Throwable impossible) {
@@ -221,14 +203,13 @@ public final class LuaApi {
   }
 
   public static int type(long state, int index) {
-    try {
-      return (int) TYPE.invokeExact(state, index);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
+    return LuaLayout.type(state, index);
   }
 
   public static double toNumber(long state, int index) {
+    if (type(state, index) == TYPE_NUMBER) {
+      return LuaLayout.number(state, index);
+    }
     try {
       return (double) TO_NUMBER.invokeExact(state, index);
     } catch (Throwable impossible) {
@@ -252,9 +233,13 @@ public final class LuaApi {
     }
   }
 
-  public static long toLString(long state, int index, long lengthAddress) {
+  /** The bytes of a string, or of a number, which is converted in place. Otherwise 0. */
+  public static long toText(long state, int index) {
+    if (type(state, index) == TYPE_STRING) {
+      return LuaLayout.stringBytes(state, index);
+    }
     try {
-      return (long) TO_LSTRING.invokeExact(state, index, lengthAddress);
+      return (long) TO_LSTRING.invokeExact(state, index, 0L);
     } catch (Throwable impossible) {
       throw failed(impossible);
     }
@@ -287,6 +272,9 @@ public final class LuaApi {
   /** The value must not be a number, because Lua would allocate its text in a critical call. */
   public static long objectLength(long state, int index) {
     assert type(state, index) != TYPE_NUMBER;
+    if (type(state, index) == TYPE_STRING) {
+      return LuaLayout.stringLength(state, index);
+    }
     try {
       return (long) OBJECT_LENGTH.invokeExact(state, index);
     } catch (Throwable impossible) {
@@ -295,27 +283,15 @@ public final class LuaApi {
   }
 
   public static void pushNil(long state) {
-    try {
-      PUSH_NIL.invokeExact(state);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
+    LuaLayout.push(state, TYPE_NIL, 0);
   }
 
   public static void pushNumber(long state, double value) {
-    try {
-      PUSH_NUMBER.invokeExact(state, value);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
+    LuaLayout.push(state, TYPE_NUMBER, Double.doubleToRawLongBits(value));
   }
 
   public static void pushBoolean(long state, int value) {
-    try {
-      PUSH_BOOLEAN.invokeExact(state, value);
-    } catch (Throwable impossible) {
-      throw failed(impossible);
-    }
+    LuaLayout.push(state, TYPE_BOOLEAN, value == 0 ? 0 : 1);
   }
 
   public static void pushLString(long state, long address, long bytes) {

@@ -7,7 +7,7 @@ import java.util.Objects;
 record LuaBytes(long address, int length) {
   /** The string or number at a stack index; a number is converted in place. */
   static LuaBytes of(long lua, int index) {
-    return new LuaBytes(LuaApi.toLString(lua, index, 0), (int) LuaApi.objectLength(lua, index));
+    return new LuaBytes(LuaApi.toText(lua, index), (int) LuaApi.objectLength(lua, index));
   }
 
   /** A string or number argument; raises a Lua error for other types. */

@@ -27,7 +27,7 @@ final class LuaMemory {
   private static final FunctionDescriptor TYPE =
       FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG, JAVA_LONG);
 
-  private static final int VALUE_BYTES = 16;
+  private static final int VALUE_BYTES = LuaLayout.VALUE_BYTES;
 
   /** The initial size of a Lua 5.1 stack: {@code BASIC_STACK_SIZE + EXTRA_STACK} = 45 values. */
   private static final int INITIAL_STACK_BYTES = 45 * VALUE_BYTES;

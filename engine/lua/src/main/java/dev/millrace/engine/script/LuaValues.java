@@ -90,7 +90,7 @@ public final class LuaValues {
    * @throws MemoryRefusedError if copies of it could exhaust the heap
    */
   public static byte[] bytes(long lua, int index) {
-    long address = LuaApi.toLString(lua, index, 0);
+    long address = LuaApi.toText(lua, index);
     if (address == 0) {
       return new byte[0];
     }
@@ -101,7 +101,7 @@ public final class LuaValues {
 
   /** A zero-copy view of a string or number of any length, valid while it is on the stack. */
   public static ByteBuffer view(long lua, int index) {
-    long address = LuaApi.toLString(lua, index, 0);
+    long address = LuaApi.toText(lua, index);
     return address == 0
         ? ByteBuffer.allocate(0)
         : Native.view(address, LuaApi.objectLength(lua, index));

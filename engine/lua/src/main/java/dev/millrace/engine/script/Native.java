@@ -32,6 +32,10 @@ final class Native {
     return Memory.rawInt(address);
   }
 
+  static void putInt(long address, int value) {
+    Memory.rawPutInt(address, value);
+  }
+
   static long getLong(long address) {
     return Memory.rawLong(address);
   }

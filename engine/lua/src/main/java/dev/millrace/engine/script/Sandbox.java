@@ -41,6 +41,7 @@ public final class Sandbox {
   private final ProtectedCalls calls;
   private long[] readOnly = new long[16];
   private int readOnlyCount;
+  private int nextArrayReference = 2 * FIRST_BACKING_TABLE;
   private final int globals;
   private final long globalsPointer;
   private final long nextAddress;
@@ -244,7 +245,7 @@ public final class Sandbox {
   }
 
   /** Pops a value and assigns it to a global variable, whose name is a preallocated constant. */
-  public void setGlobal(LuaText name) {
+  void setGlobal(LuaText name) {
     name.push(state.main());
     setNamedGlobal();
   }
@@ -257,6 +258,13 @@ public final class Sandbox {
     LuaApi.insert(lua, -3);
     LuaApi.rawSet(lua, -3);
     LuaApi.setTop(lua, -2);
+  }
+
+  /** Declares a global variable that gets a new array for each script. */
+  public GlobalArray globalArray(LuaText name) {
+    int first = nextArrayReference;
+    nextArrayReference += GlobalArray.LENGTHS;
+    return new GlobalArray(this, state.main(), name, first);
   }
 
   /** Sets a global function. */

@@ -73,6 +73,7 @@ class HotCommandsTest {
     all.put("set", CommandRunner.encode("SET", "k", "value"));
     all.put("set-large", CommandRunner.encode("SET", "large", "v".repeat(2000)));
     all.put("set-px", CommandRunner.encode("SET", "k", "value", "PX", "100000"));
+    all.put("eval", CommandRunner.encode("EVAL", "return redis.call('INCR', KEYS[1])", "1", "n"));
     all.put("get", CommandRunner.encode("GET", "k"));
     all.put("get-missing", CommandRunner.encode("GET", "missing"));
     all.put("incr", CommandRunner.encode("INCR", "counter"));

@@ -280,7 +280,7 @@ final class LuaReplies {
    * not fit on the Java heap.
    */
   private static void bulk(long lua, int index, ReplyWriter out) {
-    long address = LuaApi.toLString(lua, index, 0);
+    long address = LuaApi.toText(lua, index);
     long bytes = LuaApi.objectLength(lua, index);
     if (bytes == 0) {
       out.bulk("");

@@ -46,6 +46,7 @@ final class ScriptCalls implements AutoCloseable {
   private static final String ANOTHER_SLOT =
       "ERR Script attempted to access keys that do not hash to the same slot";
   private static final String STALE = "ERR Can not execute the command on a stale replica";
+  private static final byte[] EMPTY = {};
   private static final byte[] BLOCK = "block".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] GROUP = "group".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] STREAMS = "streams".getBytes(StandardCharsets.US_ASCII);
@@ -58,7 +59,7 @@ final class ScriptCalls implements AutoCloseable {
   private final Request request = new Request();
   private final LuaReplies replies = new LuaReplies();
 
-  /** Scratch space for a string's length or a number's digits. */
+  /** Scratch space for a number's digits. */
   private final Region scratch = new Region(Decimal.MAX_LENGTH);
 
   private final RedisVersion version;
@@ -72,6 +73,11 @@ final class ScriptCalls implements AutoCloseable {
     this.commands = commands;
     this.client = new Client(0, null, new ReplyWriter(pool, new DroppedReplies()), 0);
     client.authenticate(true);
+  }
+
+  /** The client that runs a script's commands. */
+  Client client() {
+    return client;
   }
 
   /** The version that the server reports. */
@@ -191,10 +197,10 @@ final class ScriptCalls implements AutoCloseable {
     for (int i = 1; i <= count; i++) {
       int type = LuaApi.type(lua, i);
       if (type == LuaApi.TYPE_STRING) {
-        long address = LuaApi.toLString(lua, i, scratch.address());
-        int bytes = (int) Memory.getLong(scratch.address());
+        long address = LuaApi.toText(lua, i);
+        int bytes = (int) LuaApi.objectLength(lua, i);
         if (bytes == 0) {
-          arguments.argument(new byte[0]);
+          arguments.argument(EMPTY);
           continue;
         }
         Memory.adopt(address, bytes);

@@ -9,6 +9,7 @@ import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.protocol.ReplyPool;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
+import dev.millrace.engine.script.GlobalArray;
 import dev.millrace.engine.script.Interrupt;
 import dev.millrace.engine.script.LuaApi;
 import dev.millrace.engine.script.LuaLibrary;
@@ -50,6 +51,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
 
   private final Environment environment;
   private final ScriptCalls calls;
+  private final ScriptRun reusedRun;
   private final RandomNumbers random = new RandomNumbers();
   private final Supplier<ScriptRunner> runner;
   private final LongSupplier busyMillis;
@@ -74,6 +76,7 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
       Supplier<List<Path>> directories) {
     this.environment = environment;
     this.calls = new ScriptCalls(commands.typed(), replies, commands.version());
+    this.reusedRun = new ScriptRun(environment, calls.client());
     this.runner = runner;
     this.busyMillis = busyMillis;
     this.directories = directories;
@@ -257,8 +260,8 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
     Command command = call.command();
     long nowMillis = call.serverMillis();
     ScriptRunner scriptRunner = runner.get();
-    ScriptRun run =
-        new ScriptRun(environment, client, request, name, function, flags, readOnly, nowMillis);
+    ScriptRun run = reusedRun;
+    run.begin(client, request, name, function, flags, readOnly, nowMillis);
     run.slot = run.allowCrossSlot ? -1 : scriptRunner.slot(client, request, command);
     boolean succeeded;
     calls.begin(run, scriptRunner);
@@ -316,6 +319,17 @@ public final class ScriptEngine implements Interrupt, AutoCloseable {
   /** Pushes a range of command arguments as a Lua table. */
   static void pushArguments(long lua, Call call, int from, int count) {
     LuaApi.createTable(lua, count, 0);
+    fill(lua, call, from, count);
+  }
+
+  /** Assigns a range of command arguments to a global variable. */
+  static void assignArguments(long lua, GlobalArray global, Call call, int from, int count) {
+    global.pushNew(count);
+    fill(lua, call, from, count);
+    LuaApi.setTop(lua, -2);
+  }
+
+  private static void fill(long lua, Call call, int from, int count) {
     for (int i = 0; i < count; i++) {
       LuaApi.pushLString(lua, call.address(from + i), call.length(from + i));
       LuaApi.rawSetAt(lua, -2, i + 1);

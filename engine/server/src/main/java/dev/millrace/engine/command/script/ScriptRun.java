@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of a running script.
+ * The state of a running script. One instance is reused for all scripts.
  *
  * <p>Owned by: executor thread.
  */
@@ -18,32 +18,32 @@ final class ScriptRun {
       "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE.";
 
   private final Environment environment;
-  final Client caller;
+  Client caller;
 
   /** The request that invoked the script. */
-  final Request request;
+  Request request = new Request();
 
-  final String name;
-  final boolean isFunction;
-  final boolean readOnly;
-  final boolean allowOom;
-  final long nowMillis;
-  final long startNanos;
+  String name = "";
+  boolean isFunction;
+  boolean readOnly;
+  boolean allowOom;
+  long nowMillis;
+  long startNanos;
 
   /** The RESP version of the replies to the script's commands. */
-  int protocol = 2;
+  int protocol;
 
   /** False while the script has disabled propagation with {@code redis.set_repl}. */
-  boolean propagates = true;
+  boolean propagates;
 
   /**
    * Whether the script may access keys in several hash slots. Its declared keys must always share
    * one slot.
    */
-  final boolean allowCrossSlot;
+  boolean allowCrossSlot;
 
   /** The slot of the keys accessed so far; -1 if there are none. */
-  int slot = -1;
+  int slot;
 
   /** Whether the script has run a write command. */
   boolean wrote;
@@ -54,8 +54,13 @@ final class ScriptRun {
   /** The error that aborts the script; null unless it was killed. */
   @Nullable String killText;
 
-  ScriptRun(
-      Environment environment,
+  /** Creates the instance, with any client as the caller until {@link #begin}. */
+  ScriptRun(Environment environment, Client placeholder) {
+    this.environment = environment;
+    this.caller = placeholder;
+  }
+
+  void begin(
       Client caller,
       Request request,
       String name,
@@ -63,7 +68,6 @@ final class ScriptRun {
       @Nullable Set<ScriptFlag> flags,
       boolean readOnlyCommand,
       long nowMillis) {
-    this.environment = environment;
     this.caller = caller;
     this.request = request;
     this.name = name;
@@ -73,6 +77,12 @@ final class ScriptRun {
     this.allowCrossSlot = flags == null || flags.contains(ScriptFlag.ALLOW_CROSS_SLOT_KEYS);
     this.nowMillis = nowMillis;
     this.startNanos = environment.nanoTime();
+    this.protocol = 2;
+    this.propagates = true;
+    this.slot = -1;
+    this.wrote = false;
+    this.slow = false;
+    this.killText = null;
   }
 
   /**

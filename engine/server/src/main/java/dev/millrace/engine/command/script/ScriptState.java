@@ -5,8 +5,10 @@ import dev.millrace.backlog.Mappings;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.Preparation;
+import dev.millrace.engine.script.GlobalArray;
 import dev.millrace.engine.script.LuaApi;
 import dev.millrace.engine.script.LuaState;
+import dev.millrace.engine.script.LuaText;
 import dev.millrace.engine.script.Sandbox;
 import java.io.IOException;
 import java.util.ArrayDeque;
@@ -32,8 +34,15 @@ final class ScriptState implements Preparation, AutoCloseable {
   private static final long RETRY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final int FIRST_REFERENCE = 1 << 22;
 
-  /** A Lua state and its sandbox. */
-  record Instance(LuaState lua, Sandbox sandbox) {}
+  private static final LuaText KEYS = new LuaText("KEYS");
+  private static final LuaText ARGV = new LuaText("ARGV");
+
+  /** A Lua state, its sandbox, and the variables through which EVAL passes arguments. */
+  record Instance(LuaState lua, Sandbox sandbox, GlobalArray keys, GlobalArray argv) {
+    Instance(LuaState lua, Sandbox sandbox) {
+      this(lua, sandbox, sandbox.globalArray(KEYS), sandbox.globalArray(ARGV));
+    }
+  }
 
   /** Creates a Lua state; may run on any thread. */
   @FunctionalInterface

@@ -9,16 +9,15 @@ import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.script.LuaApi;
 import dev.millrace.engine.script.LuaState;
-import dev.millrace.engine.script.LuaText;
 import dev.millrace.engine.script.LuaValues;
 import dev.millrace.engine.script.Sandbox;
+import io.netty.util.collection.LongObjectHashMap;
+import io.netty.util.collection.LongObjectMap;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.LinkedHashSet;
-import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
@@ -33,8 +32,6 @@ public final class Scripts implements AutoCloseable {
   static final String NO_DEBUGGER =
       "ERR The script debugger is not supported. Scripts of this connection are refused, not run,"
           + " until SCRIPT DEBUG NO.";
-  private static final LuaText KEYS = new LuaText("KEYS");
-  private static final LuaText ARGV = new LuaText("ARGV");
   private static final int SHA_DIGITS = 40;
   private static final int EVICTABLE_MAX = 500;
   private static final int OVERHEAD_BYTES = 160;
@@ -67,8 +64,8 @@ public final class Scripts implements AutoCloseable {
   }
 
   private final ScriptEngine engine;
-  private final Map<Long, Script> bySource = new HashMap<>();
-  private final Map<Long, Script> bySha = new HashMap<>();
+  private final LongObjectMap<Script> bySource = new LongObjectHashMap<>();
+  private final LongObjectMap<Script> bySha = new LongObjectHashMap<>();
   private final ScriptState state;
   private long sourceBytes;
 
@@ -163,12 +160,9 @@ public final class Scripts implements AutoCloseable {
     }
     engine.checkAllowed(call.client(), script.flags, readOnly);
     LuaState lua = state.get().lua();
-    Sandbox box = state.get().sandbox();
     long main = lua.main();
-    ScriptEngine.pushArguments(main, call, 3, keys);
-    box.setGlobal(KEYS);
-    ScriptEngine.pushArguments(main, call, 3 + keys, call.argc() - 3 - keys);
-    box.setGlobal(ARGV);
+    ScriptEngine.assignArguments(main, state.get().keys(), call, 3, keys);
+    ScriptEngine.assignArguments(main, state.get().argv(), call, 3 + keys, call.argc() - 3 - keys);
     LuaApi.rawGetAt(main, LuaApi.REGISTRY, script.function);
     engine.run(call, lua, script.sha, false, script.flags, readOnly, 0);
   }
