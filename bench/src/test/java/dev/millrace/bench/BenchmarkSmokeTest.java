@@ -38,6 +38,7 @@ class BenchmarkSmokeTest {
                     .measurementIterations(1)
                     .param("keys", "1000")
                     .param("end", "DURABLE")
+                    .param("maxmemory", "16mb")
                     .timeout(TimeValue.seconds(30))
                     .shouldFailOnError(true)
                     .verbosity(VerboseMode.SILENT)

@@ -5,7 +5,7 @@ import static dev.millrace.bench.comparison.Markdown.format;
 import java.util.List;
 
 /**
- * The elements of a chart with a line for each server. Plain SVG 1.1 without a background, in
+ * The elements of a chart with a line or bars for each server. Plain SVG 1.1 without a background, in
  * colors that are legible on light and dark pages.
  */
 public final class LineChart {
@@ -52,6 +52,17 @@ public final class LineChart {
     text(left - 6, y + 4, "end", label);
   }
 
+  public void verticalLine(double x, int top, int height) {
+    svg.append(format("<path d=\"M%.1f %dv%d\" stroke=\"%s\"/>\n", x, top, height, GRAY));
+  }
+
+  public void bar(int contender, int left, int top, double width, int height) {
+    svg.append(
+        format(
+            "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>\n",
+            left, top, width, height, color(contender)));
+  }
+
   public void dot(int contender, double x, double y) {
     svg.append(
         format(
@@ -82,6 +93,10 @@ public final class LineChart {
             + " viewBox=\"0 0 %1$d %2$d\" font-family=\"sans-serif\" font-size=\"12\" fill=\"%s\">\n"
             + "<title>%s</title>\n%s</svg>\n",
         WIDTH, bottom + LINE_HEIGHT + MARGIN, GRAY, title, svg);
+  }
+
+  public void bold(int x, int y, String text) {
+    bold(x, y, GRAY, text);
   }
 
   private void bold(int x, int y, String color, String text) {

@@ -1,6 +1,7 @@
 package dev.millrace.bench.comparison;
 
 import dev.millrace.bench.load.Run;
+import dev.millrace.bench.servers.ThreadTimes;
 import java.util.Map;
 
 /**
@@ -9,9 +10,6 @@ import java.util.Map;
  * @param threadNanos the server's CPU time, by thread name
  */
 public record Sample(Run run, Map<String, Long> threadNanos) {
-  /** Matches the names of JIT compiler threads, which Linux truncates to 15 characters. */
-  private static final String COMPILER = " CompilerThre";
-
   private static final double IDLE_COMPILER_SHARE_MAX = 0.02;
 
   public double requestsPerSecond() {
@@ -38,12 +36,12 @@ public record Sample(Run run, Map<String, Long> threadNanos) {
   }
 
   public boolean hasCompiler() {
-    return threadNanos.keySet().stream().anyMatch(name -> name.contains(COMPILER));
+    return threadNanos.keySet().stream().anyMatch(ThreadTimes::isCompiler);
   }
 
   double compilerMicros() {
     return threadNanos.keySet().stream()
-        .filter(name -> name.contains(COMPILER))
+        .filter(ThreadTimes::isCompiler)
         .mapToDouble(this::threadMicros)
         .sum();
   }

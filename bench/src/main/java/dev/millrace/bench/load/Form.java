@@ -11,6 +11,7 @@ import java.util.List;
 @SuppressWarnings("ImmutableEnumChecker") // the lists are unmodifiable
 public enum Form {
   SET("SET key:# $"),
+  SET_EX("SET key:# $ EX 3"),
   GET("GET key:#"),
   INCR("INCR counter:#"),
   MSET("MSET" + " key:# $".repeat(10)),

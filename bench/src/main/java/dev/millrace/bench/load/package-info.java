@@ -9,6 +9,9 @@
  * the replies. Unlike the C program they need no compiler, send a given value, and record a whole
  * histogram. {@code ConstantRate} spaces its requests evenly, and can be read and stopped while it
  * runs.
+ *
+ * <p>{@link dev.millrace.bench.load.PreparedRequests} sends any commands at full speed, for loads
+ * that the templates of the others cannot express.
  */
 @NullMarked
 package dev.millrace.bench.load;

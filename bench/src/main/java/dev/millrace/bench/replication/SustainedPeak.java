@@ -1,8 +1,6 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
-import dev.millrace.bench.comparison.Quartiles;
 import dev.millrace.bench.comparison.Reports;
 import dev.millrace.bench.comparison.Resources;
 import dev.millrace.bench.comparison.RunningServer;
@@ -11,8 +9,12 @@ import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.load.Load;
 import dev.millrace.bench.load.LoadGenerator;
+import dev.millrace.bench.load.PreparedRequests;
 import dev.millrace.bench.load.SteadyLoad;
 import dev.millrace.bench.load.Traffic;
+import dev.millrace.bench.replication.PeakLoad.Application;
+import dev.millrace.bench.replication.PeakLoad.Overwrites;
+import dev.millrace.bench.replication.PeakMeter.Length;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
@@ -20,22 +22,15 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.Comparator;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Objects;
-import java.util.SequencedMap;
+import java.util.Optional;
 import java.util.SplittableRandom;
-import java.util.concurrent.TimeUnit;
-import java.util.function.DoubleBinaryOperator;
-import java.util.function.ToDoubleFunction;
-import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Measures a write peak that lasts, on a master and a replica with their default settings.
+ * Measures write peaks that last, on a master and a replica with their default settings.
  *
  * <p>Owned by: the main thread.
  */
@@ -44,44 +39,48 @@ import picocli.CommandLine.Option;
     mixinStandardHelpOptions = true,
     sortOptions = false,
     showDefaultValues = true,
-    description = "Compare the writes of each second in a long peak, with rewrites and a replica.")
+    description = "Compare write peaks as applications make them, with an AOF and a replica.")
+@SuppressWarnings("NullAway.Init") // readOptions() creates the results
 final class SustainedPeak extends ReplicaComparison {
 
-  private static final int WRITERS = 2;
-  private static final int PIPELINE = 200;
   private static final int READS_PER_SECOND = 500;
-  private static final int WARM_UP_PAUSE_MILLIS = 5;
 
-  @Option(names = "--keys", description = "Number of keys.")
+  @Option(names = "--only", split = ",", description = "The loads.")
+  private List<PeakLoad> loads = List.of(PeakLoad.values());
+
+  @Option(names = "--keys", description = "Number of keys in the loads plain and unpipelined.")
   private int keys = 2_000_000;
 
-  @Option(names = "--value-bytes", description = "Size of a value.")
+  @Option(names = "--value-bytes", description = "Size of their values.")
   private int valueBytes = 100;
 
   @Option(names = "--seconds", description = "Minimum length of the peak.")
-  private int seconds = 60;
+  private int seconds = 20;
 
   @Option(names = "--rewrites", description = "It lasts until the first server has made so many.")
-  private int rewrites = 2;
+  private int rewrites;
 
-  @Option(
-      names = "--warmup-seconds",
-      description = "Light writes before the peak, except on peers.")
-  private int warmUpSeconds = 20;
+  @Option(names = "--warmup-seconds", description = "The same load before the peak, on all servers.")
+  private int warmUpSeconds = 40;
 
-  @Option(names = "--rounds", description = "Runs of each server, in turn.")
+  @Option(names = "--rounds", description = "Runs of each load on each server, in turn.")
   private int rounds = 3;
 
   @Option(
       names = "--rare-rounds",
       description =
           "Rounds in which the peers also run with rewrites as rare as the first server's.")
-  private int rareRounds = 1;
+  private int rareRounds;
 
-  @Option(names = "--chart", description = "Write each server's median run to this SVG file.")
+  @Option(names = "--chart", description = "Draw the rates of all loads in this SVG file.")
   private @Nullable Path chart;
 
-  private final SequencedMap<String, List<PeakRun>> runs = new LinkedHashMap<>();
+  private PeakResults results;
+
+  /** Connects a load's clients to a new master. */
+  private interface Writers {
+    Load connect(int port) throws IOException, InterruptedException;
+  }
 
   SustainedPeak(Contender millrace) {
     super(millrace);
@@ -91,30 +90,64 @@ final class SustainedPeak extends ReplicaComparison {
   protected void readOptions() {
     requirePositive("--keys", "--value-bytes", "--seconds", "--rounds");
     Reports.requireDirectoryOf("--chart", chart);
+    results = new PeakResults(lineup);
   }
 
   @Override
   protected void measure() throws IOException, InterruptedException {
-
-    try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.IO_URING, false)) {
-      for (int round = 0; round < rounds; round++) {
-        PeakRun first = measure(lineup.all().getFirst(), generator, seconds, rewrites);
-        List<Contender> rest = new ArrayList<>(lineup.all().stream().skip(1).toList());
-        if (round < rareRounds) {
-          lineup.peers().forEach(peer -> rest.add(withRareRewrites(peer, first)));
-        }
-        for (Contender each : rest) {
-          PeakRun _ = measure(each, generator, first.writes().size(), 0);
-        }
+    progress.println(PeakTables.head("round"));
+    for (PeakLoad load : loads) {
+      switch (load.writes) {
+        case Application application -> measureApplication(load, application);
+        case Overwrites overwrites -> measureOverwrites(load, overwrites);
       }
     }
-    fillTable();
   }
 
-  @Override
-  protected void save(String markdown) throws IOException {
-    if (chart != null && isComplete()) {
-      Files.writeString(chart, RateChart.svg(medianRuns()));
+  private void measureApplication(PeakLoad load, Application application)
+      throws InterruptedException {
+    ValueDraw draw = new ValueDraw();
+    try (PreparedRequests requests =
+        new PreparedRequests(
+            application.operations(),
+            application.pipeline(),
+            i -> application.operation().commands(i, draw))) {
+      measureRounds(load, requests::connect);
+    }
+  }
+
+  private void measureOverwrites(PeakLoad load, Overwrites overwrites)
+      throws IOException, InterruptedException {
+    Traffic sets =
+        new Traffic(
+            Form.SET,
+            overwrites.clients(),
+            overwrites.pipeline(),
+            valueBytes,
+            Traffic.Security.PLAIN);
+    try (LoadGenerator generator = new LoadGenerator("cc", LoadGenerator.Io.IO_URING, false)) {
+      Path drawn = generator.drawKeys(keys, KeyDraw.uniform(keys, new SplittableRandom(1)));
+      measureRounds(
+          load,
+          port -> {
+            generator.fill(port, keys, valueBytes);
+            return generator.connect(port, sets, drawn);
+          });
+    }
+  }
+
+  private void measureRounds(PeakLoad load, Writers writers) throws InterruptedException {
+    for (int round = 1; round <= rounds; round++) {
+      Length asked = new Length(warmUpSeconds, seconds, rewrites);
+      Optional<PeakRun> first = tryRun(load, writers, lineup.all().getFirst(), round, asked);
+      List<Contender> rest = new ArrayList<>(lineup.all().stream().skip(1).toList());
+      if (round <= rareRounds && first.isPresent()) {
+        lineup.peers().forEach(peer -> rest.add(withRareRewrites(peer, first.get())));
+      }
+      int lasted = first.map(run -> (int) run.get(PeakFigure.SECONDS)).orElse(seconds);
+      for (Contender each : rest) {
+        var _ = tryRun(load, writers, each, round, new Length(warmUpSeconds, lasted, 0));
+      }
     }
   }
 
@@ -125,107 +158,61 @@ final class SustainedPeak extends ReplicaComparison {
         List.of("--auto-aof-rewrite-min-size", Long.toString(like.aofBytesMax()), "--save", ""));
   }
 
-  private PeakRun measure(Contender contender, LoadGenerator generator, int length, int rewritesMin)
+  /** Records and prints a run or its failure, which does not end the others. */
+  private Optional<PeakRun> tryRun(
+      PeakLoad load, Writers writers, Contender contender, int round, Length length)
+      throws InterruptedException {
+    try {
+      PeakRun run = run(load, writers, contender, length);
+      results.add(load, contender.title(), run);
+      progress.println(PeakTables.row(load, contender.title(), round, run));
+      progress.println(
+          "thousands per second, with the warm-up: "
+              + run.operations().stream().map(n -> n / 1000).toList());
+      return Optional.of(run);
+    } catch (IOException e) {
+      recordFailure(load + " on " + contender.title(), e);
+      return Optional.empty();
+    }
+  }
+
+  private PeakRun run(PeakLoad load, Writers writers, Contender contender, Length length)
       throws IOException, InterruptedException {
-    KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(1));
-    Traffic sets = new Traffic(Form.SET, WRITERS, PIPELINE, valueBytes, Traffic.Security.PLAIN);
+    List<String> settings = new ArrayList<>(List.of("--appendonly", "yes"));
+    settings.addAll(load.directives);
     try (Resources resources = new Resources()) {
-      RunningServer master = start(contender, List.of("--appendonly", "yes"), resources);
-      int port = master.plainPort();
+      RunningServer master = start(contender, settings, resources);
       MeasuredServer server = master.startEmpty();
+      load.setUp(master.client());
+      KeyDraw draw = KeyDraw.uniform(keys, new SplittableRandom(2));
+      ConstantRate gets = new ConstantRate(master.plainPort(), 1, Form.GET, valueBytes, draw);
       try (Replica replica = master.attach(server);
-          Load writer = generator.connect(port, sets, generator.drawKeys(keys, draw))) {
-        generator.fill(port, keys, valueBytes);
-        ConstantRate gets = new ConstantRate(port, 1, Form.GET, valueBytes, draw);
-        try (SteadyLoad reader = new SteadyLoad(gets, READS_PER_SECOND, Integer.MAX_VALUE)) {
-          warmUp(writer, lineup.runsPeer(contender) ? 0 : warmUpSeconds);
-          master.awaitCaughtUp(replica);
-          var _ = reader.latencies();
-          PeakRun run = PeakRun.measure(master, replica, writer, reader, length, rewritesMin);
+          Load writer = writers.connect(master.plainPort());
+          SteadyLoad reader = new SteadyLoad(gets, READS_PER_SECOND, Integer.MAX_VALUE)) {
+        PeakRun run = new PeakMeter(master, replica, writer, reader).measure(length);
+        // An application's keys may go on expiring.
+        if (!load.isApplication()) {
           master.requireSameKeyCount(server);
-          progress.println(
-              "thousands per second: " + run.writes().stream().map(n -> n / 1000).toList());
-          runs.computeIfAbsent(contender.title(), _ -> new ArrayList<>()).add(run);
-          return run;
         }
+        return run;
       }
     }
-  }
-
-  private static void warmUp(Load writer, int length) throws IOException, InterruptedException {
-    long start = System.nanoTime();
-    while (System.nanoTime() - start < TimeUnit.SECONDS.toNanos(length)) {
-      writer.run(Long.MAX_VALUE, WRITERS * PIPELINE);
-      Thread.sleep(WARM_UP_PAUSE_MILLIS);
-    }
-  }
-
-  private void fillTable() {
-    runs.forEach((title, own) -> {
-      table.contender(title);
-      table.count("runs", own.size());
-      table.count("seconds", (long) median(own, run -> run.writes().size()));
-      table.count("writes/s", (long) median(own, PeakRun::writesPerSecond));
-      table.count("in the median second", (long) median(own, PeakRun::medianSecond));
-      table.count("in the worst second", (long) median(own, PeakRun::worstSecond));
-      table.decimal("reads: p50, ms", median(own, run -> run.readMillis(50)));
-      table.decimal("reads: p99, ms", median(own, run -> run.readMillis(99)));
-      table.decimal("reads: longest, ms", median(own, run -> run.readMillis(100)));
-      table.count("rewrites", (long) median(own, run -> (double) run.rewrites()));
-      table.count("full syncs in all runs", own.stream().mapToLong(PeakRun::fullSyncs).sum());
-      table.decimal("replica caught up after, s", median(own, run -> run.catchUpNanos() / 1e9));
-      table.megabytes(
-          "the master's files at most, MB",
-          own.stream().mapToLong(PeakRun::diskBytesMax).max().orElseThrow());
-      table.decimal(
-          "CPU time taken by the hypervisor (steal), %", median(own, PeakRun::stealPercent));
-      if (lineup.ratedTitles().contains(title)) {
-        table.decimal("ratio: writes/s", ratio(own, PeakRun::writesPerSecond, Math::max));
-        table.decimal("ratio: worst second", ratio(own, PeakRun::worstSecond, Math::max));
-        table.decimal("ratio: p99 of reads", ratio(own, run -> run.readMillis(99), Math::min));
-      }
-    });
   }
 
   @Override
   protected String report() {
-    return table.markdown(
-        Markdown.format(
-            "A sustained peak on %,d keys of %,d bytes; medians of the runs. Ratios are to the"
-                + " better peer of the same round, with its default settings.",
-            keys, valueBytes));
+    return Markdown.format(
+            "Peaks after %d s of warm-up; plain and unpipelined have %,d keys of %,d bytes. Figures"
+                + " are medians, but full syncs and files cover all runs. A run with more than %d"
+                + " %% of steal is disturbed, and counts only if there is no other.\n",
+            warmUpSeconds, keys, valueBytes, PeakRun.STEAL_PERCENT_MAX)
+        + new PeakTables(results).markdown();
   }
 
-  private static double median(List<PeakRun> all, ToDoubleFunction<PeakRun> figure) {
-    return Quartiles.of(all.stream().mapToDouble(figure)).median();
-  }
-
-  private double ratio(
-      List<PeakRun> own, ToDoubleFunction<PeakRun> figure, DoubleBinaryOperator better) {
-    return Quartiles.of(
-            IntStream.range(0, rounds)
-                .mapToDouble(round ->
-                    figure.applyAsDouble(own.get(round))
-                        / lineup.peerTitles().stream()
-                            .mapToDouble(peer -> figure.applyAsDouble(runsOf(peer).get(round)))
-                            .reduce(better)
-                            .orElseThrow()))
-        .median();
-  }
-
-  private SequencedMap<String, List<Long>> medianRuns() {
-    SequencedMap<String, List<Long>> lines = new LinkedHashMap<>();
-    for (String title : Lineup.titles(lineup.all())) {
-      List<PeakRun> sorted =
-          runsOf(title).stream()
-              .sorted(Comparator.comparingDouble(PeakRun::writesPerSecond))
-              .toList();
-      lines.put(title, sorted.get(rounds / 2).writes());
+  @Override
+  protected void save(String markdown) throws IOException {
+    if (chart != null && !results.comparedLoads().isEmpty()) {
+      Files.writeString(chart, new PeakChart(results).svg());
     }
-    return lines;
-  }
-
-  private List<PeakRun> runsOf(String title) {
-    return Objects.requireNonNull(runs.get(title));
   }
 }

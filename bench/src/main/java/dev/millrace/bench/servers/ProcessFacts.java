@@ -4,7 +4,9 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
@@ -54,6 +56,22 @@ public final class ProcessFacts {
   /** User plus system time of child processes that have exited. */
   public long endedChildrenMicros() throws IOException {
     return micros(CHILDREN_USER_TICKS, CHILDREN_SYSTEM_TICKS);
+  }
+
+  /** The CPU time of the process and of its children, whether they have exited or not. */
+  public long cpuMicrosWithChildren() throws IOException {
+    long ended;
+    Duration running;
+    // A child that exits between two readings would be counted twice or not at all.
+    do {
+      ended = endedChildrenMicros();
+      running =
+          ProcessHandle.of(pid).stream()
+              .flatMap(ProcessHandle::children)
+              .flatMap(child -> child.info().totalCpuDuration().stream())
+              .reduce(Duration.ZERO, Duration::plus);
+    } while (ended != endedChildrenMicros());
+    return cpuMicros() + ended + TimeUnit.MICROSECONDS.convert(running);
   }
 
   /**

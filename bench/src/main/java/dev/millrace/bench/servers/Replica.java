@@ -45,6 +45,11 @@ public final class Replica implements AutoCloseable {
                 Integer.toString(masterPort))));
   }
 
+  /** The statistics of the process that INFO names, which a wrapper script may have started. */
+  public ProcessFacts facts() throws IOException {
+    return new ProcessFacts(client.info("server", "process_id"));
+  }
+
   /** Total RDB and replication stream bytes received since startup. */
   public long receivedBytes() throws IOException {
     return client.info("stats", "total_net_repl_input_bytes");

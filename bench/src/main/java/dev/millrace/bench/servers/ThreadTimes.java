@@ -42,6 +42,16 @@ public final class ThreadTimes {
     }
   }
 
+  /** Whether the thread belongs to the JIT compiler. Linux truncates names to 15 characters. */
+  public static boolean isCompiler(String name) {
+    return name.contains(" CompilerThre");
+  }
+
+  /** The nanoseconds that the JIT compiler's threads have used since they started. */
+  public long compilerNanos() {
+    return tasks.values().stream().filter(task -> isCompiler(task.name)).mapToLong(Task::nanos).sum();
+  }
+
   /** The nanoseconds used since an earlier reading, by thread name. */
   public Map<String, Long> since(ThreadTimes earlier) {
     Map<String, Long> used = new TreeMap<>();

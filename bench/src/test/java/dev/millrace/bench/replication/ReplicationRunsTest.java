@@ -44,19 +44,38 @@ class ReplicationRunsTest {
   void aSustainedPeakShouldLastUntilARewriteAndChartEveryServer(@TempDir Path directory) {
     Path chart = directory.resolve("peak.svg");
 
-    Map<String, Map<String, String>> table =
-        run(
-            "sustained --keys 1000 --seconds 1 --rewrites 1 --rounds 1 --warmup-seconds 0 --chart "
+    String report =
+        report(
+            "sustained --only plain --keys 1000 --seconds 1 --rewrites 1 --rounds 1 --rare-rounds 1"
+                + " --warmup-seconds 0 --chart "
                 + chart
                 + PAIRS);
 
-    Map<String, String> millrace = column(table, MILLRACE);
-    assertThat(table.keySet()).hasSize(3).anyMatch(title -> title.endsWith("rare rewrites"));
-    assertThat(number(millrace, "rewrites")).isPositive();
-    assertThat(number(millrace, "ratio: writes/s")).isPositive();
-    assertThat(number(millrace, "CPU time taken by the hypervisor (steal), %"))
-        .isBetween(0.0, 100.0);
-    assertThat(chart).content().contains(MILLRACE, REDIS, "<polyline");
+    List<Map<String, String>> rows = rowsOfFirstTable(report);
+    assertThat(rows).hasSize(3);
+    assertThat(rows.getLast().get("server")).endsWith("rare rewrites");
+    assertThat(number(rows.getFirst(), "whole rewrites")).isPositive();
+    assertThat(number(rows.getFirst(), "steal, %")).isBetween(0.0, 100.0);
+    assertThat(chart).content().contains(MILLRACE, REDIS, "<rect");
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void aSustainedPeakShouldReportTheCpuTimeOfBothSidesForEachChosenLoad() {
+    List<Map<String, String>> rows =
+        rowsOfFirstTable(
+            report(
+                "sustained --only stream,unpipelined --keys 1000 --seconds 1 --warmup-seconds 1"
+                    + " --rounds 1 --contenders millrace"));
+
+    assertThat(rows).map(row -> row.get("load")).containsExactly("stream", "unpipelined");
+    for (Map<String, String> row : rows) {
+      for (PeakFigure figure :
+          EnumSet.range(PeakFigure.MASTER_CPU, PeakFigure.REPLICA_JIT)) {
+        assertThat(number(row, figure.title)).isPositive();
+      }
+      assertThat(number(row, "further full syncs")).isZero();
+    }
   }
 
   @Test
@@ -348,6 +367,7 @@ class ReplicationRunsTest {
             "outage --rate 0",
             "race --rounds 0",
             "sustained --chart /missing/chart.svg",
+            "sustained --only cash",
             "outage --also Valkey",
             "slow-volume --fsync-seconds 0",
             "slow-volume --volume-megabytes -1",
@@ -430,6 +450,25 @@ class ReplicationRunsTest {
       columns.put(titles.get(i), column);
     }
     return columns;
+  }
+
+  private static List<Map<String, String>> rowsOfFirstTable(String report) {
+    List<String> lines =
+        report
+            .lines()
+            .dropWhile(line -> !line.startsWith("|"))
+            .takeWhile(line -> line.startsWith("|"))
+            .toList();
+    List<String> titles = cells(lines.getFirst());
+    List<Map<String, String>> rows = new ArrayList<>();
+    for (String line : lines.subList(2, lines.size())) {
+      Map<String, String> row = new LinkedHashMap<>();
+      for (int i = 0; i < titles.size(); i++) {
+        row.put(titles.get(i), cells(line).get(i));
+      }
+      rows.add(row);
+    }
+    return rows;
   }
 
   private static List<String> cells(String line) {

@@ -1,0 +1,114 @@
+package dev.millrace.bench.replication;
+
+import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.Markdown;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Function;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+
+/** The results of a {@link SustainedPeak} as Markdown. */
+record PeakTables(PeakResults results) {
+  static final String DISTURBED = " (disturbed)";
+
+  private static final List<PeakFigure> FIGURES = List.of(PeakFigure.values());
+  private static final List<PeakFigure> COMPARED =
+      List.of(
+          PeakFigure.RATE,
+          PeakFigure.WORST_SECOND,
+          PeakFigure.READ_P99,
+          PeakFigure.MASTER_CPU,
+          PeakFigure.REPLICA_CPU);
+
+  /** The columns of all figures, after one that says which runs they are of. */
+  static String head(String runs) {
+    return "load | server | " + runs + cells(FIGURES, each -> each.title);
+  }
+
+  /** One run, in the columns of the medians. */
+  static String row(PeakLoad load, String server, int round, PeakRun run) {
+    return row(load, server, round + (run.isDisturbed() ? DISTURBED : ""), run::get);
+  }
+
+  private static String row(
+      PeakLoad load, String server, String runs, ToDoubleFunction<PeakFigure> value) {
+    return String.join(" | ", load.toString(), server, runs)
+        + cells(FIGURES, figure -> figure.cell(value.applyAsDouble(figure)));
+  }
+
+  String markdown() {
+    return medians() + COMPARED.stream().map(this::comparison).collect(Collectors.joining());
+  }
+
+  private String medians() {
+    List<String> rows = new ArrayList<>();
+    for (PeakLoad load : PeakLoad.values()) {
+      results
+          .runs(load)
+          .forEach((server, all) -> {
+            List<PeakRun> counted = PeakResults.counted(all);
+            String runs = counted.size() + " of " + all.size();
+            String mark = counted.getFirst().isDisturbed() ? DISTURBED : "";
+            rows.add(row(load, server, runs + mark, each -> results.figure(load, server, each)));
+          });
+    }
+    return Markdown.table("All figures", head("runs"), rows);
+  }
+
+  private String comparison(PeakFigure figure) {
+    List<String> rows = new ArrayList<>();
+    List<PeakLoad> loads = results.comparedLoads();
+    loads.stream().filter(PeakLoad::isApplication).forEach(load -> rows.add(ratios(load, figure)));
+    int applications = rows.size();
+    if (applications > 1) {
+      String empty = cells(servers(), _ -> "");
+      rows.add(
+          "geometric mean of these "
+              + applications
+              + empty
+              + cells(rated(), each -> bold(results.summary(each, figure).geometricMean())));
+      rows.add("range" + empty + cells(rated(), each -> range(results.summary(each, figure))));
+    }
+    loads.stream()
+        .filter(load -> !load.isApplication())
+        .forEach(load -> rows.add(ratios(load, figure)));
+    return Markdown.table(
+        "Compared: " + figure.title,
+        "load"
+            + cells(servers(), server -> server)
+            + cells(rated(), server -> server + " / " + results.reference()),
+        rows);
+  }
+
+  private String ratios(PeakLoad load, PeakFigure figure) {
+    return load
+        + (results.isDisturbed(load) ? DISTURBED : "")
+        + cells(servers(), server -> figure.cell(results.figure(load, server, figure)))
+        + cells(rated(), server -> bold(results.ratio(load, server, figure)));
+  }
+
+  private List<String> servers() {
+    return Lineup.titles(results.lineup.all());
+  }
+
+  private List<String> rated() {
+    return results.lineup.ratedTitles();
+  }
+
+  private static String range(PeakResults.Summary summary) {
+    return ratio(summary.lowest()) + " to " + ratio(summary.highest());
+  }
+
+  static String ratio(double value) {
+    return PeakFigure.cell(value, PeakResults.RATIO_DECIMALS);
+  }
+
+  private static String bold(double value) {
+    return "**" + ratio(value) + "**";
+  }
+
+  private static <T> String cells(List<T> columns, Function<T, String> cell) {
+    return columns.stream().map(each -> " | " + cell.apply(each)).collect(Collectors.joining());
+  }
+}
