@@ -32,7 +32,7 @@ import org.openjdk.jmh.annotations.Warmup;
 @OperationsPerInvocation(KeyLifeBenchmark.KEYS)
 @SuppressWarnings("NullAway.Init")
 public class KeyLifeBenchmark {
-  static final int KEYS = 1 << 16;
+  static final int KEYS = 1 << 14;
 
   /** A server that gets only new keys. */
   public abstract static class NewKeys {

@@ -38,7 +38,7 @@ class BenchmarkSmokeTest {
                     .measurementIterations(1)
                     .param("keys", "1000")
                     .param("end", "DURABLE")
-                    .param("maxmemory", "16mb")
+                    .param("maxmemory", "4mb")
                     .timeout(TimeValue.seconds(30))
                     .shouldFailOnError(true)
                     .verbosity(VerboseMode.SILENT)

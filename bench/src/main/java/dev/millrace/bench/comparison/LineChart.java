@@ -5,8 +5,8 @@ import static dev.millrace.bench.comparison.Markdown.format;
 import java.util.List;
 
 /**
- * The elements of a chart with a line or bars for each server. Plain SVG 1.1 without a background, in
- * colors that are legible on light and dark pages.
+ * The elements of a chart with a line or bars for each server. Plain SVG 1.1 without a background,
+ * in colors that are legible on light and dark pages.
  */
 public final class LineChart {
 

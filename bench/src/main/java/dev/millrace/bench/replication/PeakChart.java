@@ -80,6 +80,11 @@ final class PeakChart {
       return pipelines;
     }
     String mean = PeakTables.ratio(summary.geometricMean());
-    return "Geometric mean of the first " + summary.loads() + " loads: " + mean + " ×. " + pipelines;
+    return "Geometric mean of the first "
+        + summary.loads()
+        + " loads: "
+        + mean
+        + " ×. "
+        + pipelines;
   }
 }

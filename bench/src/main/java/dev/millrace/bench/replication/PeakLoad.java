@@ -82,7 +82,11 @@ enum PeakLoad {
           (_, draw) ->
               List.of(
                   command(
-                      "EVALSHA", PeakLoad.SCRIPT_SHA, "1", "rate:" + draw.below(500_000), "60000")))) {
+                      "EVALSHA",
+                      PeakLoad.SCRIPT_SHA,
+                      "1",
+                      "rate:" + draw.below(500_000),
+                      "60000")))) {
     @Override
     void setUp(PlainClient master) throws IOException {
       master.run(command("SCRIPT", "LOAD", SCRIPT));

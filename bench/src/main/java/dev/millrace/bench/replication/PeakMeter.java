@@ -81,7 +81,8 @@ final class PeakMeter {
     figures.put(PeakFigure.REPLICA_JIT, compilerSeconds(replicaProcess));
     figures.put(PeakFigure.FULL_SYNCS, (double) (client.info("stats", "sync_full") - syncsBefore));
     figures.put(PeakFigure.FILES, diskBytesMax / 1e6);
-    return new PeakRun(figures, Stream.concat(warmUp.stream(), peak.stream()).toList(), aofBytesMax);
+    return new PeakRun(
+        figures, Stream.concat(warmUp.stream(), peak.stream()).toList(), aofBytesMax);
   }
 
   /** Returns the operations of each second, and puts the figures of the rewrites meanwhile. */

@@ -60,7 +60,9 @@ final class SustainedPeak extends ReplicaComparison {
   @Option(names = "--rewrites", description = "It lasts until the first server has made so many.")
   private int rewrites;
 
-  @Option(names = "--warmup-seconds", description = "The same load before the peak, on all servers.")
+  @Option(
+      names = "--warmup-seconds",
+      description = "The same load before the peak, on all servers.")
   private int warmUpSeconds = 40;
 
   @Option(names = "--rounds", description = "Runs of each load on each server, in turn.")

@@ -49,7 +49,10 @@ public final class ThreadTimes {
 
   /** The nanoseconds that the JIT compiler's threads have used since they started. */
   public long compilerNanos() {
-    return tasks.values().stream().filter(task -> isCompiler(task.name)).mapToLong(Task::nanos).sum();
+    return tasks.values().stream()
+        .filter(task -> isCompiler(task.name))
+        .mapToLong(Task::nanos)
+        .sum();
   }
 
   /** The nanoseconds used since an earlier reading, by thread name. */

@@ -46,8 +46,8 @@ class ReplicationRunsTest {
 
     String report =
         report(
-            "sustained --only plain --keys 1000 --seconds 1 --rewrites 1 --rounds 1 --rare-rounds 1"
-                + " --warmup-seconds 0 --chart "
+            "sustained --only plain --keys 1000 --value-bytes 2000 --seconds 1 --rewrites 1"
+                + " --rounds 1 --rare-rounds 1 --warmup-seconds 0 --chart "
                 + chart
                 + PAIRS);
 
@@ -70,8 +70,7 @@ class ReplicationRunsTest {
 
     assertThat(rows).map(row -> row.get("load")).containsExactly("stream", "unpipelined");
     for (Map<String, String> row : rows) {
-      for (PeakFigure figure :
-          EnumSet.range(PeakFigure.MASTER_CPU, PeakFigure.REPLICA_JIT)) {
+      for (PeakFigure figure : EnumSet.range(PeakFigure.MASTER_CPU, PeakFigure.REPLICA_JIT)) {
         assertThat(number(row, figure.title)).isPositive();
       }
       assertThat(number(row, "further full syncs")).isZero();
