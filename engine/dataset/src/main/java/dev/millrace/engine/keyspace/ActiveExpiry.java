@@ -16,6 +16,7 @@ final class ActiveExpiry {
   /** Enough keys to overlap their cache misses. */
   private static final int KEYS_PER_LOOP = 48;
 
+  private static final int BUCKETS_PER_KEY = 20;
   private static final int ACCEPTABLE_STALE_PERCENT = 10;
   private static final int EFFORT_MAX = 10;
   private static final int SHARE_PERCENT = 25;
@@ -215,7 +216,11 @@ final class ActiveExpiry {
     ttlSumMillis = 0;
     ttlSamples = 0;
     keys.clear();
-    tables.collectExpiring(KEYS_PER_LOOP + KEYS_PER_LOOP / 4 * effort, keys);
+    int wanted = KEYS_PER_LOOP + KEYS_PER_LOOP / 4 * effort;
+    boolean more = true;
+    for (int left = wanted * BUCKETS_PER_KEY; more && left > 0 && keys.size() < wanted; left--) {
+      more = tables.scanExpiring(keys);
+    }
     keys.prefetch();
     for (int i = 0; i < keys.size(); i++) {
       sample(keys.get(i));

@@ -223,9 +223,14 @@ class EntryTables implements AutoCloseable {
     store.freeShallow(old);
   }
 
-  /** Adds about {@code wanted} entries with an expiry, continuing after those of the last call. */
-  void collectExpiring(int wanted, EntrySample into) {
-    expiryCursor = expiring.collect(expiryCursor, wanted, into);
+  /**
+   * Scans the next bucket of the expiry table, for active expiry.
+   *
+   * @return false at the end of the table, after which the same entries come again
+   */
+  boolean scanExpiring(EntryVisitor visitor) {
+    expiryCursor = expiring.scan(expiryCursor, visitor);
+    return expiryCursor != 0;
   }
 
   /** Prefetches the buckets that {@link #unlink} will change. */
@@ -298,12 +303,12 @@ class EntryTables implements AutoCloseable {
 
   /** Adds about {@code wanted} random entries, which may include {@linkplain #isCopy copies}. */
   void sample(boolean expiringOnly, RandomGenerator random, int wanted, EntrySample into) {
-    long _ = (expiringOnly ? expiring : entries).collect(random.nextLong() >>> 1, wanted, into);
+    (expiringOnly ? expiring : entries).sample(random, wanted, into);
   }
 
   /**
    * Whether this database still has an entry at this address. Safe to call even if the entry has
-   * been freed.
+   * been freed, but another key in the same bucket may have the address by now.
    */
   boolean holds(long entry, long hash, boolean expiringOnly) {
     return (expiringOnly ? expiring : entries).contains(entry, hash);

@@ -85,15 +85,21 @@ final class Eviction {
         int best = --pooled;
         long entry = poolEntry[best];
         Database database = keyspace.database(poolDatabase[best]);
-        // A lower score means that the key was used, or got a later expiry, after it was sampled.
-        if (database.tables().holds(entry, poolHash[best], policy.isExpiringOnly())
-            && Long.compareUnsigned(score(policy.choice(), entry), poolScore[best]) >= 0) {
+        if (isUnchanged(best, database, policy)) {
           evictionsUntilSampling--;
           return evict(database, entry, poolHash[best]);
         }
       }
     }
     return 0;
+  }
+
+  /** Whether a candidate is still the same key, and was not used or given a later expiry. */
+  private boolean isUnchanged(int candidate, Database database, EvictionPolicy policy) {
+    long entry = poolEntry[candidate];
+    return database.tables().holds(entry, poolHash[candidate], policy.isExpiringOnly())
+        && keyspace.hashOf(entry) == poolHash[candidate]
+        && Long.compareUnsigned(score(policy.choice(), entry), poolScore[candidate]) >= 0;
   }
 
   /** Deletes an entry to make room; returns the bytes it occupied. */
@@ -125,7 +131,7 @@ final class Eviction {
     for (int i = Math.max(0, pooled - evictionsUntilSampling); i < pooled; i++) {
       keyspace.database(poolDatabase[i]).tables().touchForUnlink(poolHash[i]);
     }
-    return any;
+    return any || pooled > 0;
   }
 
   private static long population(Database database, EvictionPolicy policy) {
@@ -146,15 +152,15 @@ final class Eviction {
         any = true;
       }
     }
-    if (any) {
-      return true;
+    // If those buckets were empty or held only copies, single draws search for longer.
+    for (int draws = 0; !any && draws < samples; draws++) {
+      long entry = tables.sample(policy.isExpiringOnly(), keyspace.random());
+      any = entry != 0;
+      if (any) {
+        offer(database.index(), entry, score(policy.choice(), entry));
+      }
     }
-    // These buckets were empty, or held only copies. A single draw searches for longer.
-    long entry = tables.sample(policy.isExpiringOnly(), keyspace.random());
-    if (entry != 0) {
-      offer(database.index(), entry, score(policy.choice(), entry));
-    }
-    return entry != 0;
+    return any;
   }
 
   private long score(Choice choice, long entry) {

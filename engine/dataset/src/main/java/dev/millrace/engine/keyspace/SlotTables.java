@@ -312,7 +312,7 @@ final class SlotTables extends EntryTables {
     }
     int end = into.size() + wanted;
     for (int draws = 0; draws < wanted && into.size() < end; draws++) {
-      long _ = dictOfRandomKey(random).collect(random.nextLong() >>> 1, 1, into);
+      dictOfRandomKey(random).sample(random, 1, into);
     }
   }
 

@@ -141,6 +141,35 @@ class EvictionTest {
   }
 
   @Test
+  void aKeyAtTheAddressOfADeletedCandidateShouldBeEvictedFromAllTables() {
+    fixture.keyspace.evictionPolicy(EvictionPolicy.VOLATILE_LRU);
+    long later = fixture.clock.millis + 1000;
+    for (int i = 0; i < KEYS; i++) {
+      fixture.set(0, "lasting" + i, "v");
+    }
+    for (int i = 0; i < 5; i++) {
+      fixture.set(0, "old" + i, "v".repeat(100), later);
+    }
+    assertThat(fixture.keyspace.evictOne()).isPositive();
+    for (int i = 0; i < 5; i++) {
+      fixture.delete(0, "old" + i);
+    }
+    // The memory checker delays the reuse of addresses until now.
+    fixture.set(0, "keeps the slab", "v".repeat(97));
+    fixture.memory.trim();
+    for (int i = 0; i < 5; i++) {
+      fixture.set(0, "new" + i, "v".repeat(100), later);
+    }
+
+    for (int i = 0; i < 5; i++) {
+      assertThat(fixture.keyspace.evictOne()).isPositive();
+    }
+
+    assertThat(fixture.db(0).size()).isEqualTo(KEYS + 1);
+    fixture.checkTables("after eviction");
+  }
+
+  @Test
   void shouldSkipStaleEvictionCandidates() {
     fixture.keyspace.evictionPolicy(EvictionPolicy.ALLKEYS_LRU);
     for (int round = 0; round < 50; round++) {

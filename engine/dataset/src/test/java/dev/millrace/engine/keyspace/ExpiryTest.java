@@ -146,6 +146,18 @@ class ExpiryTest {
   }
 
   @Test
+  void activeExpiryShouldKeepItsPlaceWhileTheTableShrinks() {
+    for (int i = 0; i < 10_000; i++) {
+      fixture.set(0, "k" + i, "v", fixture.clock.millis + (i % 10 == 0 ? 1000 : 0));
+    }
+    fixture.clock.millis++;
+
+    fixture.keyspace.expireSlice(KeyspaceFixture.AMPLE_NANOS);
+
+    assertThat(fixture.db(0).size()).isBetween(1000L, 1100L);
+  }
+
+  @Test
   void activeExpiryShouldStopAtTheTimeLimit() {
     for (int i = 0; i < 2000; i++) {
       fixture.set(0, "k" + i, "v", fixture.clock.millis);

@@ -353,16 +353,13 @@ public final class Dict extends DictTables implements AutoCloseable {
   }
 
   /**
-   * Adds distinct entries from consecutive buckets to a sample: about {@code wanted}, or fewer from
-   * a small or sparse table. Buckets are taken whole, so from a random position every entry is
-   * about equally likely.
-   *
-   * @param position any number that is not negative; the table wraps around
-   * @return the position after the last bucket. Calls that continue there reach every entry, but
-   *     may pass one over while the table is resized
+   * Adds the entries of consecutive buckets to a sample, from a random one on. Every entry is
+   * equally likely. They are {@code wanted} on average, or fewer from a small or sparse table.
    */
-  public long collect(long position, int wanted, EntrySample into) {
-    return DictSample.collect(this, position, wanted, into);
+  public void sample(RandomGenerator random, int wanted, EntrySample into) {
+    if (size > 0) {
+      DictSample.some(this, size, random, wanted, into);
+    }
   }
 
   /**

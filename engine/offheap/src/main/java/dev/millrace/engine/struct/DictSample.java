@@ -42,18 +42,17 @@ final class DictSample {
     throw new IllegalStateException("a dict that is not empty has no entry");
   }
 
-  /** Implements {@link Dict#collect}. */
-  static long collect(DictSource tables, long position, int wanted, EntrySample into) {
+  /** Implements {@link Dict#sample} for a dict with this many entries, which must not be 0. */
+  static void some(
+      DictSource tables, long size, RandomGenerator random, int wanted, EntrySample into) {
     long buckets = buckets(tables);
-    long index = position < buckets ? position : position % buckets;
-    int end = into.size() + wanted;
-    for (long left = Math.min(buckets, (long) BUCKETS_PER_ENTRY_MAX * wanted);
-        left > 0 && into.size() < end;
-        left--) {
+    long index = random.nextLong(buckets);
+    // Stopping at a number of entries instead would favor those with few neighbors.
+    long bucketsPerSample = Math.ceilDiv(wanted * Math.min(buckets, BUCKETS_PER_ENTRY_MAX * size), size);
+    for (long left = Math.min(buckets, bucketsPerSample); left > 0; left--) {
       into.addChain(headAt(tables, index));
       index = index + 1 == buckets ? 0 : index + 1;
     }
-    return index;
   }
 
   private static long buckets(DictSource tables) {

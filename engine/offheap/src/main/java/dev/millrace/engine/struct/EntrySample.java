@@ -9,7 +9,7 @@ import java.util.Arrays;
  *
  * <p>Owned by: one thread.
  */
-public final class EntrySample {
+public final class EntrySample implements EntryVisitor {
   private long[] entries = new long[128];
   private int size;
 
@@ -35,14 +35,25 @@ public final class EntrySample {
     touched = Memory.prefetch(entries, size);
   }
 
+  /** Adds an entry. */
+  @Override
+  public void visit(long entry) {
+    makeRoom();
+    entries[size++] = entry;
+  }
+
   void addChain(long head) {
     long bucket = head;
     while (bucket != 0) {
-      if (entries.length - size < Bucket.SLOTS) {
-        entries = Arrays.copyOf(entries, 2 * entries.length);
-      }
+      makeRoom();
       size = Bucket.collect(bucket, entries, size);
       bucket = Bucket.isChained(bucket) ? Bucket.child(bucket) : 0;
+    }
+  }
+
+  private void makeRoom() {
+    if (entries.length - size < Bucket.SLOTS) {
+      entries = Arrays.copyOf(entries, 2 * entries.length);
     }
   }
 

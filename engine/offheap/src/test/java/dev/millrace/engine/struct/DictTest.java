@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.engine.memory.Memory;
 import java.util.ArrayList;
-import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -194,37 +193,29 @@ class DictTest {
     for (int size = 1; size <= 1000; size++) {
       fill(size - 1, size);
       sample.clear();
-      long _ = dict.collect(random.nextLong() >>> 1, 16, sample);
+      dict.sample(random, 16, sample);
       assertThat(keysOf(sample)).doesNotHaveDuplicates();
-      assertThat(sample.size()).isGreaterThanOrEqualTo(dict.isRehashing() ? 1 : Math.min(size, 16));
+      if (size <= 16) {
+        assertThat(sample.size()).isEqualTo(size);
+      }
     }
   }
 
   @Test
-  void samplesFromRandomPositionsShouldFavorNoEntryMuch() {
+  void everyEntryShouldBeEquallyLikelyInASample() {
     SplittableRandom random = new SplittableRandom(6);
     fill(0, 3000);
     EntrySample sample = new EntrySample();
     int[] drawn = new int[3000];
-    for (int i = 0; i < 30_000; i++) {
+    for (int i = 0; i < 75_000; i++) {
       sample.clear();
-      long _ = dict.collect(random.nextLong() >>> 1, 40, sample);
+      dict.sample(random, 40, sample);
       keysOf(sample).forEach(key -> drawn[key.intValue()]++);
     }
-    // The mean is about 430. An entry behind sparse buckets is reached from more positions.
-    assertThat(Arrays.stream(drawn).min().orElseThrow()).isGreaterThan(200);
-    assertThat(Arrays.stream(drawn).max().orElseThrow()).isLessThan(800);
-  }
-
-  @Test
-  void consecutiveSamplesShouldReachEveryEntry() {
-    fill(0, 3000);
-    EntrySample sample = new EntrySample();
-    long position = 12_345;
-    while (sample.size() < 3000) {
-      position = dict.collect(position, 16, sample);
+    // Each key should be picked a little over 1000 times, with a standard deviation of about 32.
+    for (int times : drawn) {
+      assertThat(times).isBetween(850, 1250);
     }
-    assertThat(new HashSet<>(keysOf(sample))).hasSize(3000);
   }
 
   @Test

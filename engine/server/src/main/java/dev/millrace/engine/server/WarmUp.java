@@ -57,7 +57,8 @@ final class WarmUp {
    */
   private static final int FIRST_SERVER_ROUNDS = 200;
 
-  private static final int ROUNDS = 1500;
+  /** Enough for most commands to reach the JIT compiler's thresholds in config/server.flags. */
+  private static final int ROUNDS = 4000;
 
   /**
    * The minimum number of cores for warming up during loading. With fewer, the warm-up would starve
@@ -214,7 +215,7 @@ final class WarmUp {
             "--dir", String.valueOf(socket.getParent()),
             "--appendonly", "no",
             "--save", "",
-            "--maxmemory", "4mb",
+            "--maxmemory", "3mb",
             "--maxmemory-policy", "allkeys-lru",
             "--io-threads", "1",
             "--io-transport", config.network.ioTransport.text(),

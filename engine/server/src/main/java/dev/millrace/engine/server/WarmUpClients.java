@@ -84,7 +84,7 @@ final class WarmUpClients implements AutoCloseable {
   private final ByteBuffer buffer = ByteBuffer.allocateDirect(4 * PIPELINE_MAX * VALUE_BYTES_MAX);
 
   private byte[] drawRequest() {
-    List<String> kinds = random.nextBoolean() ? USUAL : OTHERS;
+    List<String> kinds = random.nextInt(3) == 0 ? USUAL : OTHERS;
     List<String> arguments = new ArrayList<>();
     for (String word : kinds.get(random.nextInt(kinds.size())).split(" ", -1)) {
       arguments.add(

@@ -55,6 +55,8 @@ final class WarmUpPace {
       // One full sample may be the warm-up's own work.
       if (Math.min(previous, load) >= FULL_LOAD && peakMillis < PEAK_MILLIS_MAX) {
         peakMillis += PEAK_PAUSE_MILLIS;
+        // A change of role may cut the pause short.
+        nextSampleMillis = nowMillis;
         return PEAK_PAUSE_MILLIS;
       }
     }

@@ -17,8 +17,8 @@ class WarmUpPaceTest {
 
   @Test
   void shouldNotPauseIfTheMachineIsIdleOrItsLoadUnknown() {
-    assertThat(millisFor(1700, 0.3)).isZero();
-    assertThat(millisFor(1700, -1)).isZero();
+    assertThat(millisFor(4200, 0.3)).isZero();
+    assertThat(millisFor(4200, -1)).isZero();
   }
 
   @Test
@@ -29,6 +29,6 @@ class WarmUpPaceTest {
   @Test
   void shouldWaitOutAPeakButEndUnderAFullLoadThatLasts() {
     assertThat(millisFor(50, 1)).isGreaterThan(90_000);
-    assertThat(millisFor(1700, 1)).isLessThan(300_000);
+    assertThat(millisFor(4200, 1)).isLessThan(600_000);
   }
 }
