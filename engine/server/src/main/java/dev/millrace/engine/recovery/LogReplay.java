@@ -117,7 +117,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
     }
   }
 
-  /** Sets a listener that receives the total AOF bytes read, after each batch of commands. */
+  /** Sets a listener that receives the total AOF bytes read, after each turn of commands. */
   public void onProgress(LongConsumer listener) {
     readListener = listener;
   }
@@ -215,7 +215,6 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
           lastUnitBoundary = batchOffset;
         }
         ahead.recycle(batch);
-        readListener.accept(bytes);
         report();
       }
     } finally {
@@ -228,7 +227,7 @@ public final class LogReplay implements ReplayTarget, StreamApplier.Source, Auto
     do {
       applier.apply(batch, batch.end(), TURN_NANOS);
       defrag.keepUp();
-      readListener.accept(bytes);
+      readListener.accept(bytes + batch.bytes());
       // A turn ends within a transaction only at the end of the batch.
     } while (batch.next() < batch.end() && !client.transaction().isOpen());
   }
