@@ -272,16 +272,26 @@ public record Manifest(
    * </pre>
    */
   public void write(SegmentStore store, String logName) throws IOException {
-    store.rename(writeTemporary(store, logName), fileName(logName));
+    write(store, logName, "");
+  }
+
+  /** The same, followed by {@code comment}: whole lines that begin with {@code #}. */
+  public void write(SegmentStore store, String logName, String comment) throws IOException {
+    store.rename(writeTemporary(store, logName, format() + comment), fileName(logName));
     store.syncDirectory();
   }
 
   /** Writes this manifest to a temporary file, fsyncs it, and returns the file's name. */
   public String writeTemporary(SegmentStore store, String logName) throws IOException {
+    return writeTemporary(store, logName, format());
+  }
+
+  private static String writeTemporary(SegmentStore store, String logName, String text)
+      throws IOException {
     String temporary = temporaryName(logName);
     store.delete(temporary);
     try (SegmentFile file = store.create(temporary)) {
-      file.write(ByteBuffer.wrap(format().getBytes(StandardCharsets.UTF_8)), 0);
+      file.write(ByteBuffer.wrap(text.getBytes(StandardCharsets.UTF_8)), 0);
       file.sync();
     } catch (IOException e) {
       store.delete(temporary);

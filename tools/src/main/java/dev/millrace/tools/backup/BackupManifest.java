@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.lang.foreign.Arena;
 import java.nio.channels.FileChannel;
 import java.nio.file.Files;
-import java.nio.file.StandardOpenOption;
 import java.util.List;
 
 /**
@@ -59,11 +58,7 @@ final class BackupManifest {
     }
     manifest = manifest.misreadAt(misread);
     if (!stored.equals(manifest.format() + SCANNED)) {
-      String temporary = manifest.writeTemporary(store, LogOptions.DEFAULTS.name());
-      Files.writeString(store.path(temporary), SCANNED, StandardOpenOption.APPEND);
-      store.sync(temporary);
-      store.rename(temporary, NAME);
-      store.syncDirectory();
+      manifest.write(store, LogOptions.DEFAULTS.name(), SCANNED);
     }
   }
 
