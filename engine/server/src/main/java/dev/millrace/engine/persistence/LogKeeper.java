@@ -12,6 +12,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import dev.millrace.engine.pipeline.ReplyOrder;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -35,7 +36,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Owned by: executor thread, unless a method states otherwise.
  */
-public final class LogKeeper implements KeptLog {
+public final class LogKeeper implements KeptLog, ReplyOrder.Aof {
 
   private static final Logger LOG = LoggerFactory.getLogger(LogKeeper.class);
 
@@ -176,8 +177,8 @@ public final class LogKeeper implements KeptLog {
     return config.persistence.appendonly.value();
   }
 
-  /** Whether a restart would load the AOF. */
-  boolean isReadAtStart() {
+  @Override
+  public boolean isReadAtStart() {
     return isNeededByClients() && state != LogState.STARTING && disk.require().isRecoverable();
   }
 
@@ -211,10 +212,8 @@ public final class LogKeeper implements KeptLog {
     return isReadAtStart() ? writtenOffset() : Long.MAX_VALUE;
   }
 
-  /**
-   * The offset up to which the AOF, which must exist, is written. May be called from any thread.
-   */
-  long writtenOffset() {
+  @Override
+  public long writtenOffset() {
     return Math.min(disk.require().writtenOffset(), switchedAt);
   }
 

@@ -151,13 +151,7 @@ public final class Storage implements StorageAtShutdown {
         new DiskPressure(new JournalProgress(store, keeper, snapshots), environment::nanoTime);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
-    ReplyOrder order =
-        new ReplyOrder(
-            config.persistence.aofWriteBeforeReply::value,
-            environment::nanoTime,
-            keeper::isReadAtStart,
-            keeper::writtenOffset,
-            requests::wake);
+    ReplyOrder order = new ReplyOrder(config.persistence, environment, keeper, requests);
     gate = new ReplyGate(order, keeper::acknowledgeableOffset, core.commit());
   }
 

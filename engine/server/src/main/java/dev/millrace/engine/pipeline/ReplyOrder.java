@@ -1,12 +1,11 @@
 package dev.millrace.engine.pipeline;
 
+import dev.millrace.backlog.Environment;
+import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.config.PersistenceSettings.WriteBeforeReply;
 import dev.millrace.engine.net.Connection;
 import dev.millrace.engine.net.HeldReplies;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
-import java.util.function.LongSupplier;
-import java.util.function.Supplier;
 
 /**
  * Keeps Redis's order for a write: the AOF, then the replicas' sockets, then the reply ({@code
@@ -28,6 +27,15 @@ public final class ReplyOrder {
 
   private static final long NOT_WATCHING = -1;
 
+  /** The AOF that a write reaches first. */
+  public interface Aof {
+    /** Whether a restart would load the AOF. */
+    boolean isReadAtStart();
+
+    /** The offset up to which the AOF, which must exist, is written. Any thread. */
+    long writtenOffset();
+  }
+
   /** The replicas that keep up with the replication stream. */
   public interface Recipients {
     /**
@@ -40,11 +48,10 @@ public final class ReplyOrder {
     default void hurry() {}
   }
 
-  private final Supplier<WriteBeforeReply> setting;
-  private final LongSupplier nanoClock;
-  private final BooleanSupplier hasAof;
-  private final LongSupplier writtenOffset;
-  private final Runnable wakeExecutor;
+  private final PersistenceSettings settings;
+  private final Environment environment;
+  private final Aof aof;
+  private final RequestRing requests;
   private final HeldReplies held = new HeldReplies(this::reachedOffset);
   private Recipients recipients = () -> Long.MAX_VALUE;
 
@@ -61,24 +68,14 @@ public final class ReplyOrder {
   private long lateNanos;
   private long latestWrite = NOT_WATCHING;
 
-  /**
-   * Creates the order for a server without replicas.
-   *
-   * @param hasAof whether a restart would load the AOF
-   * @param writtenOffset how far the AOF is written; called on any thread
-   */
+  /** Creates the order for a server without replicas. */
   public ReplyOrder(
-      Supplier<WriteBeforeReply> setting,
-      LongSupplier nanoClock,
-      BooleanSupplier hasAof,
-      LongSupplier writtenOffset,
-      Runnable wakeExecutor) {
-    this.setting = setting;
-    this.nanoClock = nanoClock;
-    this.hasAof = hasAof;
-    this.writtenOffset = writtenOffset;
-    this.wakeExecutor = wakeExecutor;
-    this.lateNanos = nanoClock.getAsLong() - RECOVERY_NANOS;
+      PersistenceSettings settings, Environment environment, Aof aof, RequestRing requests) {
+    this.settings = settings;
+    this.environment = environment;
+    this.aof = aof;
+    this.requests = requests;
+    this.lateNanos = environment.nanoTime() - RECOVERY_NANOS;
   }
 
   /** Sets the replicas' side. Only during startup. */
@@ -88,7 +85,7 @@ public final class ReplyOrder {
 
   /** Whether writes go to a replica before they are acknowledged, unless they are late. */
   public boolean hasRecipients() {
-    return setting.get() != WriteBeforeReply.NO && recipients.handedOffset() != Long.MAX_VALUE;
+    return setting() != WriteBeforeReply.NO && recipients.handedOffset() != Long.MAX_VALUE;
   }
 
   /** Sends the replies that may leave, after a write to the AOF or to a replica's socket. */
@@ -96,7 +93,7 @@ public final class ReplyOrder {
     held.release();
     if (isGateWaiting) {
       isGateWaiting = false;
-      wakeExecutor.run();
+      requests.wake();
     }
   }
 
@@ -106,30 +103,34 @@ public final class ReplyOrder {
    * here a slow disk would delay the replies of all clients behind it.
    */
   boolean lacks(long offset) {
-    if (setting.get() != WriteBeforeReply.AUTO || !hasAof.getAsBoolean()) {
+    if (setting() != WriteBeforeReply.AUTO || !aof.isReadAtStart()) {
       return false;
     }
     // Set first, or a write right after the comparison would wake no thread.
     isGateWaiting = true;
-    return offset > writtenOffset.getAsLong();
+    return offset > aof.writtenOffset();
+  }
+
+  private WriteBeforeReply setting() {
+    return settings.aofWriteBeforeReply.value();
   }
 
   private long reachedOffset() {
     return Math.min(
-        awaitsAof ? writtenOffset.getAsLong() : Long.MAX_VALUE,
+        awaitsAof ? aof.writtenOffset() : Long.MAX_VALUE,
         awaitsRecipients ? recipients.handedOffset() : Long.MAX_VALUE);
   }
 
   /** Decides what replies wait for. Call before they are sent. */
   void update() {
-    boolean aof = setting.get() == WriteBeforeReply.YES && hasAof.getAsBoolean();
+    boolean file = setting() == WriteBeforeReply.YES && aof.isReadAtStart();
     boolean hasRecipients = hasRecipients();
     if (!hasRecipients || recipients.handedOffset() >= watchedOffset) {
       watchedOffset = NOT_WATCHING;
     }
-    boolean sockets = hasRecipients && (isPrompt(nanoClock.getAsLong()) || aof);
-    if (aof != awaitsAof || sockets != awaitsRecipients) {
-      awaitsAof = aof;
+    boolean sockets = hasRecipients && (isPrompt(environment.nanoTime()) || file);
+    if (file != awaitsAof || sockets != awaitsRecipients) {
+      awaitsAof = file;
       awaitsRecipients = sockets;
     }
   }
@@ -161,7 +162,7 @@ public final class ReplyOrder {
         && hasRecipients()
         && latestWrite > recipients.handedOffset()) {
       watchedOffset = latestWrite;
-      watchedSinceNanos = nanoClock.getAsLong();
+      watchedSinceNanos = environment.nanoTime();
     }
     if (!held.isEmpty() || isGateWaiting) {
       recipients.hurry();
