@@ -37,8 +37,8 @@ nodes:
   # Further lines of redis.conf. The chart sets maxmemory to 2/3 × (memory limit − 192Mi).
   config: ""
   storage:
-    # At least four times the size of the dataset as an RDB file. A long write peak can use nine times
-    # its keys and values if there is room, and otherwise causes more rewrites.
+    # 2 × (aof-retention-size + maxmemory), as in docs/production.md. By default, the retention is at
+    # most twice maxmemory, or 1 GB if that is more.
     size: 8Gi
     # The default is global.storageClass, global.defaultStorageClass, or the cluster's default.
     className: ""
