@@ -218,7 +218,9 @@ final class ScriptCalls implements AutoCloseable {
   }
 
   private void takeNumber(double value) {
-    if (value == Math.rint(value) && Math.abs(value) < 1e17 && (value != 0 || 1 / value > 0)) {
+    // Only Redis 7.0 keeps the sign of zero.
+    boolean keepsSign = value == 0 && 1 / value < 0 && version.isRedis70();
+    if (value == Math.rint(value) && Math.abs(value) < 1e17 && !keepsSign) {
       arguments.argument(scratch.address(), Decimal.format((long) value, scratch.address()));
     } else {
       arguments.argument(digits(value));
