@@ -360,7 +360,6 @@ final class RdbInput implements AutoCloseable {
     }
   }
 
-  /** Excluded from JIT inlining (config/server.flags), because it would bloat every read method. */
   private void refill(long bytes, String what) throws IOException {
     while (limit - position < bytes) {
       if (ahead != null) {
