@@ -34,7 +34,6 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Runs the commands of docs/migrating.md against Redis 8.8 and 6.2. */
 @Tag("server")
-@Tag("long")
 @Timeout(600)
 class MigratingPageTest {
   private static final String PASSWORD = "secret";
@@ -73,6 +72,7 @@ class MigratingPageTest {
   }
 
   @Test
+  @Tag("long")
   void aRedisWithoutConfigDebugAndPsyncShouldMoveAndReturnByFiles() throws Exception {
     String[] managed =
         Stream.of("CONFIG", "DEBUG", "PSYNC", "SYNC")
@@ -91,6 +91,7 @@ class MigratingPageTest {
   }
 
   @Test
+  @Tag("long")
   void aMasterUnderSentinelsShouldMoveAndReturnUnderWritesWithoutLosingOne() throws Exception {
     Path program = LaterPeers.REDIS_8.server();
     int redis = startRedis(program, LOGIN);
@@ -118,6 +119,7 @@ class MigratingPageTest {
   }
 
   @Test
+  @Tag("long")
   void aClusterShouldMoveAndReturnUnderWritesWithoutLosingOne() throws Exception {
     List<Integer> masters = startCluster(LaterPeers.REDIS_8.server());
     List<MigratingPage> shards = new ArrayList<>();
@@ -138,6 +140,7 @@ class MigratingPageTest {
   }
 
   @Test
+  @Tag("long")
   void redis6ShouldMoveUnderWritesAndKeepItsExpiriesOverRestarts() throws Exception {
     int redis = startRedis(Redis6.server(), LOGIN);
     MigratingPage page = page(PASSWORD, LOGIN, redis, port);

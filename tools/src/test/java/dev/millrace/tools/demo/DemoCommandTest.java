@@ -18,9 +18,8 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /** Runs the demo with a small dataset. */
-@Timeout(150)
+@Timeout(300)
 @Tag("server")
-@Tag("long")
 class DemoCommandTest {
   @BeforeAll
   static void useAotCache(@TempDir Path directory) throws IOException {
@@ -66,6 +65,7 @@ class DemoCommandTest {
   }
 
   @Test
+  @Tag("long")
   void shouldUseAMillraceReplicaByDefault(@TempDir Path parent) {
     StringWriter output = new StringWriter();
     DemoCommand demo = new DemoCommand(new PrintWriter(output, true), false);
@@ -88,6 +88,7 @@ class DemoCommandTest {
   }
 
   @Test
+  @Tag("long")
   void theReportedRatesShouldFollowTheTransferLimit(@TempDir Path parent) {
     String limited =
         "demo --transfer-rate-mb 4 --write-rate 100 --dataset-mb 1 --missed-mb 6"
@@ -102,6 +103,7 @@ class DemoCommandTest {
   }
 
   @Test
+  @Tag("long")
   void shouldReportTheBytesSentOverACompressedLink(@TempDir Path parent) {
     String small =
         "demo --compress --dataset-mb 3 --missed-mb 6 --segment-mb 1 --calm-seconds 1 --dir ";
@@ -113,6 +115,7 @@ class DemoCommandTest {
   }
 
   @Test
+  @Tag("long")
   void shouldLeaveNothingBehindWhenTheReplicaDoesNotStart(@TempDir Path parent, @TempDir Path bin)
       throws IOException {
     Path broken =
@@ -134,6 +137,7 @@ class DemoCommandTest {
   }
 
   @Test
+  @Tag("long")
   void shouldRejectInvalidOptionsAndInsufficientSpace(@TempDir Path parent) {
     CommandLineRun run = CommandLineRun.of("demo", "--redis-server", "/bin/true", "--dir", parent);
     assertThat(run.status()).isEqualTo(1);

@@ -30,24 +30,32 @@ import org.junit.jupiter.api.Test;
  * template files under {@code differential/}, or from {@link StreamLoad}.
  */
 @Tag("server")
-@Tag("long")
 class LaterDifferentialTest {
   private static final int COMMANDS = Integer.getInteger("millrace.later.commands", 50_000);
   private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};
 
   @Test
+  void aShortRunOfNewerCommandsShouldBehaveAsInRedis8() {
+    compare((ours, theirs) -> sendToBoth("later-commands.txt", 3000, ours, theirs));
+  }
+
+  @Test
+  @Tag("long")
   void newerCommandsShouldBehaveAsInRedis8AndReplicateToRedis7() {
     try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
-      compare((ours, theirs) -> sendToBoth("later-commands.txt", ours, theirs), oldReplica);
+      compare(
+          (ours, theirs) -> sendToBoth("later-commands.txt", COMMANDS, ours, theirs), oldReplica);
     }
   }
 
   @Test
+  @Tag("long")
   void hashFieldExpiryShouldBehaveAsInRedis8() {
-    compare((ours, theirs) -> sendToBoth("later-fields.txt", ours, theirs));
+    compare((ours, theirs) -> sendToBoth("later-fields.txt", COMMANDS, ours, theirs));
   }
 
   @Test
+  @Tag("long")
   void streamCommandsShouldBehaveAsInRedis8AndReplicateToRedis7() {
     try (RealRedis oldReplica = RealRedis.start(SMALL_NODES)) {
       compare(LaterDifferentialTest::sendStreamCommands, oldReplica);
@@ -118,14 +126,14 @@ class LaterDifferentialTest {
     }
   }
 
-  private static void sendToBoth(String file, Peer ours, Peer theirs) {
+  private static void sendToBoth(String file, int count, Peer ours, Peer theirs) {
     CommandGrammar grammar = grammar(file);
     SplittableRandom random = new SplittableRandom(DifferentialTest.SEED);
     RandomArguments arguments = new RandomArguments(random);
     try (RespClient our = RespClient.connect(ours.port());
         RespClient their = RespClient.connect(theirs.port())) {
-      for (int i = 0; i < COMMANDS; i++) {
-        if (i == COMMANDS / 2) {
+      for (int i = 0; i < count; i++) {
+        if (i == count / 2) {
           our.text("HELLO", 3);
           their.text("HELLO", 3);
         }

@@ -20,9 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** Moves a dataset from Redis 8.8 or Valkey 9.1 to Millrace and back, under random writes. */
-@Tag("long")
 @Tag("server")
-@Timeout(120)
+@Timeout(300)
 class LiveMigrationTest {
   private static final int WRITES = 1500;
   private static final String[] SMALL_NODES = {"--stream-node-max-entries", "5"};

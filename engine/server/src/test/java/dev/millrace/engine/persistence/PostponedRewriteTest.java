@@ -3,16 +3,18 @@ package dev.millrace.engine.persistence;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.LiveServer;
+import dev.millrace.engine.testing.Peer;
 import java.io.IOException;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Tests automatic rewrites in a write peak. It needs 7 GB of free disk space. */
+/** Tests automatic rewrites in a write peak. The long tests need 7 GB of free disk space. */
 @Tag("server")
-@Tag("long")
 class PostponedRewriteTest {
 
   private static final long MEGA = 1 << 20;
@@ -26,7 +28,7 @@ class PostponedRewriteTest {
     return server;
   }
 
-  private static long rewrites(LiveServer server) {
+  private static long rewrites(Peer server) {
     return server.infoNumber("persistence", "aof_rewrites");
   }
 
@@ -44,7 +46,30 @@ class PostponedRewriteTest {
     }
   }
 
+  /** Simulated, because a busy machine may not keep up the write rate of a peak. */
   @Test
+  @Simulated
+  void byDefaultARewriteShouldWaitForTheEndOfThePeak() {
+    // A simulated file doubles on the Java heap, so segments end just below a power of two.
+    SimulatedServer server = SimulatedServer.startWithDisk(16L << 30, "aof-segment-size 7mb");
+    server.client().text("SET", "k", "v");
+    server.client().text("BGREWRITEAOF");
+    SimulatedServer.eventually(() -> rewrites(server) == 1);
+
+    // At 8 MB/s, the rewrite is due for the last two seconds.
+    for (int megabytes = 0; megabytes < 80; megabytes++) {
+      server.client().text("SET", "k", VALUE);
+      SimulatedServer.sleepMillis(125);
+    }
+    assertThat(rewrites(server)).isEqualTo(1);
+    assertThat(server.infoNumber("persistence", "aof_rewrite_scheduled")).isEqualTo(1);
+
+    SimulatedServer.eventually(() -> rewrites(server) == 2);
+    assertThat(server.infoNumber("persistence", "aof_rewrite_scheduled")).isZero();
+  }
+
+  @Test
+  @Tag("long")
   void aRewriteShouldWaitForAGigabyteOrTheEndOfThePeakAndKeepThePastRestorable() throws Exception {
     try (LiveServer server = withBase("auto-aof-rewrite-min-size", "64mb")) {
       write(server, 800);
@@ -63,6 +88,7 @@ class PostponedRewriteTest {
   }
 
   @Test
+  @Tag("long")
   void aRewriteShouldWaitUnderAnotherMinimumSizeIfToldTo() throws Exception {
     try (LiveServer server = withBase("auto-aof-rewrite-min-size", "100mb")) {
       server.client().text("CONFIG", "SET", "auto-aof-rewrite-postpone", "yes");
@@ -81,6 +107,7 @@ class PostponedRewriteTest {
     "aof-retention-size, 256mb",
     "aof-retention-time, 5"
   })
+  @Tag("long")
   void aRewriteShouldNotWaitUnderOtherSettings(String name, String value) throws Exception {
     try (LiveServer server = withBase(name, value)) {
       write(server, 200);

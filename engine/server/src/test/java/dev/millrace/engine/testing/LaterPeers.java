@@ -4,8 +4,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Newer Redis and Valkey servers that tests tagged "long" compare against. {@code
- * config/test-programs long} installs them from conda-forge. An environment variable can name
+ * Newer Redis and Valkey servers that the slow and long tiers compare against. {@code
+ * config/test-programs slow} installs them from conda-forge. An environment variable can name
  * another {@code bin} directory instead.
  */
 public enum LaterPeers {
@@ -54,7 +54,7 @@ public enum LaterPeers {
             : Path.of(System.getenv("HOME"), ".cache", "millrace", product + "-" + version, "bin");
     Path program = bin.resolve(product + "-" + kind);
     if (!Files.isExecutable(program)) {
-      throw new IllegalStateException(program + " is missing: run config/test-programs long");
+      throw new IllegalStateException(program + " is missing: config/test-programs installs it");
     }
     return program;
   }

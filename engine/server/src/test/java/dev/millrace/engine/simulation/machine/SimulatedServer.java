@@ -33,12 +33,12 @@ public final class SimulatedServer implements Peer, AutoCloseable {
   private final List<Node> runs = new ArrayList<>();
   private @Nullable RespClient client;
 
-  private SimulatedServer(List<String> directives) {
+  private SimulatedServer(long diskBytes, List<String> directives) {
     this.directives = directives;
     host = world.host();
     Device device =
         new Device(world.random().split(), nanos -> world.sleep(Duration.ofNanos(nanos)));
-    disk = new SimulatedDisk(device, host::currentTimeMillis, 1L << 30);
+    disk = new SimulatedDisk(device, host::currentTimeMillis, diskBytes);
     disk.format(DIRECTORY.substring(1));
     directory = disk.mount().getPath(DIRECTORY);
   }
@@ -48,7 +48,12 @@ public final class SimulatedServer implements Peer, AutoCloseable {
    * file.
    */
   public static SimulatedServer start(String... directives) {
-    SimulatedServer server = new SimulatedServer(List.of(directives));
+    return startWithDisk(1L << 30, directives);
+  }
+
+  /** As {@link #start}, with a disk of this size. */
+  public static SimulatedServer startWithDisk(long diskBytes, String... directives) {
+    SimulatedServer server = new SimulatedServer(diskBytes, List.of(directives));
     server.restart();
     return server;
   }
