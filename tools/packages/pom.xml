@@ -20,8 +20,9 @@
     <maven.deploy.skip>true</maven.deploy.skip>
     <!-- Debian requires an email address; one under .invalid cannot be real. A distributor sets its own with -D. -->
     <millrace.maintainer>Unspecified maintainer &lt;unspecified@maintainer.invalid&gt;</millrace.maintainer>
-    <!-- Only the long tier tests the packages, so only the profiles below build them. -->
+    <!-- The quick tier does not test the packages, so only the profiles below build them. -->
     <millrace.packages.phase>none</millrace.packages.phase>
+    <millrace.packages>all</millrace.packages>
     <fabric8.version>7.4.0</fabric8.version>
   </properties>
 
@@ -104,6 +105,7 @@
                 <argument>${millrace.build.directory}</argument>
                 <classpath/>
                 <argument>${millrace.maintainer}</argument>
+                <argument>${millrace.packages}</argument>
               </arguments>
             </configuration>
           </execution>
@@ -123,6 +125,13 @@
       </activation>
       <properties>
         <millrace.packages.phase>package</millrace.packages.phase>
+      </properties>
+    </profile>
+    <profile>
+      <id>slow</id>
+      <properties>
+        <millrace.packages.phase>package</millrace.packages.phase>
+        <millrace.packages>archive</millrace.packages>
       </properties>
     </profile>
     <profile>

@@ -59,7 +59,7 @@ class PackagesTest {
   @TempDir private Path directory;
   private final int port = ServerProcess.freePort();
 
-  private static String packageFile(String suffix) throws IOException {
+  static String packageFile(String suffix) throws IOException {
     try (Stream<Path> files = Files.list(PACKAGE_DIRECTORY)) {
       return files
           .map(Path::toString)
@@ -217,21 +217,6 @@ class PackagesTest {
       assertThat(client.text("INFO", "server")).contains("config_file:/etc/millrace/millrace.conf");
       assertThat(server.process().isAlive()).isTrue();
     }
-  }
-
-  /**
-   * When redis-server is not on the PATH, the demo uses a second Millrace server as its replica.
-   */
-  @Test
-  void archiveShouldRunTheDemoWithoutOtherPrograms() throws Exception {
-    run("tar", "-xzf", packageFile(".tar.gz"), "--strip-components=1");
-    String script =
-        """
-        mkdir path && ln -s "$(command -v readlink)" path
-        PATH=$PWD/path bin/%s
-        """
-            .formatted(SMALL_DEMO);
-    assertThat(run("sh", "-ec", script)).containsPattern(EQUAL_DIGESTS);
   }
 
   @Test
