@@ -24,8 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
 /**
- * Takes each {@link Load} through a peak, a full sync, a catch-up, a restart and a restore. No
- * process may exceed the formula of docs/production.md, and all must hold the same data.
+ * Takes each {@link Load} through a peak, a full sync, a catch-up and a restart. No process may
+ * exceed the formula of docs/production.md, and all must hold the same data. Only the long form
+ * adds a restore, whose result has the base and the segments that the restart has just loaded.
  */
 @Tag("server")
 @Timeout(1200)
@@ -49,10 +50,13 @@ class ResidentMemoryTest {
   @EnumSource
   @Tag("long")
   void l7_everyStageShouldStayWithinTheFormulaAtTenTimesTheSize(Load load) throws Exception {
-    passStages(load, 10);
+    String digest = passStages(load, 10);
+    restore(directory.resolve("master"), directory.resolve("restored"));
+    assertLoads("restored", digest, "a restore");
   }
 
-  private void passStages(Load tried, int times) throws Exception {
+  /** Returns the digest of the final dataset. */
+  private String passStages(Load tried, int times) throws Exception {
     load = tried;
     scale = times;
     String digest;
@@ -73,8 +77,7 @@ class ResidentMemoryTest {
       digest = master.digest();
     }
     assertLoads("master", digest, "a restart");
-    restore(directory.resolve("master"), directory.resolve("restored"));
-    assertLoads("restored", digest, "a restore");
+    return digest;
   }
 
   /** In this JVM, the memory checks would make a restore take most of the test's time. */
