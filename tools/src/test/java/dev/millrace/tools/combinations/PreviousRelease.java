@@ -11,8 +11,8 @@ import java.util.Locale;
 
 /** The last release, which is built from the repository's history once and then cached. */
 final class PreviousRelease implements Release {
-  private static final String VERSION = "0.4.0";
-  private static final String COMMIT = "b030fced";
+  private static final String VERSION = "0.5.0";
+  private static final String COMMIT = "ff455bd6";
 
   private final Path home = Path.of(System.getenv("HOME"), ".cache/millrace/checkout-" + COMMIT);
 
