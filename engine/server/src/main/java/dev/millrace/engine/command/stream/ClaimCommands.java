@@ -222,8 +222,10 @@ final class ClaimCommands implements CommandGroup {
             "ERR Unrecognized XCLAIM option '" + StreamArguments.forError(call, i) + "'");
       }
     }
-    boolean isPast = delivered >= 0 && delivered <= call.nowMillis();
-    deliveredMillis = isPast ? delivered : call.nowMillis();
+    // A master's time is in the future if its clock is ahead, and must still be kept.
+    boolean isValid =
+        delivered >= 0 && (delivered <= call.nowMillis() || call.client().isMasterOrInternal());
+    deliveredMillis = isValid ? delivered : call.nowMillis();
   }
 
   private static boolean isBelowMinIdle(Call call, long pending, long minIdle) {
