@@ -1,6 +1,7 @@
 package dev.millrace.engine.integration;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
@@ -63,6 +64,20 @@ class WaitForDisksTest {
       assertThat(RespClient.render(waiting.read())).contains(AOF_DISABLED_ERROR);
       assertThat(waitAof(waiting, "1", "0", "0")).contains(AOF_DISABLED_ERROR);
       assertThat(waiting.call("WAITAOF", "0", "0", "0")).isEqualTo(List.of(0L, 0L));
+    }
+  }
+
+  @Test
+  void aPopThatWasServedAfterBlockingShouldCountAsTheClientsWrite() {
+    try (InProcessServer server =
+            InProcessServer.start("--appendonly", "yes", "--appendfsync", "no");
+        RespClient consumer = RespClient.connect(server.port())) {
+      consumer.send("BLPOP", "queue", "0");
+      await().until(() -> server.infoNumber("clients", "blocked_clients") == 1);
+      server.client().text("RPUSH", "queue", "job");
+      assertThat(RespClient.render(consumer.read())).contains("job");
+
+      assertThat(consumer.call("WAITAOF", "1", "0", "100")).isEqualTo(List.of(0L, 0L));
     }
   }
 

@@ -6,12 +6,14 @@ import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
+import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.part.OwnDataset;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.Executor;
 import dev.millrace.engine.recovery.PastDataset;
 import java.lang.reflect.Field;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,6 +22,8 @@ import org.jspecify.annotations.Nullable;
  * path.
  */
 public final class Insight {
+
+  private static final int MORE_BLOCKS = 500;
 
   private final Server server;
   private final Subsystems subsystems;
@@ -93,6 +97,23 @@ public final class Insight {
     set(executor, "roundEnd", both);
   }
 
+  /**
+   * Makes defragmentation also move the blocks that follow one which is worth moving. The few values
+   * of a simulated dataset never fill a slab, so they would otherwise stay in place. Their number
+   * is limited, because passes repeat for as long as they move something.
+   */
+  public void defragmentMoreBlocks() {
+    BlockMover mover = get(core().dataset().keyspace.defrag(), "mover", BlockMover.class);
+    LongPredicate isWorthMoving = get(mover, "chosen", LongPredicate.class);
+    int[] left = {0};
+    LongPredicate more =
+        block -> {
+          left[0] = isWorthMoving.test(block) ? MORE_BLOCKS : Math.max(0, left[0] - 1);
+          return left[0] > 0;
+        };
+    set(mover, "chosen", more);
+  }
+
   public Clients clients() {
     return get(get(server, "executor", Executor.class), "clients", Clients.class);
   }
@@ -102,7 +123,7 @@ public final class Insight {
     return get(core().dataset().dispatching.serving(), "call", Call.class).current();
   }
 
-  private static <T> T get(Object owner, String name, Class<T> type) {
+  static <T> T get(Object owner, String name, Class<T> type) {
     try {
       return type.cast(field(owner, name).get(owner));
     } catch (ReflectiveOperationException e) {
@@ -110,7 +131,7 @@ public final class Insight {
     }
   }
 
-  private static void set(Object owner, String name, Object value) {
+  static void set(Object owner, String name, Object value) {
     try {
       field(owner, name).set(owner, value);
     } catch (ReflectiveOperationException e) {

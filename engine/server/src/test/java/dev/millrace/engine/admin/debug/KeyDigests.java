@@ -7,8 +7,13 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.StoredTypes;
+import dev.millrace.engine.value.stream.StreamProducers;
+import dev.millrace.engine.value.stream.StreamType;
+import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -26,11 +31,15 @@ public final class KeyDigests {
 
   private KeyDigests() {}
 
-  /** Returns a map from {@code database/key} to the value's digest and the key's expiry time. */
+  /**
+   * Returns a map from {@code database/key} to the value's digest and the key's expiry time. The
+   * digest includes consumer groups and the expiry times of fields.
+   */
   public static Map<String, String> of(Keyspace keyspace) {
     Map<String, String> digests = new TreeMap<>();
     try (DumpPayload payload = new DumpPayload()) {
-      DatasetDigest values = new DatasetDigest(payload);
+      StoredTypes types = new StoredTypes(keyspace);
+      ValueDigest values = new ValueDigest(new Sha1Mix());
       forEach(
           keyspace,
           (database, entry) ->
@@ -38,7 +47,7 @@ public final class KeyDigests {
                   database + "/" + new String(Entry.key(entry), StandardCharsets.ISO_8859_1),
                   (Entry.type(entry) == Entry.STRING
                           ? ofString(Entry.string(entry))
-                          : values.ofValue(entry, keyspace))
+                          : ofCollection(entry, types, payload, values))
                       + (Entry.hasExpiry(entry) ? " until " + Entry.expireAt(entry) : "")));
     }
     return digests;
@@ -84,6 +93,33 @@ public final class KeyDigests {
     CRC32C crc = new CRC32C();
     crc.update(value);
     return value.length + " bytes with CRC " + crc.getValue();
+  }
+
+  private static String ofCollection(
+      long entry, StoredTypes types, DumpPayload payload, ValueDigest values) {
+    boolean _ = payload.encode(entry, types, false);
+    payload.decode(payload.address(), payload.length());
+    byte[] digest = new byte[Sha1Mix.BYTES];
+    try {
+      values.value(digest, payload.type(), payload.source());
+      return "type %d, %s, %s%s"
+          .formatted(
+              ValueDigest.typeOf(payload.type()),
+              HexFormat.of().formatHex(digest),
+              HexFormat.of().formatHex(values.extraDigest()),
+ types.of(entry) instanceof StreamType streams ? ofProducers(streams, entry) : "");
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private static String ofProducers(StreamType streams, long entry) {
+    long stream = StreamType.of(entry);
+    return StreamProducers.hasState(stream)
+        ? ", %d of %d idempotent IDs"
+            .formatted(
+                streams.producers().records(stream), streams.producers().recordsPerProducer(stream))
+        : "";
   }
 
   private static void forEach(Keyspace keyspace, Visitor visitor) {

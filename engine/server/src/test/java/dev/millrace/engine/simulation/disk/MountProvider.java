@@ -127,6 +127,7 @@ final class MountProvider extends FileSystemProvider {
     if (require(path) instanceof Directory directory && !directory.entries().isEmpty()) {
       throw new DirectoryNotEmptyException(path.toString());
     }
+    disk().deleting(path);
     parentOf(path).unlink(nameOf(path));
     disk().recount();
   }

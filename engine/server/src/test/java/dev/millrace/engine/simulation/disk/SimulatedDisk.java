@@ -34,6 +34,7 @@ public final class SimulatedDisk {
   private final Directory root = new Directory();
   private final List<DiskChannel> open = new ArrayList<>();
   private Consumer<String> renameListener = _ -> {};
+  private Consumer<Path> deletionListener = _ -> {};
   private long foreignBytes;
   private long usedBytes;
   private long minFreeBytes;
@@ -49,9 +50,18 @@ public final class SimulatedDisk {
     return device;
   }
 
-  /** Sets the listener that gets the new name of each renamed file. */
+  /** Adds a listener that gets the new name of each renamed file. */
   public void onRename(Consumer<String> listener) {
-    renameListener = listener;
+    renameListener = renameListener.andThen(listener);
+  }
+
+  /** Sets the listener that gets each file that a process is about to delete. */
+  public void beforeDeletion(Consumer<Path> listener) {
+    deletionListener = listener;
+  }
+
+  void deleting(Path path) {
+    deletionListener.accept(path);
   }
 
   void renamed(String name) {

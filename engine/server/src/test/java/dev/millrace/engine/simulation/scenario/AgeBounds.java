@@ -50,7 +50,7 @@ final class AgeBounds {
             + trueMillis
             + " ms old");
     if (trueMillis > 2000 && info.isLinkUp()) {
-      coverage.reached().add(Coverage.Mechanism.AGE_OF_OLD_DATA);
+      coverage.add(Coverage.Mechanism.AGE_OF_OLD_DATA);
     }
   }
 

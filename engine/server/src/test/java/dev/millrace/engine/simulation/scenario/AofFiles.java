@@ -5,12 +5,13 @@ import java.nio.charset.StandardCharsets;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import java.util.stream.Stream;
 
 /**
  * The AOF files of a simulated server. The list comes directly from the disk, so checks need not
@@ -32,6 +33,28 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
       }
     });
     return found;
+  }
+
+  NavigableSet<Long> segmentStarts() {
+    return byOffset("stream").navigableKeySet();
+  }
+
+  /** The start of the segment whose only file this is. Compression briefly leaves two. */
+  Optional<Long> segmentThatEndsWith(String name) {
+    Matcher parts = NAME.matcher(name);
+    if (!parts.matches() || !parts.group(1).equals("stream")) {
+      return Optional.empty();
+    }
+    String stem = name.substring(0, parts.end(2));
+    return files.keySet().stream().filter(other -> other.startsWith(stem)).count() == 1
+        ? Optional.of(Long.parseLong(parts.group(2)))
+        : Optional.empty();
+  }
+
+  long oldBaseBytes() {
+    return byOffset("base").headMap(newestBase()).values().stream()
+        .mapToLong(SimulatedDisk.Length::bytes)
+        .sum();
   }
 
   boolean hasManifest() {
@@ -95,10 +118,7 @@ record AofFiles(SortedMap<String, SimulatedDisk.Length> files) {
    * Returns the total size of the old segments and base snapshots, which a restart does not need.
    */
   long obsoleteBytes() {
-    return Stream.of("stream", "base")
-        .flatMap(kind -> byOffset(kind).headMap(newestBase()).values().stream())
-        .mapToLong(SimulatedDisk.Length::bytes)
-        .sum();
+    return obsoleteSegmentBytes() + oldBaseBytes();
   }
 
   /** Returns the total size of the old segments, which a restart does not need. */

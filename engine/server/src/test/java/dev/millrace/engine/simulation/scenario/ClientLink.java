@@ -10,7 +10,9 @@ import java.util.Queue;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** A server's socket to a client. Reports each write when the socket gets its reply's last byte. */
 final class ClientLink implements Tap {
@@ -25,11 +27,17 @@ final class ClientLink implements Tap {
 
   private static final Pattern NOT_EXECUTED = Pattern.compile("-|\\+QUEUED|\\*-1");
 
+  private static final Pattern WAIT = commands("WAIT|WAITAOF");
+
+  /** The reply to WAIT has only the second number. */
+  private static final Pattern COUNTS = Pattern.compile("(?:\\*2\r\n:(\\d)\r\n)?:(\\d)\r\n");
+
   /** The last effect before a reply, and whether any was more than a side effect. */
   private record Pending(Write write, boolean isWrite) {}
 
   private final SimulatedSocket socket;
   private final Consumer<Write> onReply;
+  private final WaitRules waits;
 
   /** The writes, by the number of output bytes up to the end of their replies. */
   private final NavigableMap<Long, Pending> unanswered = new TreeMap<>();
@@ -41,10 +49,12 @@ final class ClientLink implements Tap {
   private long producedBytes;
   private long sentBytes;
   private boolean isClientSlow;
+  private @Nullable Write lastWrite;
 
-  ClientLink(SimulatedSocket socket, Consumer<Write> onReply) {
+  ClientLink(SimulatedSocket socket, Consumer<Write> onReply, WaitRules waits) {
     this.socket = socket;
     this.onReply = onReply;
+    this.waits = waits;
   }
 
   private static Pattern commands(String names) {
@@ -94,9 +104,19 @@ final class ClientLink implements Tap {
     for (Pending each : answered.values()) {
       if (each.isWrite
           || (DELETION.matcher(request).lookingAt() && !NOT_EXECUTED.matcher(reply).lookingAt())) {
+        lastWrite = each.write;
         onReply.accept(each.write);
       }
     }
     answered.clear();
+    Matcher counts = COUNTS.matcher(reply);
+    if (lastWrite != null && WAIT.matcher(request).lookingAt() && counts.matches()) {
+      int replicas = Integer.parseInt(counts.group(2));
+      if (counts.group(1) == null) {
+        waits.applied(lastWrite, replicas);
+      } else {
+        waits.fsynced(lastWrite, Integer.parseInt(counts.group(1)), replicas);
+      }
+    }
   }
 }

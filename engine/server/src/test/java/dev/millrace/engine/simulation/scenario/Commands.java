@@ -22,6 +22,7 @@ enum Commands {
       INCRBY @n $n
       INCRBYFLOAT @n 0.1
       SETBIT @b $t 1
+      SETRANGE wide 40000 $m ; SETBIT wide $t 1
       BITOP XOR @b @b @s
       PFADD @p $m $t
       PFCOUNT @p
@@ -43,6 +44,7 @@ enum Commands {
       """
       HSET @h $m $v $m $v
       HINCRBYFLOAT @h sum 1.5
+      HINCRBY @h count $n
       HDEL @h $m
       HGETDEL @h FIELDS 1 $m
       """),
@@ -50,6 +52,7 @@ enum Commands {
       """
       SADD @e $m $m $v
       SADD @e $n $t
+      SREM @e $m $n
       SPOP @e 2
       SMOVE @e @e $m
       SINTERSTORE @e @e @e
@@ -58,6 +61,7 @@ enum Commands {
       """
       ZADD @z $n $m $t $v
       ZINCRBY @z 0.5 $m
+      ZREM @z $m
       ZPOPMIN @z
       ZREMRANGEBYRANK @z 0 0
       ZRANGESTORE @z @z 0 $n
@@ -80,6 +84,8 @@ enum Commands {
       COPY @* @* REPLACE
       MOVE @* $d
       SELECT $d
+      SWAPDB 1 2
+      MULTI ; SELECT 2 ; FLUSHDB ASYNC ; SELECT 0 ; EXEC
       """),
   EXPIRY(
       """

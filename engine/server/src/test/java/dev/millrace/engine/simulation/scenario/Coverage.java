@@ -13,15 +13,51 @@ final class Coverage {
    */
   enum Mechanism {
     EXPIRY("expired_keys"),
+    FIELD_EXPIRY("expired_subkeys"),
     EVICTION("evicted_keys"),
+    // Eviction under each kind of policy.
+    EVICTION_OF_ANY_KEY,
+    EVICTION_OF_VOLATILE_KEY,
+    EVICTION_BY_AGE,
+    EVICTION_BY_FREQUENCY,
+    EVICTION_BY_CHANCE_OR_TTL,
     DEFRAGMENTATION("active_defrag_hits"),
     WRITE_STALL("write_stalls"),
     OUTPUT_LIMIT("overcoming of output buffer limits"),
     // ReplyRules records these two directly.
-    REPLY_DESPITE_HUNG_DISK("no trace"),
-    REPLY_DESPITE_FULL_LINK("no trace"),
+    REPLY_DESPITE_HUNG_DISK,
+    REPLY_DESPITE_FULL_LINK,
+
+    // A command changes a key that the running snapshot has not saved; see Scans.
+    UNSAVED_INTEGER,
+    UNSAVED_STRING,
+    UNSAVED_LIST,
+    UNSAVED_SET,
+    UNSAVED_ZSET,
+    UNSAVED_HASH,
+    UNSAVED_STREAM,
+    UNSAVED_LARGE_STRING,
+    UNSAVED_LARGE_LIST,
+    UNSAVED_LARGE_SET,
+    UNSAVED_LARGE_ZSET,
+    UNSAVED_LARGE_HASH,
+    UNSAVED_LARGE_STREAM,
+    /** Only the simulations of plugins have such values. */
+    UNSAVED_PLUGIN_VALUE,
+    CONGESTED_SNAPSHOT,
+
+    // A blocked client is served; see Consumers.
+    SERVED_FROM_LIST,
+    SERVED_FROM_ZSET,
+    SERVED_FROM_GROUP,
+    SERVED_FROM_STREAM,
+
+    // Retention stops at a replica's position; see RetentionRules.
+    KEPT_FOR_CONNECTED_REPLICA,
+    KEPT_FOR_GRACE,
 
     AOF_REWRITE("writing a new AOF base"),
+    POSTPONED_REWRITE,
     FULL_DISK("AOF journal: DISK_FULL"),
     FAILED_AOF("AOF journal: FAILED"),
     NO_DESCRIPTORS("AOF journal: NO_DESCRIPTORS"),
@@ -41,10 +77,10 @@ final class Coverage {
     BREAK_IN_LAST_CHECKSUM("in a base's LAST_CHECKSUM"),
     RESUMED_BASE("Resuming at byte"),
     /** {@link ResumptionRules} records these four cases of a base that is both written and sent. */
-    BREAK_IN_GROWING_BASE("no trace"),
-    FAILURE_OF_GROWING_BASE("no trace"),
-    RESUMED_GROWING_BASE("no trace"),
-    RESUMED_BASE_THAT_HAS_GROWN("no trace"),
+    BREAK_IN_GROWING_BASE,
+    FAILURE_OF_GROWING_BASE,
+    RESUMED_GROWING_BASE,
+    RESUMED_BASE_THAT_HAS_GROWN,
     REFUSED_RESUMPTION("it cannot resume the base"),
     FULL_SYNC_AFTER_RETENTION("(BEFORE_LOG)"),
     FULL_SYNC_FROM_MEMORY("snapshot for a full sync to memory"),
@@ -52,15 +88,19 @@ final class Coverage {
     STALE_REPLICA("master_data_stale"),
     /**
      * A connected replica was more than 2 s behind its master, and did not underreport that lag.
-     * The marker string is only a placeholder: the server logs nothing here, so {@link AgeBounds}
-     * records this case directly.
+     * {@link AgeBounds} records this case.
      */
-    AGE_OF_OLD_DATA("no trace"),
+    AGE_OF_OLD_DATA,
     REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
     FAILOVER("FAILOVER completed");
 
     private final String marker;
+
+    /** A mechanism without a marker, which the class that sees it adds. */
+    Mechanism() {
+      this("no trace");
+    }
 
     Mechanism(String marker) {
       this.marker = marker;
@@ -92,6 +132,12 @@ final class Coverage {
     return reached;
   }
 
+  void add(Mechanism mechanism) {
+    reached.add(mechanism);
+    if (mechanism.name().matches("UNSAVED.*|SERVED.*")) OCC.merge(mechanism, 1, Integer::sum); // TEMP
+  }
+  static final java.util.Map<Mechanism,Integer> OCC = new java.util.TreeMap<>(); // TEMP
+
   void record(String logLine) {
     Stream.of(Mechanism.values())
         .filter(each -> logLine.contains(each.marker))
@@ -102,5 +148,18 @@ final class Coverage {
     Stream.of(Mechanism.values())
         .filter(each -> !info.is(each.marker, "") && !info.is(each.marker, "0"))
         .forEach(reached::add);
+    String policy = info.text("maxmemory_policy");
+    if (!info.is("evicted_keys", "0") && policy.contains("-")) {
+      add(
+          policy.startsWith("allkeys")
+              ? Mechanism.EVICTION_OF_ANY_KEY
+              : Mechanism.EVICTION_OF_VOLATILE_KEY);
+      add(
+          switch (policy.substring(policy.indexOf('-') + 1)) {
+            case "lru", "lrm" -> Mechanism.EVICTION_BY_AGE;
+            case "lfu" -> Mechanism.EVICTION_BY_FREQUENCY;
+            default -> Mechanism.EVICTION_BY_CHANCE_OR_TTL;
+          });
+    }
   }
 }

@@ -24,7 +24,7 @@ record DirtyReads(World world, Deployment deployment, Checks checks, Draw draw) 
   void run(Pacer pacer) {
     while (pacer.isActive()) {
       Member member = draw.oneIn(2) ? deployment.master() : draw.of(deployment.members());
-      if (member.settings.is("appendfsync", "always") && member.settings.is("appendonly", "yes")) {
+      if (fsyncsAlways(member)) {
         probe(member);
       }
       pacer.sleep(draw.millis(100, 1000));
@@ -38,19 +38,29 @@ record DirtyReads(World world, Deployment deployment, Checks checks, Draw draw) 
         RespClient reader = member.connect()) {
       writer.send("SET", KEY, value);
       world.sleep(Duration.ofNanos(draw.logUniform(10_000, 3_000_000)));
-      if (reader.call("GET", KEY) instanceof Reply.Text shown
-          && shown.text().equals(value)
-          && checks.tally().shouldRun(Check.FSYNC_BEFORE_READ, skipReason(member, startNanos))) {
-        long offset = checks.model().offsetAfter(value);
-        AofFiles files = AofFiles.of(member);
-        member.require(
-            files.syncedOffset() >= offset,
-            "shows a value that is not fsynced, at " + offset + ": " + files);
+      if (reader.call("GET", KEY).equals(new Reply.Text(value))) {
+        shown(member, value, startNanos);
       }
       writer.read();
     } catch (IOException e) {
       // A server is down, so it shows nothing.
     }
+  }
+
+  /** Checks a unique value that a client has just been shown, and that was sent since that time. */
+  void shown(Member member, String value, long sinceNanos) {
+    if (fsyncsAlways(member)
+        && checks.tally().shouldRun(Check.FSYNC_BEFORE_READ, skipReason(member, sinceNanos))) {
+      long offset = checks.model().offsetAfter(value);
+      AofFiles files = AofFiles.of(member);
+      member.require(
+          files.syncedOffset() >= offset,
+          "shows a value that is not fsynced, at " + offset + ": " + files);
+    }
+  }
+
+  private static boolean fsyncsAlways(Member member) {
+    return member.settings.is("appendfsync", "always") && member.settings.is("appendonly", "yes");
   }
 
   private static String skipReason(Member member, long sinceNanos) {

@@ -120,6 +120,9 @@ record Ending(World world, Deployment deployment, Draw draw) {
                   .flatMap(directory -> member.disk.list(directory).keySet().stream())
                   .noneMatch(name -> name.startsWith("temp-")));
     }
+    await(
+        member + " has begun the rewrite that was waiting",
+        () -> member.info().filter(info -> info.is("aof_rewrite_scheduled", "0")).isPresent());
     if (member.settings.is("appendonly", "yes") && !member.events.since(0, ROLE_CHANGE)) {
       await(
           member + " keeps no more than aof-retention-size",

@@ -80,6 +80,7 @@ final class Faults {
         List.of(this::slowLink, this::stallLink),
         List.of(this::breakLink),
         List.of(this::outrunReplica),
+        List.of(this::disconnectReplica),
         List.of(this::breakFullSync),
         List.of(this::disturbGrowingBase),
         List.of(this::kill, this::cutPower, this::crashDuringWrites, this::replaceVolume),
@@ -311,7 +312,7 @@ final class Faults {
       replica.trace("is outrun by a burst of writes");
       replica.events.mark(BAD_LINK);
       route.stall();
-      Future<?> burst = world.spawn("burst", this::writeBurst);
+      Future<?> burst = world.spawn("burst", () -> writeBurst(BURST_WRITES));
       Pacer stall = pacer.atMost(Duration.ofSeconds(2));
       while (!burst.isDone() && stall.isActive()) {
         stall.sleep(Duration.ofMillis(20));
@@ -325,9 +326,30 @@ final class Faults {
     });
   }
 
-  private void writeBurst() {
+  /** Keeps a replica away while writes overrun the backlog, and a rewrite frees its segments. */
+  private void disconnectReplica() {
+    onLink((replica, route) -> {
+      route.stall();
+      breakLink(replica, route);
+      int writes = draw.between(2, 6);
+      Future<?> burst =
+          world.spawn(
+              "burst",
+              () -> {
+                writeBurst(writes);
+                deployment.master().call("BGREWRITEAOF");
+              });
+      sustain(replica, BAD_LINK, "down", draw.millis(200, 3000));
+      route.resume();
+      while (!burst.isDone()) {
+        world.sleep(Duration.ofMillis(20));
+      }
+    });
+  }
+
+  private void writeBurst(int writes) {
     // Use incompressible data, so that a replica on a compressed link falls behind too.
-    for (int i = 0; i < BURST_WRITES && pacer.isActive(); i++) {
+    for (int i = 0; i < writes && pacer.isActive(); i++) {
       writeIncompressible();
     }
   }

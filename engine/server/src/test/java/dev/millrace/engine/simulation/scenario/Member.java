@@ -46,7 +46,10 @@ final class Member {
   private static final String DIRECTORY = "data";
   private static final String READY = "Ready to accept connections";
   private static final int KILLED_BY_SIGTERM = 143;
-  private static final long DISK_BYTES = 1L << 30;
+
+  /** A rewrite is postponed only on a volume of more than 4 GB. */
+  private static final long DISK_BYTES = 8L << 30;
+
   private static final Duration POLL = Duration.ofMillis(50);
 
   /**

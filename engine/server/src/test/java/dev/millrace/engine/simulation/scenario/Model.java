@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeSet;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -65,8 +66,11 @@ final class Model {
 
   private record Observation(Check check, String what, long offset, Claim claim) {}
 
+  /** An RDB file, and a check of its dataset and its aux fields. */
+  private record Snapshot(byte[] rdb, BiConsumer<Reference, Map<String, String>> check) {}
+
   private final Tally tally;
-  private final List<Map.Entry<byte[], Consumer<Reference>>> snapshots = new ArrayList<>();
+  private final List<Snapshot> snapshots = new ArrayList<>();
   private final Map<String, History> histories = new HashMap<>();
   private final Map<History, List<Observation>> observations = new LinkedHashMap<>();
 
@@ -133,7 +137,22 @@ final class Model {
 
   /** Queues a check of the dataset in an RDB file, which a simulated thread cannot load. */
   void inspect(byte[] rdb, Consumer<Reference> check) {
-    snapshots.add(Map.entry(rdb, check));
+    snapshots.add(new Snapshot(rdb, (dataset, _) -> check.accept(dataset)));
+  }
+
+  /** Queues a comparison of an RDB file with the dataset at the position that its header names. */
+  void observeSnapshot(String what, byte[] rdb, boolean ignoresLocal) {
+    BiConsumer<Reference, Map<String, String>> check =
+        (dataset, aux) -> {
+          Map<String, String> keys = dataset.keys();
+          observe(
+              Check.SNAPSHOT_DATA,
+              what,
+              aux.getOrDefault("repl-id", ""),
+              Long.parseLong(aux.getOrDefault("repl-offset", "0")),
+              (expected, _) -> expected.differenceTo(keys, ignoresLocal));
+        };
+    snapshots.add(new Snapshot(rdb, check));
   }
 
   /**
@@ -144,10 +163,9 @@ final class Model {
     Expected expected = new Expected();
     try (Reference dataset = expected.dataset;
         Reference scratch = new Reference()) {
-      for (Map.Entry<byte[], Consumer<Reference>> snapshot : snapshots) {
+      for (Snapshot snapshot : snapshots) {
         scratch.clear();
-        scratch.load(snapshot.getKey());
-        snapshot.getValue().accept(scratch);
+        snapshot.check.accept(scratch, scratch.load(snapshot.rdb));
       }
       for (Map.Entry<History, List<Observation>> each : observations.entrySet()) {
         each.getValue().sort(Comparator.comparingLong(Observation::offset));

@@ -28,7 +28,11 @@ public record Pacer(World world, long endNanos) {
 
   /** Runs randomly chosen actions, one at a time, until {@code endNanos}. */
   public void repeat(List<Runnable> actions, Draw draw) {
-    int meanMillis = draw.logUniform(500, 8000);
+    repeat(actions, draw, draw.logUniform(500, 8000));
+  }
+
+  /** The same, with this mean pause between the actions. */
+  void repeat(List<Runnable> actions, Draw draw, int meanMillis) {
     for (sleep(pause(meanMillis, draw)); isActive(); sleep(pause(meanMillis, draw))) {
       draw.of(actions).run();
     }

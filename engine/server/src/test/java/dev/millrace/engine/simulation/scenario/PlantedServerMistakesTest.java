@@ -52,6 +52,16 @@ class PlantedServerMistakesTest {
         code.invokestatic(optional, "empty", MethodTypeDesc.of(optional)).areturn();
       };
 
+  /** {@code Memory.putLong(Entry.inlineAddress(entry), value); return entry} */
+  private static final Consumer<CodeBuilder> CHANGE_UNANNOUNCED =
+      code -> {
+        ClassDesc entry = ClassDesc.of("dev.millrace.engine.keyspace.Entry");
+        ClassDesc memory = ClassDesc.of("dev.millrace.engine.memory.Memory");
+        code.lload(1).invokestatic(entry, "inlineAddress", MethodTypeDesc.ofDescriptor("(J)J"));
+        code.lload(5).invokestatic(memory, "putLong", MethodTypeDesc.ofDescriptor("(JJ)V"));
+        code.lload(1).lreturn();
+      };
+
   /**
    * A bug to inject into the server. Each bug specifies the failure message that the simulation
    * must produce, how many seeds to try, and which server methods to replace.
@@ -129,6 +139,22 @@ class PlantedServerMistakesTest {
         "what the AOF does not have",
         DEFAULT_SEEDS,
         new Mutation("engine.replication.Feeder", "limit", NO_LIMIT)),
+    INCR_SKIPS_THE_SNAPSHOT(
+        "has saved .* other data than the model",
+        DEFAULT_SEEDS,
+        new Mutation("engine.keyspace.Database", "changeLong", CHANGE_UNANNOUNCED)),
+    A_PUSH_WAKES_NO_CLIENT(
+        "leaves a client blocked",
+        DEFAULT_SEEDS,
+        new Mutation("engine.command.KeyWaiters", "touched", CodeBuilder::return_)),
+    WAITAOF_IGNORES_THE_FSYNC(
+        "replies to WAITAOF before the fsync",
+        DEFAULT_SEEDS,
+        new Mutation("engine.replication.WriteWaits$DurableWait", "isLocallyDurable", TRUE)),
+    RETENTION_IGNORES_THE_POSITIONS_OF_REPLICAS(
+        "deletes .* needs from",
+        DEFAULT_SEEDS,
+        new Mutation("aof.Retention", "claimedFrom", NO_LIMIT)),
     A_MISSING_SEGMENT_IS_OFFERED_AGAIN_AND_AGAIN(
         "has caught up|its link",
         SEEDS_MAX,

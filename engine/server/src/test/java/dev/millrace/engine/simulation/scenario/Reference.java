@@ -62,14 +62,17 @@ final class Reference implements AutoCloseable {
     return text;
   }
 
-  void load(byte[] rdb) throws IOException {
+  /** Loads an RDB file, and returns its aux fields. */
+  Map<String, String> load(byte[] rdb) throws IOException {
+    KeyspaceLoader loader = new KeyspaceLoader(dataset.keyspace(), KeyspaceLoader.KEEP_EXPIRED);
     try (RdbReader reader =
         new RdbReader(
             Channels.newChannel(new ByteArrayInputStream(rdb)),
             dataset.keyspace().databases(),
             true)) {
-      reader.read(new KeyspaceLoader(dataset.keyspace(), KeyspaceLoader.KEEP_EXPIRED));
+      reader.read(loader);
     }
+    return loader.aux();
   }
 
   Map<String, String> keys() {

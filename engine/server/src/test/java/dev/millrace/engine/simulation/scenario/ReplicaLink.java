@@ -17,6 +17,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A master's socket to a replica. From the bytes on it, this class knows whether the replica keeps
@@ -36,6 +37,9 @@ final class ReplicaLink implements Tap {
     ZSTD
   }
 
+  /** An ACK, with the time and the end of the master's stream when the master read it. */
+  record Ack(long offset, long nanos, long streamEnd) {}
+
   final Member replica;
 
   private final World world;
@@ -48,6 +52,11 @@ final class ReplicaLink implements Tap {
   private long sentOffset;
   private Format format = Format.UNKNOWN;
   private byte[] partialFrame = {};
+  private String partialRequest = "";
+  private boolean hasAskedToSync;
+  private boolean isOpen = true;
+  private @Nullable Ack firstAck;
+  private @Nullable Ack lastAck;
 
   /** Calls {@code onClose} just before the master closes the socket. */
   ReplicaLink(
@@ -71,6 +80,27 @@ final class ReplicaLink implements Tap {
   /** Valid only while the replica keeps up. */
   long sentOffset() {
     return sentOffset;
+  }
+
+  boolean hasAskedToSync() {
+    return hasAskedToSync;
+  }
+
+  /** Whether the master has not closed the socket yet. */
+  boolean isOpen() {
+    return isOpen;
+  }
+
+  @Nullable Ack firstAck() {
+    return firstAck;
+  }
+
+  @Nullable Ack lastAck() {
+    return lastAck;
+  }
+
+  long acknowledgedOffset() {
+    return lastAck == null ? 0 : lastAck.offset();
   }
 
   void executed(Write write) {
@@ -111,9 +141,17 @@ final class ReplicaLink implements Tap {
 
   @Override
   public void read(ByteBuffer bytes) {
-    Matcher ack = ACK.matcher(StandardCharsets.ISO_8859_1.decode(bytes));
+    String requests = partialRequest + StandardCharsets.ISO_8859_1.decode(bytes);
+    hasAskedToSync |= requests.contains("\nPSYNC\r");
+    partialRequest = requests;
+    Matcher ack = ACK.matcher(requests);
     while (ack.find()) {
+      partialRequest = requests.substring(ack.end());
       long offset = Long.parseLong(ack.group(1));
+      if (offset > 0) {
+        lastAck = new Ack(offset, world.nanos(), streamEnd.getAsLong());
+        firstAck = firstAck == null ? lastAck : firstAck;
+      }
       if (caughtUpNanos != NEVER) {
         replica.require(offset <= sentOffset, "acknowledges more than its socket has carried");
       } else if (offset > 0 && offset == streamEnd.getAsLong() && !replica.settings.isDelayed()) {
@@ -168,6 +206,7 @@ final class ReplicaLink implements Tap {
 
   @Override
   public void closing() {
+    isOpen = false;
     onClose.accept(this);
   }
 }

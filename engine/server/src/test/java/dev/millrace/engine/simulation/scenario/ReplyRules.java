@@ -121,7 +121,13 @@ final class ReplyRules {
       dismissed.forEach(this::checkDemotion);
     }
     long sinceNanos = write.executedNanos() - NOTICE_NANOS;
-    if (member.settings.is(SETTING, "no") || member.events.since(sinceNanos, RECONFIGURATION)) {
+    if (member.events.since(sinceNanos, RECONFIGURATION)) {
+      return;
+    }
+    if (member.settings.is("appendfsync", "always") && member.settings.is("appendonly", "yes")) {
+      checkFsync(write);
+    }
+    if (member.settings.is(SETTING, "no")) {
       return;
     }
     List<ReplicaLink> current =
@@ -138,6 +144,18 @@ final class ReplyRules {
     }
     if (mayNotWait(write)) {
       countPromptReply();
+    }
+  }
+
+  private void checkFsync(Write write) {
+    boolean hasAof =
+        !member.events.since(write.executedNanos(), NO_AOF, FILE_REMOVED, Event.REPLACEMENT);
+    if (checks
+        .tally()
+        .shouldRun(Check.FSYNC_BEFORE_REPLY, hasAof ? "" : "a new AOF, or a removed file")) {
+      member.require(
+          AofFiles.of(member).syncedOffset() >= write.offset(),
+          "replies under always before the fsync of " + write);
     }
   }
 
@@ -191,10 +209,10 @@ final class ReplyRules {
     checks.tally().countRun(Check.REPLY_LIVENESS);
     if (member.disk.device().isHung()
         && links.stream().anyMatch(link -> link.keepsUpSince(world.nanos()))) {
-      checks.coverage().reached().add(Mechanism.REPLY_DESPITE_HUNG_DISK);
+      checks.coverage().add(Mechanism.REPLY_DESPITE_HUNG_DISK);
     }
     if (links.stream().anyMatch(ReplicaLink::isFull)) {
-      checks.coverage().reached().add(Mechanism.REPLY_DESPITE_FULL_LINK);
+      checks.coverage().add(Mechanism.REPLY_DESPITE_FULL_LINK);
     }
   }
 

@@ -76,12 +76,12 @@ final class ResumptionRules {
     } else if (line.contains("wrote an AOF base")) {
       member.events.end(GROWING_BASE);
     } else if (line.contains("the AOF base at offset") && member.events.isOngoing(GROWING_BASE)) {
-      coverage.reached().add(Mechanism.FAILURE_OF_GROWING_BASE);
+      coverage.add(Mechanism.FAILURE_OF_GROWING_BASE);
       member.events.end(GROWING_BASE);
     } else if (line.contains("the full sync was interrupted") && line.contains("of about")) {
       String master = member.masterAddress();
       if (master != null && deployment.at(master).events.isOngoing(GROWING_BASE)) {
-        coverage.reached().add(Mechanism.BREAK_IN_GROWING_BASE);
+        coverage.add(Mechanism.BREAK_IN_GROWING_BASE);
       }
     }
   }
@@ -117,9 +117,7 @@ final class ResumptionRules {
             || master.events.since(since, FAILING_DISK, TIGHT_DISK),
         "resumes " + name + " from another base");
     if (name.contains("-head")) {
-      coverage
-          .reached()
-          .add(
+      coverage.add(
               master.events.isOngoing(GROWING_BASE)
                   ? Mechanism.RESUMED_GROWING_BASE
                   : Mechanism.RESUMED_BASE_THAT_HAS_GROWN);

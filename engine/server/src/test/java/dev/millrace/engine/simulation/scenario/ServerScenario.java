@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.simulation.machine.Trace;
 import dev.millrace.engine.simulation.machine.World;
 import java.io.IOException;
@@ -70,6 +71,10 @@ final class ServerScenario {
       DiskAges ages = new DiskAges(world, member, checks.tally());
       Watcher _ = new Watcher(world, deployment, checks, member, ages);
       member.onServer(server -> new Wiretap(world, deployment, checks, member, server).attach());
+      Scans _ = new Scans(world, deployment, checks, member, draw.split());
+      if (draw.oneIn(2)) {
+        member.onServer(Insight::defragmentMoreBlocks);
+      }
       Reads reads = new Reads(checks, member, draw.split());
       var _ = world.spawn("supervisor of " + member, member::supervise);
       var _ =
@@ -91,13 +96,7 @@ final class ServerScenario {
         tasks.add(world.spawn("disturbance", () -> pacer.repeat(actions, own)));
       }
     }
-    new Workload(world, deployment, draw.split(), duration, plugins).start(pacer::isActive);
-    DirtyReads dirtyReads = new DirtyReads(world, deployment, checks, draw.split());
-    var _ = world.spawn("dirty reads", () -> dirtyReads.run(pacer));
-    if (!deployment.replicas().isEmpty() && draw.oneIn(6)) {
-      LongTransaction transaction = LongTransaction.drawn(world, deployment, checks, draw.split());
-      tasks.add(world.spawn("long transaction", () -> transaction.run(pacer)));
-    }
+    tasks.addAll(startClients(duration, pacer));
     Future<?> writing = world.spawn("witness", witness::run);
     world.sleep(duration);
 
@@ -109,5 +108,40 @@ final class ServerScenario {
     witness.finish();
     ending.await("a write is acknowledged", writing::isDone);
     ending.verify();
+  }
+
+  /** Returns the clients whose last commands the ending must wait for. */
+  private List<Future<?>> startClients(Duration duration, Pacer pacer) {
+    List<Future<?>> tasks = new ArrayList<>();
+    Workload workload = new Workload(world, deployment, draw.split(), duration, plugins);
+    workload.start(pacer::isActive);
+    DirtyReads dirtyReads = new DirtyReads(world, deployment, checks, draw.split());
+    var _ = world.spawn("dirty reads", () -> dirtyReads.run(pacer));
+    if (!deployment.replicas().isEmpty() && draw.oneIn(6)) {
+      LongTransaction transaction = LongTransaction.drawn(world, deployment, checks, draw.split());
+      tasks.add(world.spawn("long transaction", () -> transaction.run(pacer)));
+    }
+    // A plugin has only a few seeds, and all of them must show its values to snapshots.
+    if (draw.oneIn(2) || !plugins.pipelines().isEmpty()) {
+      tasks.add(repeat("races", workload::raceSnapshot, pacer, duration.dividedBy(8)));
+    }
+    if (draw.oneIn(2)) {
+      Consumers consumers = new Consumers(world, deployment, checks, dirtyReads, draw.split());
+      tasks.add(repeat("consumers", consumers::play, pacer, duration.dividedBy(10)));
+    }
+    Surges surges = new Surges(world, deployment, checks.coverage(), draw.split());
+    Settings settings = deployment.master().settings;
+    if (draw.oneIn(4) || !settings.is("maxmemory", "0")) {
+      tasks.add(repeat("cache", surges::fillMemory, pacer, duration.dividedBy(3)));
+    }
+    if (settings.postponesRewrites()) {
+      tasks.add(world.spawn("peak", () -> surges.writePeak(pacer)));
+    }
+    return tasks;
+  }
+
+  private Future<?> repeat(String name, Runnable action, Pacer pacer, Duration meanPause) {
+    Draw own = draw.split();
+    return world.spawn(name, () -> pacer.repeat(List.of(action), own, (int) meanPause.toMillis()));
   }
 }

@@ -127,6 +127,7 @@ class ServerSimulationTest {
       }
     }
     System.out.println(runs);
+    System.out.println(Coverage.OCC); // TEMP
     if (!failures.isEmpty()) {
       throw new AssertionError(
           failures.size() + " seeds failed; the first is the cause", failures.getFirst());

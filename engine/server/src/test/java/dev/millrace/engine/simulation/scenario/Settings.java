@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import dev.millrace.engine.keyspace.EvictionPolicy;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -34,6 +35,8 @@ final class Settings {
     GENERATORS.put("aof-retention-grace", draw -> draw.of("0", "3", "600", "600"));
     GENERATORS.put("auto-aof-rewrite-min-size", draw -> draw.logUniform(8 * KB, 256 * KB));
     GENERATORS.put("auto-aof-rewrite-percentage", draw -> draw.of("0", "20", "100", "100"));
+    GENERATORS.put("auto-aof-rewrite-postpone", draw -> draw.of("yes", "yes", "yes", "auto"));
+    GENERATORS.put("rdb-key-save-delay", draw -> draw.oneIn(2) ? draw.logUniform(100, 4000) : 0);
     GENERATORS.put("save", draw -> draw.of("", "2 1", "3600 1"));
     GENERATORS.put(
         "snapshot-max-rate", draw -> draw.oneIn(3) ? draw.logUniform(256 * KB, 2048 * KB) : 0);
@@ -58,13 +61,7 @@ final class Settings {
     GENERATORS.put(
         "maxmemory-policy",
         draw ->
-            draw.of(
-                "noeviction",
-                "allkeys-lru",
-                "allkeys-lfu",
-                "allkeys-random",
-                "volatile-lru",
-                "volatile-ttl"));
+            draw.oneIn(10) ? "noeviction" : draw.of(List.of(EvictionPolicy.values())).configName());
     GENERATORS.put("activedefrag", draw -> draw.of("yes", "yes", "no"));
     GENERATORS.put("hash-max-listpack-entries", draw -> draw.of("4", "128"));
     GENERATORS.put("zset-max-listpack-entries", draw -> draw.of("4", "128"));
@@ -119,6 +116,15 @@ final class Settings {
 
   boolean hasSavePoints() {
     return !is("save", "");
+  }
+
+  /** Whether an automatic rewrite waits in a write peak of a few megabytes. */
+  boolean postponesRewrites() {
+    return is("appendonly", "yes")
+        && is("auto-aof-rewrite-postpone", "yes")
+        && !is("auto-aof-rewrite-percentage", "0")
+        && is("aof-retention-size", "auto")
+        && is("aof-retention-time", "0");
   }
 
   /** Whether {@code repl-apply-delay} is set. It affects only replicas. */

@@ -10,18 +10,22 @@ import dev.millrace.engine.simulation.machine.Tap;
 import dev.millrace.engine.simulation.machine.World;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the sockets and the executor of one server process to its {@link ReplyRules}. The
+ * Connects the sockets and the executor of one server process to its {@link ReplyRules}, {@link WaitRules} and {@link RetentionRules}. The
  * executor shows only which reply belongs to which write; all else comes from sockets and the disk.
  */
 final class Wiretap {
   /** A link that is closed this soon after a demotion is closed because of it. */
   private static final long DEMOTION_NANOS = Duration.ofMillis(100).toNanos();
+
+  private static final long OBSERVATION_NANOS = Duration.ofMillis(200).toNanos();
 
   private final World world;
   private final Deployment deployment;
@@ -29,7 +33,11 @@ final class Wiretap {
   private final Insight server;
   private final ReplicationStream stream;
   private final ReplyRules rules;
+  private final WaitRules waits;
+  private final RetentionRules retention;
+  private final List<ReplicaLink> links = new ArrayList<>();
   private final Map<String, ClientLink> clients = new HashMap<>();
+  private long observedNanos;
   private boolean isMaster;
   private long demotedNanos = -DEMOTION_NANOS;
 
@@ -40,11 +48,14 @@ final class Wiretap {
     this.server = server;
     stream = server.storage().store().stream();
     rules = new ReplyRules(world, member, checks);
+    waits = new WaitRules(deployment, member, links, checks.tally());
+    retention = new RetentionRules(world, member, links, checks.coverage());
   }
 
   void attach() {
     member.host.tapAccepted(this::accepted);
     member.onLogLine(rules::logged);
+    member.disk.beforeDeletion(retention::deleting);
     server.afterEffect((_, address, length) -> executed(address, length));
     server.beforeReplies(this::roundEnded);
   }
@@ -52,12 +63,13 @@ final class Wiretap {
   private Tap accepted(SimulatedSocket socket) {
     String address = socket.remote().getAddress().getHostAddress();
     if (address.equals(world.clients().address())) {
-      ClientLink link = new ClientLink(socket, rules::replied);
+      ClientLink link = new ClientLink(socket, rules::replied, waits);
       clients.put(address + ":" + socket.remote().getPort(), link);
       return link;
     }
     ReplicaLink link =
         new ReplicaLink(world, deployment.at(address), socket, stream::offset, this::closing);
+    links.add(link);
     rules.opened(link);
     return link;
   }
@@ -86,6 +98,10 @@ final class Wiretap {
   private void roundEnded() {
     noteRole();
     rules.roundEnded(stream.offset());
+    if (!links.isEmpty() && world.nanos() - observedNanos > OBSERVATION_NANOS) {
+      observedNanos = world.nanos();
+      retention.observe();
+    }
     for (Client client : server.clients().withOutput()) {
       linkOf(client).ifPresent(link -> link.roundEnded(client.reply().bytesPending()));
     }

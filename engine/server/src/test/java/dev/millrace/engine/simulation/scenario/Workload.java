@@ -21,6 +21,8 @@ import java.util.stream.Stream;
 final class Workload {
   private static final String PREFIXES = "snbplhezgx";
   private static final int COMMAND_COST_BYTES = 1000;
+  private static final int RACING_BATCHES = 6;
+  private static final int RACING_VALUE_BYTES_MAX = 1000;
 
   /** Matches the error replies that a healthy server may give to the workload's commands. */
   private static final Pattern EXPECTED =
@@ -32,7 +34,6 @@ final class Workload {
   private final Draw draw;
   private final PluginWorkload plugins;
   private final List<String> pipelines;
-  private final boolean churns;
   private final int keys;
   private final int valueBytesMax;
   private final int bytesPerSecond;
@@ -48,7 +49,6 @@ final class Workload {
     pipelines =
         Stream.concat(families.stream().flatMap(Commands::pipelines), plugins.pipelines().stream())
             .toList();
-    churns = draw.oneIn(6);
     keys = draw.logUniform(2, 200);
     valueBytesMax = draw.logUniform(2000, 60_000);
     bytesPerSecond = (int) (draw.logUniform(150_000, 1_200_000) / duration.toSeconds());
@@ -89,45 +89,66 @@ final class Workload {
    * The cost is the size of the commands in bytes, plus a fixed amount per command.
    */
   private long burst(Member master, RespClient client) throws IOException {
-    List<String[]> commands = churns && draw.oneIn(60) ? churn() : new ArrayList<>();
-    for (int i = draw.logUniform(1, 16); i > 0; i--) {
-      for (String template : draw.of(pipelines).split(" ; ", -1)) {
-        commands.add(Stream.of(template.split(" ", -1)).map(this::expand).toArray(String[]::new));
-      }
-    }
+    List<List<String>> commands =
+        drawCommands(draw.logUniform(1, 16), valueBytesMax / 100, valueBytesMax);
     long startedNanos = master.startedNanos();
     long bytes = 0;
-    for (String[] command : commands) {
-      client.send(command);
-      bytes += COMMAND_COST_BYTES + Stream.of(command).mapToInt(String::length).sum();
+    for (List<String> command : commands) {
+      client.send(command.toArray(String[]::new));
+      bytes += COMMAND_COST_BYTES + command.stream().mapToInt(String::length).sum();
     }
     if (draw.oneIn(30)) {
       // Occasionally simulate a client that is slow to read its replies.
       world.sleep(draw.millis(10, 1000));
     }
-    for (String[] command : commands) {
-      if (client.read() instanceof Reply.Failure error) {
-        check(master, startedNanos, command[0], error.text());
-      }
-    }
+    readReplies(master, startedNanos, client, commands);
     return bytes;
   }
 
   /**
-   * Returns commands that fragment memory, to trigger defragmentation. They fill two slabs with
-   * values of the same size, and then delete most of the values.
+   * Starts a snapshot and sends writes right behind it, which meet keys that it has not saved yet.
+   * Their values are small, so that there can be many.
    */
-  private List<String[]> churn() {
-    List<String> set = new ArrayList<>(List.of("MSET"));
-    List<String> delete = new ArrayList<>(List.of("DEL"));
-    String value = value(4000);
-    for (int i = 0; i < 80; i++) {
-      set.addAll(List.of("churn" + i, value));
-      if (i % 8 != 0) {
-        delete.add("churn" + i);
+  void raceSnapshot() {
+    Member master = deployment.master();
+    long startedNanos = master.startedNanos();
+    try (RespClient client = master.connect()) {
+      for (int batch = 0; batch < RACING_BATCHES; batch++) {
+        // The first batch creates keys.
+        List<List<String>> commands = drawCommands(batch < 2 ? 16 : 4, 1, RACING_VALUE_BYTES_MAX);
+        if (batch == 1) {
+          commands.addFirst(List.of(draw.of("BGSAVE", "BGREWRITEAOF")));
+        }
+        client.sendAll(commands);
+        readReplies(master, startedNanos, client, commands);
+      }
+    } catch (IOException e) {
+      // The server is down.
+    }
+  }
+
+  private List<List<String>> drawCommands(int count, int bytesMin, int bytesMax) {
+    List<List<String>> commands = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      for (String template : draw.of(pipelines).split(" ; ", -1)) {
+        commands.add(
+            Stream.of(template.split(" ", -1))
+                .map(word -> expand(word, bytesMin, bytesMax))
+                .toList());
       }
     }
-    return new ArrayList<>(List.of(set.toArray(String[]::new), delete.toArray(String[]::new)));
+    return commands;
+  }
+
+  private void readReplies(
+      Member master, long startedNanos, RespClient client, List<List<String>> commands)
+      throws IOException {
+    for (List<String> command : commands) {
+      // A snapshot is refused while another one runs.
+      if (client.read() instanceof Reply.Failure error && !command.getFirst().startsWith("BG")) {
+        check(master, startedNanos, command.getFirst(), error.text());
+      }
+    }
   }
 
   private void check(Member master, long startedNanos, String command, String error) {
@@ -141,13 +162,13 @@ final class Workload {
         "replied to " + command + " with " + error);
   }
 
-  private String expand(String word) {
+  private String expand(String word, int bytesMin, int bytesMax) {
     return switch (word) {
-      case "$v" -> value(draw.logUniform(Math.max(1, valueBytesMax / 100), valueBytesMax));
+      case "$v" -> value(draw.logUniform(bytesMin, bytesMax));
       case "$j" ->
           "["
               + ("{\"n\":" + draw.between(10, 99) + "},")
-                  .repeat(draw.logUniform(1, valueBytesMax / 9))
+                  .repeat(draw.logUniform(1, bytesMax / 9))
               + "0]";
       case "$m" -> "m" + draw.logUniform(1, 40);
       case "$n" -> Integer.toString(draw.between(1, 50));
