@@ -83,6 +83,25 @@ class InSyncTest {
     assertThat(inSync.committed(host.nanos)).isEqualTo(50);
   }
 
+  @Test
+  void commitsShouldNotPassASilentFollowerWhoseAdmissionIsPending() {
+    host.followers.add(b);
+    requestAck();
+    acknowledge(host.end);
+    inSync.refresh(host.followers, host.nanos);
+    Proposal admission = Objects.requireNonNull(inSync.proposal("g", group, SELF, host.nanos));
+    assertThat(admission).isInstanceOf(Proposal.Admit.class);
+
+    host.advance(1_000);
+    host.end = 50;
+    host.durable = 50;
+    inSync.refresh(host.followers, host.nanos);
+    long committed = inSync.committed(host.nanos);
+
+    assertThat(propose(admission).has("b")).isTrue();
+    assertThat(committed).isLessThanOrEqualTo(b.durable);
+  }
+
   /**
    * Once a follower's lease has expired, another node may have become the leader. Even reads on
    * this node could then be stale, so the node must treat nothing as committed.

@@ -74,12 +74,15 @@ final class Episodes {
   }
 
   private void playAny() throws Exception {
-    switch (draw.between(0, 8)) {
+    switch (draw.between(0, 11)) {
       case 0, 1 -> loseNode(draw.oneIn(2) ? sites.leader() : draw.of(sites.nodes), anyFailure());
       case 2 -> replace(draw.of(sites.nodes));
       case 3 -> slowDown(draw.of(sites.followers()), draw.of(List.of(Slowness.values())));
       case 4 -> loseAllBut(sites.nodes.getLast());
       case 5 -> handOver(draw.of(sites.followers()));
+      case 6 -> new LateDecisions(this).admission();
+      case 7 -> new LateDecisions(this).dismissal();
+      case 8 -> new LateDecisions(this).election();
       default -> overlapFailures();
     }
   }

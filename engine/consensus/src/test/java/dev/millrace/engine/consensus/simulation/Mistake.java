@@ -1,6 +1,7 @@
 package dev.millrace.engine.consensus.simulation;
 
 import static java.lang.constant.ConstantDescs.CD_String;
+import static java.lang.constant.ConstantDescs.CD_boolean;
 import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
 
@@ -49,6 +50,10 @@ enum Mistake {
       "after a decision",
       returns("member.InSync.isCaughtUp", true),
       replace("member.InSync.confirmed", code -> applied(code.aload(1)))),
+  A_PENDING_ADMISSION_IS_FORGOTTEN(
+      Story.A_LATE_ADMISSION,
+      "after a decision",
+      replace("member.InSync.lambda$refresh$0", Mistake::isLostNonMember)),
   A_NEW_LEADER_COMMITS_WHAT_IT_HAS(
       Story.TWO_LEADERS_ARE_LOST,
       "at a reply",
@@ -168,6 +173,17 @@ enum Mistake {
     code.aload(0).getfield(progress, "appliedOffset", CD_long).lstore(1);
     code.lload(1).aload(0).getfield(progress, "durableOffset", CD_long).lcmp();
     code.aload(0).lload(1).putfield(progress, "durableOffset", CD_long).ireturn();
+  }
+
+  /** {@code (now, peer) -> !peer.isMember && isLost(peer, now)} */
+  private static void isLostNonMember(CodeBuilder code) {
+    ClassDesc peer = type("member.InSync$Peer");
+    code.aload(3).getfield(peer, "isMember", CD_boolean).iconst_1().ixor();
+    code.aload(0).aload(3).lload(1);
+    code.invokevirtual(
+            type("member.InSync"), "isLost", MethodTypeDesc.of(CD_boolean, peer, CD_long))
+        .iand()
+        .ireturn();
   }
 
   /** {@code return Math.max(startOffset, inSync.committed(host.nanos()))} */

@@ -13,6 +13,7 @@ import dev.millrace.engine.consensus.group.Register;
 import dev.millrace.engine.part.ServerPart;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -24,6 +25,8 @@ import org.jspecify.annotations.Nullable;
  * voter, a query may return the state before the last proposal.
  */
 final class ModelVoter implements ServerPart {
+  private static final String UNKNOWN = "ERR the outcome is unknown";
+
   private final Register register = new Register();
   private final World world;
   private final Promises promises;
@@ -31,6 +34,8 @@ final class ModelVoter implements ServerPart {
   private final String address;
   private @Nullable Group earlier;
   private boolean isReliable = true;
+  private final List<Proposal> held = new ArrayList<>();
+  private @Nullable Class<? extends Proposal> heldKind;
 
   ModelVoter(World world, Promises promises, String address) {
     this.world = world;
@@ -42,6 +47,22 @@ final class ModelVoter implements ServerPart {
   /** Unreliable voters lag further, lose replies, and commit some proposals after later ones. */
   void beReliable(boolean value) {
     isReliable = value;
+  }
+
+  /** Leaves all proposals of this kind undecided until {@link #decideHeld}. */
+  void hold(Class<? extends Proposal> kind) {
+    heldKind = kind;
+  }
+
+  boolean holdsProposal() {
+    return !held.isEmpty();
+  }
+
+  void decideHeld() {
+    heldKind = null;
+    world.trace("the voters decide " + held.size() + " proposals late");
+    held.forEach(this::decide);
+    held.clear();
   }
 
   @Nullable Group group() {
@@ -96,11 +117,16 @@ final class ModelVoter implements ServerPart {
   }
 
   private void propose(Call call, Proposal proposal) {
+    if (heldKind != null && heldKind.isInstance(proposal)) {
+      held.add(proposal);
+      call.reply().error(UNKNOWN);
+      return;
+    }
     if (isReliable || !draw.oneIn(5)) {
       reply(call, decide(proposal).tokens());
       return;
     }
-    call.reply().error("ERR the outcome is unknown");
+    call.reply().error(UNKNOWN);
     var _ =
         world.spawn(
             "late proposal",

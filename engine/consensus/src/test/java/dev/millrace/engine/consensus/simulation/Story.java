@@ -14,6 +14,10 @@ enum Story {
   THE_REQUIRED_COPIES_ARE_LOST(layout(3, true, 1), run -> new Commits(run).loseFollowers()),
   A_READERS_STREAM_IS_STUCK(nodes(2), run -> new Commits(run).readBehindStuckStream()),
 
+  A_LATE_ADMISSION(nodes(3), run -> new LateDecisions(run).admission()),
+  A_LATE_DISMISSAL(nodes(3), run -> new LateDecisions(run).dismissal()),
+  A_LATE_ELECTION(nodes(3), run -> new LateDecisions(run).election()),
+
   A_DISMISSED_NODE_SURVIVES(nodes(2), run -> new Elections(run).leaveOnlyDismissedNode()),
   A_RUNNING_LEADER_IS_REPLACED(
       layout(2, false, 0), run -> new Elections(run).replaceRunningLeader()),
