@@ -95,8 +95,8 @@ class UnsavedKeysTest {
     Set<String> shown =
         WriteExamples.all().stream()
             .map(List::getLast)
-            .flatMap(request ->
-                Stream.of(request.getFirst(), request.getFirst() + "|" + request.get(1)))
+            .flatMap(
+                request -> Stream.of(request.getFirst(), request.getFirst() + "|" + request.get(1)))
             .map(name -> name.toLowerCase(Locale.ROOT))
             .collect(Collectors.toSet());
     List<String> declared = new ArrayList<>();

@@ -329,7 +329,11 @@ final class WriteExamples {
       requests.addAll(requests(steps.getFirst()));
       for (int i = 10; areGrown && steps.size() > 1 && i < 10 + GROWTH_STEPS; i++) {
         requests.add(
-            words(steps.getLast().replace("$i", Integer.toString(i)).replace("$v", longValue(elementBytes, i))));
+            words(
+                steps
+                    .getLast()
+                    .replace("$i", Integer.toString(i))
+                    .replace("$v", longValue(elementBytes, i))));
       }
     }
     return requests;

@@ -98,9 +98,9 @@ public final class Insight {
   }
 
   /**
-   * Makes defragmentation also move the blocks that follow one which is worth moving. The few values
-   * of a simulated dataset never fill a slab, so they would otherwise stay in place. Their number
-   * is limited, because passes repeat for as long as they move something.
+   * Makes defragmentation also move the blocks that follow one which is worth moving. The few
+   * values of a simulated dataset never fill a slab, so they would otherwise stay in place. Their
+   * number is limited, because passes repeat for as long as they move something.
    */
   public void defragmentMoreBlocks() {
     BlockMover mover = get(core().dataset().keyspace.defrag(), "mover", BlockMover.class);

@@ -47,7 +47,8 @@ record LateDecisions(Episodes run, Sites sites) {
   }
 
   private void awaitProposal() throws Exception {
-    sites.world.await("there is a proposal", FAILOVER.multipliedBy(2), sites.register::holdsProposal);
+    sites.world.await(
+        "there is a proposal", FAILOVER.multipliedBy(2), sites.register::holdsProposal);
   }
 
   private void decideLate() throws Exception {

@@ -107,7 +107,7 @@ public final class KeyDigests {
               ValueDigest.typeOf(payload.type()),
               HexFormat.of().formatHex(digest),
               HexFormat.of().formatHex(values.extraDigest()),
- types.of(entry) instanceof StreamType streams ? ofProducers(streams, entry) : "");
+              types.of(entry) instanceof StreamType streams ? ofProducers(streams, entry) : "");
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -123,7 +123,8 @@ final class Consumers {
     private boolean addWaiter() throws IOException {
       RespClient client = master.connect();
       Waiter waiter =
-          new Waiter(client, client.call("CLIENT", "ID") instanceof Reply.Number id ? id.value() : 0);
+          new Waiter(
+              client, client.call("CLIENT", "ID") instanceof Reply.Number id ? id.value() : 0);
       waiters.add(waiter);
       client.sendAll(
           List.of(command(draw.of(queue.waits.split(" ; ", -1)), key, ""), List.of("ECHO", key)));

@@ -42,8 +42,6 @@ final class Coverage {
     UNSAVED_LARGE_ZSET,
     UNSAVED_LARGE_HASH,
     UNSAVED_LARGE_STREAM,
-    /** Only the simulations of plugins have such values. */
-    UNSAVED_PLUGIN_VALUE,
     CONGESTED_SNAPSHOT,
 
     // A blocked client is served; see Consumers.
@@ -134,9 +132,7 @@ final class Coverage {
 
   void add(Mechanism mechanism) {
     reached.add(mechanism);
-    if (mechanism.name().matches("UNSAVED.*|SERVED.*")) OCC.merge(mechanism, 1, Integer::sum); // TEMP
   }
-  static final java.util.Map<Mechanism,Integer> OCC = new java.util.TreeMap<>(); // TEMP
 
   void record(String logLine) {
     Stream.of(Mechanism.values())

@@ -53,7 +53,8 @@ final class Operator {
         List.of(this::reconfigure, this::switchAof),
         List.of(this::pause),
         List.of(() -> writeLocally(anyMember())),
-        List.of(this::failOver, this::promote, this::promoteWritable, this::demoteBriefly),
+        // Twice, because a handover is judged only if a replica keeps up at that moment.
+        List.of(this::handOver, this::promote, this::promoteWritable, this::handOver),
         List.of(this::shutDown));
   }
 
@@ -159,6 +160,13 @@ final class Operator {
     }
     deployment.setMaster(replica);
     changeRoles(FORCED_PROMOTION);
+  }
+
+  /** Makes the master give up its role in each of the two planned ways. */
+  private void handOver() {
+    failOver();
+    world.sleep(draw.millis(300, 1000));
+    demoteBriefly();
   }
 
   /** Makes the master a replica of no server right after a write, and then promotes it again. */

@@ -118,9 +118,9 @@ final class ResumptionRules {
         "resumes " + name + " from another base");
     if (name.contains("-head")) {
       coverage.add(
-              master.events.isOngoing(GROWING_BASE)
-                  ? Mechanism.RESUMED_GROWING_BASE
-                  : Mechanism.RESUMED_BASE_THAT_HAS_GROWN);
+          master.events.isOngoing(GROWING_BASE)
+              ? Mechanism.RESUMED_GROWING_BASE
+              : Mechanism.RESUMED_BASE_THAT_HAS_GROWN);
     }
   }
 

@@ -59,10 +59,11 @@ record RetentionRules(World world, Member member, List<ReplicaLink> links, Cover
     member.require(
         exceedsSize(files, start.get()) || !member.settings.is("aof-retention-time", "0"),
         deletes + ", although no limit is exceeded");
-    for (ReplicaLink link : needing(later.first(), files)) {
-      member.require(
-          false, deletes + ", which " + link.replica + " needs from " + link.acknowledgedOffset());
-    }
+    List<String> needs =
+        needing(later.first(), files).stream()
+            .map(link -> link.replica + " needs from " + link.acknowledgedOffset())
+            .toList();
+    member.require(needs.isEmpty(), deletes + ", which " + String.join(" and ", needs));
   }
 
   /** Notes whether only a replica's position keeps the oldest segment. */

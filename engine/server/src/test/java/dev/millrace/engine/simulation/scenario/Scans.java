@@ -43,12 +43,16 @@ final class Scans {
       Duration slice = Duration.ofNanos(draw.logUniform(5_000, 80_000));
       insight.beforeSlice(() -> world.sleep(slice));
     }
-    insight.observeScan(() -> true, (entry, isLarge) -> {
-      if (server.currentClient() != null) {
-        hasMetWrite = true;
-        checks.coverage().add(situationOf(entry, isLarge));
-      }
-    });
+    insight.observeScan(
+        () -> true,
+        (entry, isLarge) -> {
+          if (server.currentClient() != null) {
+            hasMetWrite = true;
+            if (!Entry.isModuleValue(entry)) {
+              checks.coverage().add(situationOf(entry, isLarge));
+            }
+          }
+        });
     Snapshots snapshots = server.storage().snapshots();
     server.afterRound(() -> {
       if (snapshots.isCongested()) {
@@ -64,11 +68,10 @@ final class Scans {
       case Entry.ZSET -> isLarge ? Mechanism.UNSAVED_LARGE_ZSET : Mechanism.UNSAVED_ZSET;
       case Entry.HASH -> isLarge ? Mechanism.UNSAVED_LARGE_HASH : Mechanism.UNSAVED_HASH;
       case Entry.STREAM -> isLarge ? Mechanism.UNSAVED_LARGE_STREAM : Mechanism.UNSAVED_STREAM;
-      case Entry.STRING ->
+      default ->
           isLarge
               ? Mechanism.UNSAVED_LARGE_STRING
               : Entry.isInt(entry) ? Mechanism.UNSAVED_INTEGER : Mechanism.UNSAVED_STRING;
-      default -> Mechanism.UNSAVED_PLUGIN_VALUE;
     };
   }
 

@@ -123,7 +123,7 @@ final class ServerScenario {
     }
     // A plugin has only a few seeds, and all of them must show its values to snapshots.
     if (draw.oneIn(2) || !plugins.pipelines().isEmpty()) {
-      tasks.add(repeat("races", workload::raceSnapshot, pacer, duration.dividedBy(8)));
+      tasks.add(repeat("races", workload::raceSnapshot, pacer, duration.dividedBy(6)));
     }
     if (draw.oneIn(2)) {
       Consumers consumers = new Consumers(world, deployment, checks, dirtyReads, draw.split());
@@ -132,7 +132,7 @@ final class ServerScenario {
     Surges surges = new Surges(world, deployment, checks.coverage(), draw.split());
     Settings settings = deployment.master().settings;
     if (draw.oneIn(4) || !settings.is("maxmemory", "0")) {
-      tasks.add(repeat("cache", surges::fillMemory, pacer, duration.dividedBy(3)));
+      tasks.add(repeat("cache", surges::fillMemory, pacer, duration.dividedBy(2)));
     }
     if (settings.postponesRewrites()) {
       tasks.add(world.spawn("peak", () -> surges.writePeak(pacer)));

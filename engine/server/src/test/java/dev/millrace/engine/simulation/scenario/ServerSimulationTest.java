@@ -4,10 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.simulation.machine.Trace;
 import java.util.ArrayList;
-import java.util.EnumMap;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Map;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Nested;
@@ -38,7 +36,7 @@ class ServerSimulationTest {
   @Tag("slow")
   @TestInstance(TestInstance.Lifecycle.PER_CLASS)
   class DefaultSeeds {
-    private final Runs runs = new Runs();
+    private final Reach runs = new Reach();
 
     static LongStream seeds() {
       return LongStream.range(0, Integer.getInteger("millrace.defaultSeeds", DEFAULT_SEEDS));
@@ -53,45 +51,18 @@ class ServerSimulationTest {
     @AfterAll
     void togetherTheyReachEveryMechanismAndCheck() {
       System.out.println(runs);
-      if (runs.count < DEFAULT_SEEDS) {
+      if (runs.runs() < DEFAULT_SEEDS) {
         return;
       }
-      // Few runs allocate enough memory to trigger defragmentation.
-      assertThat(runs.reached.keySet())
-          .containsAll(EnumSet.complementOf(EnumSet.of(Coverage.Mechanism.DEFRAGMENTATION)));
-      assertThat(runs.reached.get(Coverage.Mechanism.FALL_FROM_BACKLOG))
-          .isGreaterThan(DEFAULT_SEEDS / 10);
-      assertThat(runs.reached.get(Coverage.Mechanism.RESUMED_BASE))
-          .isGreaterThan(DEFAULT_SEEDS / 10);
+      runs.requireFloors();
+      Tally tally = runs.tally();
       for (Tally.Check check : EnumSet.complementOf(EnumSet.of(Tally.Check.RESTORE))) {
-        assertThat(runs.tally.timesRun(check))
+        assertThat(tally.timesRun(check))
             .as("how often %s has judged", check)
-            .isGreaterThan(Math.max(DEFAULT_SEEDS / 4, runs.tally.timesSkipped(check) / 20));
+            .isGreaterThan(tally.timesSkipped(check) / 20);
       }
       assertThat(List.of(Tally.Check.LINK_LIVENESS, Tally.Check.AOF_BEFORE_REPLICA))
-          .allMatch(check -> runs.tally.timesRun(check) > runs.tally.timesSkipped(check));
-    }
-  }
-
-  /** What the seeds so far have reached and judged. */
-  private static final class Runs {
-    final Map<Coverage.Mechanism, Integer> reached = new EnumMap<>(Coverage.Mechanism.class);
-    final Tally tally = new Tally();
-    int count;
-
-    void add(long seed) {
-      Coverage coverage = new Coverage(tally);
-      count++;
-      try {
-        run(seed, coverage);
-      } finally {
-        coverage.reached().forEach(mechanism -> reached.merge(mechanism, 1, Integer::sum));
-      }
-    }
-
-    @Override
-    public String toString() {
-      return "Of " + count + " runs, so many reached each mechanism: " + reached + "\n" + tally;
+          .allMatch(check -> tally.timesRun(check) > tally.timesSkipped(check));
     }
   }
 
@@ -113,7 +84,7 @@ class ServerSimulationTest {
   }
 
   private static void runAll(long first, int count) {
-    Runs runs = new Runs();
+    Reach runs = new Reach();
     List<AssertionError> failures = new ArrayList<>();
     for (long seed = first; seed < first + count; seed++) {
       try {
@@ -127,7 +98,6 @@ class ServerSimulationTest {
       }
     }
     System.out.println(runs);
-    System.out.println(Coverage.OCC); // TEMP
     if (!failures.isEmpty()) {
       throw new AssertionError(
           failures.size() + " seeds failed; the first is the cause", failures.getFirst());

@@ -10,20 +10,24 @@ import java.util.List;
 
 /** Loads that need more memory or bandwidth than a run could afford all the time. */
 record Surges(World world, Deployment deployment, Coverage coverage, Draw draw) {
-  private static final int CACHE_KEYS = 32;
+  /**
+   * They take 2 MB, because checked memory delays the reuse of the last megabyte that was freed.
+   */
+  private static final int CACHE_KEYS = 64;
+
   private static final int PEAK_WRITES = 10;
   private static final int PEAK_VALUE_BYTES = 512 << 10;
 
   /**
-   * Fills several slabs, with few bytes of replication stream. Most of the keys are soon evicted
-   * or expire, which leaves the slabs to be defragmented.
+   * Fills several slabs, with few bytes of replication stream. Most of the keys are soon evicted or
+   * expire, which leaves the slabs to be defragmented.
    */
   void fillMemory() {
-    String offset = Integer.toString(draw.between(16_000, 30_000));
+    String offset = Integer.toString(draw.between(27_000, 32_000));
     List<List<String>> commands = new ArrayList<>();
     commands.add(List.of("MULTI"));
     for (int i = 0; i < CACHE_KEYS; i++) {
-      int millis = i % 8 == 0 ? 2000 : draw.logUniform(10, 300);
+      int millis = i % 16 == 0 ? 2000 : draw.logUniform(10, 100);
       commands.add(List.of("SETRANGE", "cache:" + i, offset, "x"));
       commands.add(List.of("PEXPIRE", "cache:" + i, Integer.toString(millis)));
     }

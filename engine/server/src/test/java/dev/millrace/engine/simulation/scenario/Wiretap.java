@@ -18,8 +18,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Connects the sockets and the executor of one server process to its {@link ReplyRules}, {@link WaitRules} and {@link RetentionRules}. The
- * executor shows only which reply belongs to which write; all else comes from sockets and the disk.
+ * Connects the sockets and the executor of one server process to its {@link ReplyRules}, {@link
+ * WaitRules} and {@link RetentionRules}. The executor shows only which reply belongs to which
+ * write; all else comes from sockets and the disk.
  */
 final class Wiretap {
   /** A link that is closed this soon after a demotion is closed because of it. */

@@ -167,8 +167,7 @@ final class Workload {
       case "$v" -> value(draw.logUniform(bytesMin, bytesMax));
       case "$j" ->
           "["
-              + ("{\"n\":" + draw.between(10, 99) + "},")
-                  .repeat(draw.logUniform(1, bytesMax / 9))
+              + ("{\"n\":" + draw.between(10, 99) + "},").repeat(draw.logUniform(1, bytesMax / 9))
               + "0]";
       case "$m" -> "m" + draw.logUniform(1, 40);
       case "$n" -> Integer.toString(draw.between(1, 50));
