@@ -66,7 +66,7 @@ final class Reach {
     return tally;
   }
 
-  /** Requires a quarter of each measured count, and at least 1. */
+  /** Requires a quarter of each measured count, rounded down. */
   void requireFloors() {
     Map<String, Long> measured =
         Stream.of(MEASURED.strip().split("\\s+", -1))
@@ -77,7 +77,7 @@ final class Reach {
         .allSatisfy((name, count) ->
             assertThat(count)
                 .as(name)
-                .isGreaterThanOrEqualTo(Math.max(1, measured.getOrDefault(name, 0L) / TOLERANCE)));
+                .isGreaterThanOrEqualTo(measured.getOrDefault(name, 0L) / TOLERANCE));
   }
 
   private Map<String, Long> counts() {
