@@ -1,6 +1,6 @@
 package dev.millrace.aof;
 
-import dev.millrace.aof.integrity.Proof;
+import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.BacklogReader;
 import dev.millrace.backlog.Check;
 import java.io.IOException;
@@ -12,8 +12,8 @@ import java.nio.ByteBuffer;
  *
  * <p>This rule lets recovery detect a write that a power cut has lost. Lost bytes read as zeros,
  * and zeros inside a value are still valid RESP. If writes could end anywhere, the zeros could fit
- * inside even a short value. Every command would then need a checksum ({@link Proof}), not only the
- * long ones.
+ * inside even a short value. Every command would then need a checksum ({@link CommandChecksum}),
+ * not only the long ones.
  *
  * <p>Owned by: journal thread.
  */
@@ -25,7 +25,8 @@ final class SectorFeed {
   private final LogWriter writer;
 
   /** Buffer for assembling a disk sector whose bytes span two backlog blocks. */
-  private final ByteBuffer joined = ByteBuffer.allocateDirect(Proof.SECTOR_BYTES).limit(0);
+  private final ByteBuffer joined =
+      ByteBuffer.allocateDirect(CommandChecksum.SECTOR_BYTES).limit(0);
 
   SectorFeed(BacklogReader reader, LogWriter writer) {
     this.reader = reader;
@@ -42,7 +43,7 @@ final class SectorFeed {
       ByteBuffer bytes = peek(WRITE_BYTES_MAX, end);
       int count = bytes.remaining();
       if (writer.written() + count < end) {
-        count -= (int) ((writer.position() + count) % Proof.SECTOR_BYTES);
+        count -= (int) ((writer.position() + count) % CommandChecksum.SECTOR_BYTES);
       }
       if (count > 0) {
         writer.write(bytes.limit(bytes.position() + count));
@@ -56,7 +57,8 @@ final class SectorFeed {
   }
 
   private void join(long end) {
-    long restOfSector = Proof.SECTOR_BYTES - writer.position() % Proof.SECTOR_BYTES;
+    long restOfSector =
+        CommandChecksum.SECTOR_BYTES - writer.position() % CommandChecksum.SECTOR_BYTES;
     joined.limit((int) Math.min(restOfSector, end - writer.written()));
     while (joined.hasRemaining()) {
       ByteBuffer bytes = peek(joined.remaining(), end);

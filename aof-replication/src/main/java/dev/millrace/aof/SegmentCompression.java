@@ -54,7 +54,7 @@ public final class SegmentCompression {
    */
   public boolean compressNext(LongPredicate throttle) throws IOException {
     Segment segment = next();
-    return segment != null && new Conversion(log, segments, segment, throttle).run();
+    return segment != null && new CompressionJob(log, segments, segment, throttle).run();
   }
 
   /**

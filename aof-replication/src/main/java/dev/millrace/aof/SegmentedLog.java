@@ -50,7 +50,7 @@ public final class SegmentedLog implements AutoCloseable {
 
   private final LongSupplier clockMillis;
   private final Recovery recovery;
-  private final LogNotes notes;
+  private final LedgerEvents ledgerEvents;
   private final FsyncTimes fsyncs;
 
   // Guards changes of manifest, segments and bases, and is held during their I/O. Never taken by
@@ -93,7 +93,7 @@ public final class SegmentedLog implements AutoCloseable {
     this.ledger = ledger;
 
     this.clockMillis = clockMillis;
-    this.notes = new LogNotes(ledger, clockMillis, found.recovery().end());
+    this.ledgerEvents = new LedgerEvents(ledger, clockMillis, found.recovery().end());
     this.manifest = new ManifestFile(store, options.name(), found);
     this.bases = new HeldBases(store, ledger, clockMillis, options.environment(), manifest, found);
     this.segments = new HeldSegments(store, ledger, clockMillis, bases, found.segments());
@@ -295,8 +295,8 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /** Gives access to past resyncs, and to the times at which offsets were written. */
-  public LogNotes notes() {
-    return notes;
+  public LedgerEvents ledgerEvents() {
+    return ledgerEvents;
   }
 
   /**
@@ -314,7 +314,7 @@ public final class SegmentedLog implements AutoCloseable {
   }
 
   /** Switches to a replacement AOF. The journal must be stopped and no {@link Pin} may be open. */
-  void replace(NextLog next) throws IOException {
+  void replace(AofFactory next) throws IOException {
     structure.lock();
     try {
       Check.that(writer == null, "the journal is still at work");
@@ -543,7 +543,7 @@ public final class SegmentedLog implements AutoCloseable {
         closed = true;
         changed.signalAll();
         ledger.close();
-        store.delete(Conversion.TEMPORARY);
+        store.delete(CompressionJob.TEMPORARY);
         store.close();
       }
     } finally {

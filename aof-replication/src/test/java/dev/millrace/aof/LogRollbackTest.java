@@ -178,7 +178,7 @@ class LogRollbackTest {
       assertThat(end).as(as).isIn(fork.offset(), stream.end());
       assertThat(LogFixture.replayed(log, from)).as(as).isEqualTo(stream.bytes(from, end));
       assertThat(log.history().validUpTo(before.id())).as(as).isEqualTo(end);
-      assertThat(log.notes().times()).as(as).allMatch(time -> time.offset() <= end);
+      assertThat(log.ledgerEvents().times()).as(as).allMatch(time -> time.offset() <= end);
       boolean done = end == fork.offset();
       assertThat(discardedBytes(disks.get(i)))
           .as(as)

@@ -49,7 +49,7 @@ class LostSectorTest {
   @Test
   void l5_shouldTruncateTheAofBeforeACommandThatFailsItsChecksum() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.write(stream.add(TestStream.proof(LONG_SET)));
+    fixture.write(stream.add(TestStream.checksum(LONG_SET)));
     long command = stream.end();
     fixture.write(stream.add(LONG_SET));
 
@@ -63,7 +63,7 @@ class LostSectorTest {
   void l5_shouldDetectCorruptionIfACommandAndItsChecksumAreInDifferentSegments()
       throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.write(stream.add(TestStream.proof(LONG_SET)));
+    fixture.write(stream.add(TestStream.checksum(LONG_SET)));
     fixture.writer.roll(0);
     long command = stream.end();
     fixture.write(stream.add(LONG_SET));
@@ -75,7 +75,7 @@ class LostSectorTest {
   @Test
   void aZeroFilledValueWithAValidChecksumShouldLoadWithoutAWarning() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
+    fixture.write(stream.add(TestStream.checksum(ZEROS_SET)));
     fixture.write(stream.add(ZEROS_SET));
 
     SegmentedLog log = reopen(fixture.store.copy(), fixture.ledger.reopened());
@@ -87,7 +87,7 @@ class LostSectorTest {
   @Test
   void recoveryShouldIgnoreTheChecksumOfACommandThatWasNeverWritten() throws IOException {
     LogFixture fixture = LogFixture.threeSegments(stream);
-    fixture.write(stream.add(TestStream.proof(ZEROS_SET)));
+    fixture.write(stream.add(TestStream.checksum(ZEROS_SET)));
     fixture.write(stream.add(TestStream.select(0)));
     fixture.write(stream.add(LONG_SET));
 

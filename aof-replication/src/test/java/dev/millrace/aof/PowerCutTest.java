@@ -77,7 +77,7 @@ class PowerCutTest {
         check(state, seed);
       }
     }
-    assertThat(cuts).anyMatch(when -> when.startsWith("rename " + Conversion.TEMPORARY));
+    assertThat(cuts).anyMatch(when -> when.startsWith("rename " + CompressionJob.TEMPORARY));
   }
 
   /**

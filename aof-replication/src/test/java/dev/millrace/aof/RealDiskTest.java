@@ -87,7 +87,7 @@ class RealDiskTest {
     SegmentedLog log = open();
     DirectWriter writer = new DirectWriter(log);
     fill(log, writer, 3);
-    log.notes()
+    log.ledgerEvents()
         .record(
             ResyncPolicy.decide(
                 new ResyncRequest(

@@ -128,11 +128,11 @@ class SegmentCompressionTest {
     assertThatThrownBy(this::compressAll).hasMessageContaining("Input/output error");
 
     assertThat(read(log, 0)).isEqualTo(stream.bytes());
-    assertThat(store.files()).doesNotContain(Conversion.TEMPORARY);
+    assertThat(store.files()).doesNotContain(CompressionJob.TEMPORARY);
     for (MemoryStore disk : crashed) {
       assertThat(read(reopen(disk), 0)).isEqualTo(stream.bytes());
       assertThat(disk.files())
-          .doesNotContain(Conversion.TEMPORARY)
+          .doesNotContain(CompressionJob.TEMPORARY)
           .filteredOn(name -> name.startsWith(FIRST.fileName()))
           .hasSize(1);
     }

@@ -33,7 +33,7 @@ final class TestStream {
     return command("SELECT", Integer.toString(db));
   }
 
-  static byte[] proof(byte[] command) {
+  static byte[] checksum(byte[] command) {
     CRC32C crc = new CRC32C();
     crc.update(command);
     return command("PING", "crc32c:%08x".formatted(crc.getValue()));
@@ -47,7 +47,7 @@ final class TestStream {
     String value = (random.nextBoolean() ? "v" : "\0").repeat(random.nextInt(4100, 6000));
     byte[] set = command("SET", "long", value);
     ByteArrayOutputStream both = new ByteArrayOutputStream();
-    both.writeBytes(add(proof(set)));
+    both.writeBytes(add(checksum(set)));
     both.writeBytes(add(set));
     return both.toByteArray();
   }

@@ -5,7 +5,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
@@ -37,11 +37,11 @@ final class ServerInProcess {
                 "--save",
                 ""));
     arguments.addAll(List.of(directives));
-    ServerParts parts = new ServerParts(List.of());
+    Plugins plugins = new Plugins(List.of());
     Config config = new Config();
     new ConfigLoader(config, "Millrace")
         .load(ServerArguments.parse(arguments), InputStream.nullInputStream());
-    server = new Server(config, parts, () -> {}, () -> {});
+    server = new Server(config, plugins, () -> {}, () -> {});
     server.start();
     client = new PlainClient(server.port());
   }

@@ -4,7 +4,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
 import java.io.IOException;
@@ -23,7 +23,7 @@ public final class LiveServer implements AutoCloseable {
 
   /** Starts a server with additional command-line arguments. */
   public LiveServer(Path directory, String... more) throws Exception {
-    ServerParts plugins = ServerParts.load();
+    Plugins plugins = Plugins.load();
     Config config = new Config(Mode.STANDALONE, plugins::declare);
     List<String> arguments =
         new ArrayList<>(

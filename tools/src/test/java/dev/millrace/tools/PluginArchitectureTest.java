@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 
 /**
  * Checks that each plugin imports only the Millrace packages on its allow-list. We want these lists
- * to get shorter. Before you add a package, check whether a command or {@code PartContext} can
+ * to get shorter. Before you add a package, check whether a command or {@code PluginContext} can
  * provide what the plugin needs.
  *
  * <p>The test lives in this module because it needs all plugins on the class path.
@@ -70,7 +70,7 @@ class PluginArchitectureTest {
 
   private static ArchRule plugin(String name, String allowed) {
     String[] packages =
-        Stream.of((name + " part " + allowed).split(" "))
+        Stream.of((name + " plugin " + allowed).split(" "))
             .map(each ->
                 (each.equals("aof") || each.equals("backlog") ? "dev.millrace." : E) + each + "..")
             .toArray(String[]::new);

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 class PluginPackagingTest {
   private static final Path ENGINE = Path.of("..", "engine");
   private static final String SERVICE =
-      "src/main/resources/META-INF/services/dev.millrace.engine.part.ServerPart";
+      "src/main/resources/META-INF/services/dev.millrace.engine.plugin.Plugin";
 
   /** These coordinate several processes. */
   private static final Set<String> NOT_EMBEDDED = Set.of("sentinel", "consensus");

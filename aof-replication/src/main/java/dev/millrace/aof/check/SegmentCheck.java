@@ -8,8 +8,8 @@ import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.AnnotatedLogException;
 import dev.millrace.aof.integrity.Checksums;
+import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.aof.integrity.LogDamagedException;
-import dev.millrace.aof.integrity.Proof;
 import dev.millrace.aof.ledger.Ledger;
 import dev.millrace.aof.ledger.LedgerRecord;
 import dev.millrace.aof.ledger.LedgerState;
@@ -151,7 +151,7 @@ public final class SegmentCheck {
   /**
    * Returns the offset at which the last segment's valid data ends. Valid data consists of complete
    * commands that match their checksums, both those in the ledger and those in the stream ({@link
-   * Proof}).
+   * CommandChecksum}).
    *
    * <p>If fsynced data fails its checksum, this method throws, because a crash cannot explain that.
    * If fsynced data is missing, the result is less than {@link LedgerState#durable}, and the caller

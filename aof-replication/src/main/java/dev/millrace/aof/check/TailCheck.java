@@ -6,7 +6,7 @@ import dev.millrace.aof.files.SegmentStore;
 import dev.millrace.aof.format.SegmentName;
 import dev.millrace.aof.format.StreamScanner;
 import dev.millrace.aof.integrity.Checksums;
-import dev.millrace.aof.integrity.Proof;
+import dev.millrace.aof.integrity.CommandChecksum;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
 import java.nio.ByteBuffer;
@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 /**
  * The result of checking the end of a segment for corruption after a power cut. The ledger has no
  * checksum for these last bytes. The check therefore uses the checksum that precedes each long
- * command in the stream ({@link Proof}).
+ * command in the stream ({@link CommandChecksum}).
  *
  * @param torn the offset of the first command that fails its checksum; the check stops there
  * @param doubtful the offsets of commands that may be corrupt: they have no checksum, and contain
@@ -47,41 +47,41 @@ public record TailCheck(OptionalLong torn, List<Long> doubtful) {
     long start = name.startOffset();
     List<Long> doubtful = new ArrayList<>();
     long at = from - start;
-    OptionalInt proof = Proof.checksumIn(before(store, name, content, at));
+    OptionalInt checksum = CommandChecksum.checksumIn(before(store, name, content, at));
     for (long end = scanner.commandEnd(content, at);
         end >= 0;
         at = end, end = scanner.commandEnd(content, at)) {
-      if (end - at <= Proof.SECTOR_BYTES) {
-        proof = Proof.checksumIn(content.asSlice(at, end - at));
+      if (end - at <= CommandChecksum.SECTOR_BYTES) {
+        checksum = CommandChecksum.checksumIn(content.asSlice(at, end - at));
         continue;
       }
-      if (proof.isPresent() && proof.getAsInt() != Checksums.crc32c(content, at, end)) {
+      if (checksum.isPresent() && checksum.getAsInt() != Checksums.crc32c(content, at, end)) {
         return new TailCheck(OptionalLong.of(start + at), doubtful);
       }
-      if (proof.isEmpty() && hasZeroedSector(content, at, end)) {
+      if (checksum.isEmpty() && hasZeroedSector(content, at, end)) {
         doubtful.add(start + at);
       }
-      proof = OptionalInt.empty();
+      checksum = OptionalInt.empty();
     }
     return new TailCheck(OptionalLong.empty(), doubtful);
   }
 
   /**
-   * Returns the bytes just before a command. If the command has a checksum ({@link Proof}), these
-   * bytes contain it. On a replica, they may be in the previous segment.
+   * Returns the bytes just before a command. If the command has a checksum ({@link
+   * CommandChecksum}), these bytes contain it. On a replica, they may be in the previous segment.
    */
   private static MemorySegment before(
       SegmentStore store, SegmentName name, MemorySegment content, long at) throws IOException {
     if (at > 0) {
-      long from = Math.max(0, at - Proof.BYTES);
+      long from = Math.max(0, at - CommandChecksum.BYTES);
       return content.asSlice(from, at - from);
     }
-    ByteBuffer bytes = ByteBuffer.allocate(Proof.BYTES);
+    ByteBuffer bytes = ByteBuffer.allocate(CommandChecksum.BYTES);
     for (SegmentName earlier : LogFiles.list(store).segments().reversed()) {
       long size = name.startOffset() - earlier.startOffset();
       if (size > 0) {
         try (SegmentFile file = store.openToRead(earlier.fileName())) {
-          boolean _ = file.readFully(bytes, Math.max(0, size - Proof.BYTES));
+          boolean _ = file.readFully(bytes, Math.max(0, size - CommandChecksum.BYTES));
         } catch (NoSuchFileException deleted) {
           // A tool reads beside a running server. The command then counts as one without a
           // checksum.
@@ -94,9 +94,11 @@ public record TailCheck(OptionalLong torn, List<Long> doubtful) {
 
   private static boolean hasZeroedSector(MemorySegment content, long from, long to) {
     long length = ZEROED_SECTOR_END.byteSize();
-    for (long end = Math.ceilDiv(from + length, Proof.SECTOR_BYTES) * Proof.SECTOR_BYTES;
+    for (long end =
+            Math.ceilDiv(from + length, CommandChecksum.SECTOR_BYTES)
+                * CommandChecksum.SECTOR_BYTES;
         end <= to;
-        end += Proof.SECTOR_BYTES) {
+        end += CommandChecksum.SECTOR_BYTES) {
       if (content.asSlice(end - length, length).mismatch(ZEROED_SECTOR_END) < 0) {
         return true;
       }

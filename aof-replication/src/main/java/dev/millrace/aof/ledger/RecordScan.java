@@ -1,7 +1,7 @@
 package dev.millrace.aof.ledger;
 
 import dev.millrace.aof.files.WholeFile;
-import dev.millrace.aof.integrity.Proof;
+import dev.millrace.aof.integrity.CommandChecksum;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
@@ -62,7 +62,7 @@ final class RecordScan {
     boolean isZero = true;
     for (int at = from; at < to; at++) {
       isZero &= content[at] == 0;
-      if ((at + 1) % Proof.SECTOR_BYTES == 0) {
+      if ((at + 1) % CommandChecksum.SECTOR_BYTES == 0) {
         if (isZero) {
           return true;
         }

@@ -4,7 +4,7 @@ import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import dev.millrace.aof.integrity.Proof;
+import dev.millrace.aof.integrity.CommandChecksum;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -23,7 +23,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class LedgerCorruptionTest {
   private static final int RECORDS = 60;
   private static final int HEADER_BYTES = 4;
-  private static final int SECTOR = Proof.SECTOR_BYTES;
+  private static final int SECTOR = CommandChecksum.SECTOR_BYTES;
 
   @TempDir Path directory;
   private final List<LedgerRecord> records = new ArrayList<>();

@@ -49,7 +49,7 @@ class EngineArchitectureTest {
           "limits",
           "startup",
           "process",
-          "part",
+          "plugin",
           "offline",
           "server");
 
@@ -165,7 +165,7 @@ class EngineArchitectureTest {
                 List.of(
                     "BaseSurvey",
                     "SelectedDatabase",
-                    "CopiedLog",
+                    "RestoredManifest",
                     "KeySelection",
                     "PastStream",
                     "PastKeys",
@@ -257,7 +257,7 @@ class EngineArchitectureTest {
           // These classes may create their own Path objects. They use such a path only as a label
           // or to read /proc, never to open a data file.
           .and()
-          .haveNameNotMatching(".*\\.(Bases|LogMaker|LogDirectories|AgeFile)")
+          .haveNameNotMatching(".*\\.(Bases|AofCreator|LogDirectories|AgeFile)")
           .should()
           .callMethod(Path.class, "of", String.class, String[].class)
           .orShould()

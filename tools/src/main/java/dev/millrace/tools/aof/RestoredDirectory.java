@@ -9,9 +9,9 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.offline.BaseSurvey;
-import dev.millrace.engine.offline.CopiedLog;
 import dev.millrace.engine.offline.KeySelection;
 import dev.millrace.engine.offline.PastKeys;
+import dev.millrace.engine.offline.RestoredManifest;
 import dev.millrace.engine.offline.StreamCheck;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import dev.millrace.tools.store.LocalFiles;
@@ -156,7 +156,7 @@ final class RestoredDirectory {
     SuspectCommands.mark(
         store,
         point.branch().suspectOffsets().stream().filter(doubt -> doubt < point.offset()).toList());
-    CopiedLog.completed(store, manifest).write(store, point.branch().logName());
+    RestoredManifest.completed(store, manifest).write(store, point.branch().logName());
     if (master != null) {
       NewReplica.writeLedger(store, master, point.offset());
     }

@@ -6,14 +6,14 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigFileException.Problem;
 import dev.millrace.engine.config.ConfigLoader;
+import dev.millrace.engine.config.ConfigSyntax;
 import dev.millrace.engine.config.Directive;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.OtherVersions;
 import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.WithoutEffect;
-import dev.millrace.engine.config.Words;
 import dev.millrace.engine.config.WrittenText;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.ServerTables;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -188,7 +188,7 @@ final class ConfigCheck {
               ? OtherVersions.isKnown(name)
               : !LOCAL.contains(directive.name()) && !value.equals(directive.text());
       if (isTried && (!value.isEmpty() || name.equals("save"))) {
-        load(config, name + " " + Words.quote(value))
+        load(config, name + " " + ConfigSyntax.quote(value))
             .forEach(
                 problem -> report.add(Section.UNSUPPORTED, TOPIC, name + ": " + problem.error()));
       }
@@ -213,7 +213,7 @@ final class ConfigCheck {
       return Section.DIFFERENT;
     }
     Config config = new Config();
-    if (!load(config, "loadmodule " + Words.quote(name)).isEmpty()) {
+    if (!load(config, "loadmodule " + ConfigSyntax.quote(name)).isEmpty()) {
       return Section.UNSUPPORTED;
     }
     return config.warnings().isEmpty() ? Section.SUPPORTED : Section.DIFFERENT;
@@ -235,7 +235,7 @@ final class ConfigCheck {
   }
 
   private static Config newConfig(Mode mode) {
-    return new Config(mode, ServerParts.load(mode)::declare);
+    return new Config(mode, Plugins.load(mode)::declare);
   }
 
   private static List<Problem> load(Config config, String content) {

@@ -10,7 +10,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.offline.RdbFile;
 import dev.millrace.engine.offline.ToolConfig;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbEntry;
@@ -47,8 +47,7 @@ final class RdbCheck {
                 "--" + SkippedData.DIRECTIVE,
                 "yes"));
     try (RdbFile rdb = new RdbFile(file);
-        PastDataset trial =
-            new PastDataset(config, ServerParts.load(), EvictionPolicy.NOEVICTION)) {
+        PastDataset trial = new PastDataset(config, Plugins.load(), EvictionPolicy.NOEVICTION)) {
       new RdbCheck(trial.dataset(), report).read(rdb);
     }
     report.beyondFile(

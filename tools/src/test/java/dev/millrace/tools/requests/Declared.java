@@ -4,22 +4,22 @@ import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Mode;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.Plugins;
 import java.util.List;
 import java.util.ServiceLoader;
 import java.util.stream.Stream;
 
 /** A plugin that learns which commands its server declares. */
-final class Declared implements ServerPart {
+final class Declared implements Plugin {
   private CommandTable table = new CommandTable();
 
-  ServerParts withPlugins(Mode mode) {
-    Stream<ServerPart> plugins =
-        ServiceLoader.load(ServerPart.class).stream()
+  Plugins withPlugins(Mode mode) {
+    Stream<Plugin> plugins =
+        ServiceLoader.load(Plugin.class).stream()
             .map(ServiceLoader.Provider::get)
-            .filter(part -> part.appliesTo(mode));
-    return new ServerParts(Stream.concat(plugins, Stream.of(this)).toList());
+            .filter(plugin -> plugin.appliesTo(mode));
+    return new Plugins(Stream.concat(plugins, Stream.of(this)).toList());
   }
 
   @Override

@@ -10,7 +10,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.Server;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LaterPeers;
@@ -82,8 +82,8 @@ class DrawnRequestsTest {
   @Test
   void noRequestShouldHarmASentinel(@TempDir Path directory) throws Exception {
     Declared declared = new Declared();
-    ServerParts parts = declared.withPlugins(Mode.SENTINEL);
-    Config config = new Config(Mode.SENTINEL, parts::declare);
+    Plugins plugins = declared.withPlugins(Mode.SENTINEL);
+    Config config = new Config(Mode.SENTINEL, plugins::declare);
     try (RealRedis master = RealRedis.start()) {
       Path file =
           Files.write(
@@ -96,7 +96,7 @@ class DrawnRequestsTest {
                   "sentinel monitor b 127.0.0.1 " + master.port() + " 2"));
       new ConfigLoader(config, "test")
           .load(ServerArguments.parse(List.of(file.toString())), InputStream.nullInputStream());
-      Server sentinel = new Server(config, parts, () -> {}, () -> {});
+      Server sentinel = new Server(config, plugins, () -> {}, () -> {});
       sentinel.start();
       playAlone(
           declared.all(),

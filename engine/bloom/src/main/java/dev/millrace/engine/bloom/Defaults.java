@@ -68,7 +68,7 @@ final class Defaults {
     FILTER_DEFAULTS {
       @Override
       public @Nullable String of(StockSource source) throws IOException {
-        if (!source.server().isEmpty() && source.moduleVersion(BloomPart.MODULE.name()) < 0) {
+        if (!source.server().isEmpty() && source.moduleVersion(BloomPlugin.MODULE.name()) < 0) {
           return null;
         }
         try {
@@ -95,7 +95,7 @@ final class Defaults {
 
       @Override
       public String assumed(StockSource source) {
-        long version = source.moduleVersion(BloomPart.MODULE.name());
+        long version = source.moduleVersion(BloomPlugin.MODULE.name());
         return version < 0 || version >= FIRST_VERSION_WITH_RATE_MAX
             ? Double.toString(RATE_MAX)
             : "";

@@ -17,7 +17,7 @@ class BloomCommandsTest {
   private static final String WRONG_TYPE =
       "-WRONGTYPE Operation against a key holding the wrong kind of value\r\n";
 
-  private final CommandRunner runner = new CommandRunner(1, new BloomPart());
+  private final CommandRunner runner = new CommandRunner(1, new BloomPlugin());
 
   @AfterEach
   void close() {
@@ -153,7 +153,7 @@ class BloomCommandsTest {
 
   @Test
   void shouldBuildAnIdenticalFilterOnAReplica() {
-    try (CommandRunner replica = new CommandRunner(2, new BloomPart())) {
+    try (CommandRunner replica = new CommandRunner(2, new BloomPlugin())) {
       replica.keyspace().expiryMode(ExpiryMode.IGNORE);
       runner.wire("BF.INSERT", "f", "CAPACITY", "7", "ERROR", "0.2", "ITEMS", "a", "b", "a");
       runner.wire("BF.RESERVE", "g", "0.01", "5", "NONSCALING");

@@ -16,7 +16,8 @@ class BloomTypeTest {
   @ValueSource(longs = {1, 2})
   void shouldSnapshotConsistentlyDuringWritesAndCompaction(long seed, @TempDir Path directory)
       throws Exception {
-    try (ModuleTypeModel model = new ModuleTypeModel(seed, BloomPart::new, BloomTypeTest::write)) {
+    try (ModuleTypeModel model =
+        new ModuleTypeModel(seed, BloomPlugin::new, BloomTypeTest::write)) {
       for (int round = 0; round < 3; round++) {
         model.checkSnapshot(directory.resolve(round + ".rdb"));
       }

@@ -53,7 +53,7 @@ class SketchTypeTest {
     try (ModuleTypeModel model =
         new ModuleTypeModel(
             1,
-            BloomPart::new,
+            BloomPlugin::new,
             drawn -> List.of((Object[]) smallOrLargeWrite(kind, drawn).split(" ", -1)))) {
       for (int round = 0; round < 3; round++) {
         model.checkSnapshot(directory.resolve(round + ".rdb"));

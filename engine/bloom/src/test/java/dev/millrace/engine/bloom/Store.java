@@ -9,7 +9,7 @@ import java.util.List;
 
 /** A dataset with the plugin and without a server. */
 final class Store implements AutoCloseable {
-  final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new BloomPart());
+  final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new BloomPlugin());
 
   /**
    * Runs commands that are separated by semicolons. Returns the last reply, without its lengths and

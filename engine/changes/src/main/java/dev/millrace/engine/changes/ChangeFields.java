@@ -69,7 +69,7 @@ final class ChangeFields implements StreamFields, AutoCloseable {
   }
 
   private static int put(long address, String text) {
-    byte[] bytes = Words.bytes(text);
+    byte[] bytes = StreamArguments.bytes(text);
     Memory.put(address, bytes, 0, bytes.length);
     return bytes.length;
   }

@@ -6,9 +6,9 @@ import dev.millrace.engine.changes.Snapshots.NotReadyException;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.part.OwnDataset;
-import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.persistence.ArrivalTimes;
+import dev.millrace.engine.plugin.OwnDataset;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.value.stream.StreamType;
 import java.io.IOException;
@@ -52,11 +52,13 @@ final class ChangeStream implements AutoCloseable {
   private final Snapshots snapshots;
 
   /** Creates the change stream of an AOF. Clients read it under the key {@code name}. */
-  ChangeStream(PartContext server, SegmentedLog log, byte[] name) throws IOException {
+  ChangeStream(PluginContext server, SegmentedLog log, byte[] name) throws IOException {
     this.log = log;
     this.name = name;
     tags = new HistoryTags(log.history());
-    times = ArrivalTimes.of(log.notes().times(), log.writtenOffset(), System.currentTimeMillis());
+    times =
+        ArrivalTimes.of(
+            log.ledgerEvents().times(), log.writtenOffset(), System.currentTimeMillis());
     dataset = server.datasets().get();
     key = new Region(name.length);
     Memory.put(key.address(), name, 0, name.length);
@@ -124,8 +126,8 @@ final class ChangeStream implements AutoCloseable {
 
   StreamState state() {
     layout.clear();
-    byte[] reply = bytes(dataset.execute(2, List.of(Words.bytes("DUMP"), name)));
-    int begin = Words.text(reply).indexOf('\n') + 1;
+    byte[] reply = bytes(dataset.execute(2, List.of(StreamArguments.bytes("DUMP"), name)));
+    int begin = StreamArguments.text(reply).indexOf('\n') + 1;
     byte[] dump = Arrays.copyOfRange(reply, begin, reply.length - 2);
     return new StreamState(tags.history().id().toString(), snapshots.origin(), quiet.all(), dump);
   }
@@ -178,8 +180,12 @@ final class ChangeStream implements AutoCloseable {
     layout.clear();
     List<byte[]> command =
         List.of(
-            Words.bytes("RESTORE"), name, Words.bytes(0), state.groups(), Words.bytes("REPLACE"));
-    String reply = Words.text(bytes(dataset.execute(2, command))).strip();
+            StreamArguments.bytes("RESTORE"),
+            name,
+            StreamArguments.bytes(0),
+            state.groups(),
+            StreamArguments.bytes("REPLACE"));
+    String reply = StreamArguments.text(bytes(dataset.execute(2, command))).strip();
     if (reply.startsWith("-")) {
       throw new IOException(reply.substring(1));
     }
@@ -223,7 +229,7 @@ final class ChangeStream implements AutoCloseable {
    * Runs a stream command against the change stream.
    *
    * @param arguments the command's name and arguments, with the ID {@code $} already resolved by
-   *     {@link Words#resolveDollar}
+   *     {@link StreamArguments#resolveDollar}
    * @param history the replication history that the command's IDs must belong to
    * @param offset the replication offset when the command arrived
    */
@@ -232,7 +238,8 @@ final class ChangeStream implements AutoCloseable {
     boolean done = false;
     try {
       ReplyBuffer reply;
-      if (Words.at(arguments, 0).equals("xinfo") && Words.at(arguments, 1).equals("groups")) {
+      if (StreamArguments.at(arguments, 0).equals("xinfo")
+          && StreamArguments.at(arguments, 1).equals("groups")) {
         reply = describeGroups(protocol);
       } else {
         Preparation.Parts parts = new Preparation.Parts(log, layout, groups, quiet, snapshots);

@@ -1,7 +1,7 @@
 package dev.millrace.engine.changes;
 
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.Replica;
 import dev.millrace.engine.replication.Replication;
 import java.util.concurrent.TimeUnit;
@@ -28,7 +28,7 @@ final class GroupReplication {
    */
   private static final long REPEAT_NANOS = TimeUnit.SECONDS.toNanos(60);
 
-  private final PartContext server;
+  private final PluginContext server;
   private volatile boolean due;
   private volatile boolean hasReplicas = true;
   private long allowedNanos = System.nanoTime() - BURST_NANOS;
@@ -37,7 +37,7 @@ final class GroupReplication {
   /** A fingerprint that changes whenever a replica attaches or comes online. Executor thread. */
   private long attachments;
 
-  GroupReplication(PartContext server) {
+  GroupReplication(PluginContext server) {
     this.server = server;
   }
 

@@ -34,7 +34,7 @@ final class GroupStatistics {
   void write(InfoWriter out) {
     List<Groups.Progress> groups = last;
     long now = end.getAsLong();
-    out.field("change_stream_key", percentEncode(Words.text(name)));
+    out.field("change_stream_key", percentEncode(StreamArguments.text(name)));
     out.field("change_stream_offset", now);
     out.field("change_stream_groups", groups.size());
     for (int i = 0; i < groups.size(); i++) {

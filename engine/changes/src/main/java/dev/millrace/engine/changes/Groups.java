@@ -73,7 +73,8 @@ final class Groups implements AutoCloseable {
   }
 
   private static String name(long group) {
-    return Words.text(Memory.bytes(StreamGroup.nameAddress(group), StreamGroup.nameLength(group)));
+    return StreamArguments.text(
+        Memory.bytes(StreamGroup.nameAddress(group), StreamGroup.nameLength(group)));
   }
 
   /** The address of the named group; 0 if it does not exist. */

@@ -9,8 +9,8 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.KeyFinder;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.TaggedPing;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.TaggedPing;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.replication.Replication;
 import java.nio.charset.StandardCharsets;
@@ -30,13 +30,13 @@ import org.slf4j.LoggerFactory;
  */
 final class Interceptor {
   private static final Logger LOG = LoggerFactory.getLogger(Interceptor.class);
-  private static final byte[] STREAMS = Words.bytes("streams");
-  private static final byte[] GROUP = Words.bytes("group");
+  private static final byte[] STREAMS = StreamArguments.bytes("streams");
+  private static final byte[] GROUP = StreamArguments.bytes("group");
 
   private final byte[] name;
   private final Request blocked = new Request();
   private final BitSet warnedDatabases = new BitSet();
-  private @Nullable PartContext server;
+  private @Nullable PluginContext server;
   private @Nullable Reader reader;
 
   /** A handler for a command that targets the change stream. */
@@ -50,7 +50,7 @@ final class Interceptor {
   }
 
   /** Sets the reader that serves requests. Called before any client is served. */
-  void serve(PartContext context, Reader changeReader) {
+  void serve(PluginContext context, Reader changeReader) {
     server = context;
     reader = changeReader;
     // Exempt the change stream from cluster redirects, because each shard has its own.
@@ -103,7 +103,7 @@ final class Interceptor {
    * consensus group.
    */
   private void leaveShard() {
-    PartContext context = Objects.requireNonNull(server);
+    PluginContext context = Objects.requireNonNull(server);
     if (!context.config().consensus.isOn()) {
       context.role().startNewHistory();
     }
@@ -219,7 +219,7 @@ final class Interceptor {
     if (denied != null) {
       throw new CommandError(denied);
     }
-    Question pending = submit(call);
+    PendingRequest pending = submit(call);
     if (command.has(CommandFlag.BLOCKING)) {
       // Check the permission again before replying, because it may be revoked while the client
       // waits.
@@ -239,7 +239,7 @@ final class Interceptor {
             + " that is exactly this name";
   }
 
-  private Question submit(Call call) {
+  private PendingRequest submit(Call call) {
     Client client = call.client();
     if (client.mayNotBlock()) {
       throw new CommandError(
@@ -249,20 +249,21 @@ final class Interceptor {
     }
     List<byte[]> arguments = new ArrayList<>(call.argc());
     // Use the canonical name, because the command may have been renamed.
-    arguments.add(Words.bytes(call.command().fullName().split("\\|")[0]));
+    arguments.add(StreamArguments.bytes(call.command().fullName().split("\\|")[0]));
     for (int i = 1; i < call.argc(); i++) {
       arguments.add(call.request().bytes(i));
     }
-    PartContext context = Objects.requireNonNull(server);
+    PluginContext context = Objects.requireNonNull(server);
     if (context.role().link() == null && !context.role().isComplete()) {
       throw new CommandError("TRYAGAIN " + displayName() + " is starting over in a new AOF");
     }
     Replication replication = context.replication();
     List<byte[]> resolved =
-        Words.resolveDollar(
+        StreamArguments.resolveDollar(
             () -> new HistoryTags(replication.history()).before(replication.offset()), arguments);
-    Question pending =
-        new Question(context.clients(), client, resolved, call.command().isWrite(), replication);
+    PendingRequest pending =
+        new PendingRequest(
+            context.clients(), client, resolved, call.command().isWrite(), replication);
     pending.begin();
     Objects.requireNonNull(reader).submit(pending);
     return pending;

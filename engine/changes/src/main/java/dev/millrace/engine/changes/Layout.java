@@ -40,7 +40,7 @@ final class Layout implements AutoCloseable {
    * The command that MIGRATE sends to the target node in a cluster. The change stream treats it as
    * a slot migration write, even if it has no {@link MigrationLabel}.
    */
-  private static final byte[] RESTORE_ASKING = Words.bytes("restore-asking");
+  private static final byte[] RESTORE_ASKING = StreamArguments.bytes("restore-asking");
 
   private final SegmentedLog log;
   private final boolean inCluster;

@@ -45,7 +45,7 @@ final class Preparation {
   private final HistoryTags tags;
   private final long end;
   private final List<byte[]> arguments;
-  private final Words options;
+  private final StreamArguments options;
 
   /**
    * Starts preparing a request.
@@ -62,7 +62,7 @@ final class Preparation {
     this.tags = tags;
     this.end = end;
     arguments = new ArrayList<>(request);
-    options = Words.of(request);
+    options = StreamArguments.of(request);
   }
 
   /** Loads the needed entries, and returns the rewritten command to run. */
@@ -92,14 +92,14 @@ final class Preparation {
 
   private void read() throws IOException, RefusedException, NotReadyException {
     int index = options.streams() + 2;
-    ChangeId id = ChangeId.parse(Words.at(arguments, index));
+    ChangeId id = ChangeId.parse(StreamArguments.at(arguments, index));
     if (id != null) {
       tags.requireReached(id, end);
       loadAfter(id, "the ID");
       // Only the entries after the requested ID were loaded into the in-memory stream. So change
       // the ID to 0-0, which makes XREAD read that stream from its start.
-      arguments.set(index, Words.bytes(ChangeId.BEGINNING));
-    } else if (Words.at(arguments, index).equals("+")) {
+      arguments.set(index, StreamArguments.bytes(ChangeId.BEGINNING));
+    } else if (StreamArguments.at(arguments, index).equals("+")) {
       boolean _ = layout.loadLast(0, Long.MAX_VALUE, 1);
     }
   }
@@ -148,7 +148,7 @@ final class Preparation {
       throw new RefusedException("the change stream does not support CLAIM: use XAUTOCLAIM");
     }
     byte[] group = argument(options.group());
-    String text = Words.at(arguments, options.streams() + 2);
+    String text = StreamArguments.at(arguments, options.streams() + 2);
     ChangeId last = groups.last(group);
     ChangeId id = ChangeId.parse(text);
     if (last != null && text.equals(">")) {
@@ -167,13 +167,15 @@ final class Preparation {
       if (loaded < pending.size() || loaded == Layout.ENTRIES_MAX) {
         // Loading stopped at a size limit. XREADGROUP would report the remaining pending entries as
         // deleted, so add a COUNT that covers only the loaded ones.
-        arguments.addAll(options.streams(), List.of(Words.bytes("COUNT"), Words.bytes(loaded)));
+        arguments.addAll(
+            options.streams(),
+            List.of(StreamArguments.bytes("COUNT"), StreamArguments.bytes(loaded)));
       }
     }
   }
 
   private void autoClaim() throws IOException, RefusedException {
-    String text = Words.at(arguments, FIRST_CLAIMED);
+    String text = StreamArguments.at(arguments, FIRST_CLAIMED);
     ChangeId id = ChangeId.parse(text.equals("-") ? "0" : text.replaceFirst("^\\(", ""));
     if (id != null) {
       long count = options.count() == 0 ? DEFAULT_CLAIMS : options.count();
@@ -184,16 +186,16 @@ final class Preparation {
   }
 
   private void positionGroup() throws IOException, RefusedException {
-    ChangeId id = ChangeId.parse(Words.at(arguments, Words.GROUP_POSITION));
-    if (id == null || !Words.positionsGroup(arguments)) {
+    ChangeId id = ChangeId.parse(StreamArguments.at(arguments, StreamArguments.GROUP_POSITION));
+    if (id == null || !StreamArguments.positionsGroup(arguments)) {
       return;
     }
     tags.requireReached(id, end);
     if (id.isInSnapshot()) {
       Snapshot _ = snapshots.of(id);
     }
-    if (Words.at(arguments, 1).equals("setid")) {
-      byte[] group = argument(Words.GROUP_POSITION - 1);
+    if (StreamArguments.at(arguments, 1).equals("setid")) {
+      byte[] group = argument(StreamArguments.GROUP_POSITION - 1);
       ChangeId oldest = groups.pendingAt(group, 0);
       if (oldest != null && oldest.isInSnapshot() && !snapshots.contains(oldest)) {
         groups.dropPendingSnapshot(group);
@@ -212,7 +214,7 @@ final class Preparation {
     NavigableSet<ChangeId> found = new TreeSet<>();
     byte[] group = argument(GROUP);
     for (int i = first; i < arguments.size(); i++) {
-      ChangeId id = ChangeId.parse(Words.at(arguments, i));
+      ChangeId id = ChangeId.parse(StreamArguments.at(arguments, i));
       if (id == null) {
         break;
       }
@@ -222,7 +224,7 @@ final class Preparation {
         ChangeId pending = groups.pendingAt(group, id.offset());
         ChangeId real =
             pending == null ? new ChangeId(id.offset(), tags.tagAt(id.offset())) : pending;
-        arguments.set(i, Words.bytes(real));
+        arguments.set(i, StreamArguments.bytes(real));
         found.add(real);
       }
     }
@@ -230,7 +232,7 @@ final class Preparation {
   }
 
   private long lowerBound(int index) throws RefusedException {
-    String text = Words.at(arguments, index);
+    String text = StreamArguments.at(arguments, index);
     boolean exclusive = text.startsWith("(");
     ChangeId id = ChangeId.parse(text.substring(exclusive ? 1 : 0));
     if (id == null) {
@@ -238,12 +240,12 @@ final class Preparation {
     }
     tags.require(id);
     long first = exclusive ? id.firstAfter() : id.firstFrom();
-    arguments.set(index, Words.bytes(first));
+    arguments.set(index, StreamArguments.bytes(first));
     return first;
   }
 
   private long upperBound(int index) throws RefusedException {
-    String text = Words.at(arguments, index);
+    String text = StreamArguments.at(arguments, index);
     boolean exclusive = text.startsWith("(");
     ChangeId id = ChangeId.parse(text.substring(exclusive ? 1 : 0));
     if (id == null) {
@@ -252,7 +254,7 @@ final class Preparation {
     tags.require(id);
     long last = (exclusive ? id.firstFrom() : id.firstAfter()) - 1;
     if (last >= 0) {
-      arguments.set(index, Words.bytes(last));
+      arguments.set(index, StreamArguments.bytes(last));
     }
     return last;
   }

@@ -9,7 +9,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
@@ -64,14 +64,14 @@ final class Reader implements AutoCloseable {
     AWAITS_SNAPSHOT
   }
 
-  private final PartContext server;
+  private final PluginContext server;
   private final GroupReplication replication;
   private final AtomicReference<byte @Nullable []> received = new AtomicReference<>();
   private final byte[] name;
   private final LongSupplier retentionBytes;
   private final GroupsFile file;
   private final GroupStatistics groupStats;
-  private final Queue<Question> requests = new ConcurrentLinkedQueue<>();
+  private final Queue<PendingRequest> requests = new ConcurrentLinkedQueue<>();
   private final List<Waiting> waiting = new ArrayList<>();
   private final Thread thread = Thread.ofPlatform().daemon().name("changes").unstarted(this::run);
   private volatile boolean closed;
@@ -104,7 +104,7 @@ final class Reader implements AutoCloseable {
   private long saveDueNanos = System.nanoTime();
 
   /** A blocked request; {@code untilNanos} is 0 for no timeout. */
-  private record Waiting(Question request, long untilNanos, Outcome awaited) {}
+  private record Waiting(PendingRequest request, long untilNanos, Outcome awaited) {}
 
   /**
    * Serves no requests until {@link #start}.
@@ -112,7 +112,7 @@ final class Reader implements AutoCloseable {
    * @param name the key name of the change stream
    * @param retentionBytes the maximum amount of AOF retained for consumer groups
    */
-  Reader(PartContext server, byte[] name, LongSupplier retentionBytes) {
+  Reader(PluginContext server, byte[] name, LongSupplier retentionBytes) {
     this.server = server;
     this.name = name;
     this.retentionBytes = retentionBytes;
@@ -145,7 +145,7 @@ final class Reader implements AutoCloseable {
   }
 
   /** Queues a request, which is answered asynchronously. Any thread. */
-  void submit(Question request) {
+  void submit(PendingRequest request) {
     requests.add(request);
     LockSupport.unpark(thread);
   }
@@ -162,7 +162,7 @@ final class Reader implements AutoCloseable {
         round();
       } catch (IOException | RuntimeException e) {
         LOG.error("Cannot serve the change stream", e);
-        for (Question next = requests.poll(); next != null; next = requests.poll()) {
+        for (PendingRequest next = requests.poll(); next != null; next = requests.poll()) {
           refuse(next, "ERR cannot serve the change stream: " + FileErrors.of(e));
         }
         LockSupport.parkNanos(IDLE_NANOS);
@@ -172,7 +172,7 @@ final class Reader implements AutoCloseable {
     try {
       end();
     } catch (IOException | RuntimeException e) {
-      LOG.error("Cannot save the consumer groups of {}", Words.text(name), e);
+      LOG.error("Cannot save the consumer groups of {}", StreamArguments.text(name), e);
     }
   }
 
@@ -202,10 +202,12 @@ final class Reader implements AutoCloseable {
     }
     now.recordTime();
     followMaster(now);
-    for (Question next = requests.peek(); next != null && isCurrent(now); next = requests.peek()) {
+    for (PendingRequest next = requests.peek();
+        next != null && isCurrent(now);
+        next = requests.peek()) {
       followMaster(now);
       requests.remove();
-      long block = Words.of(next.arguments()).blockMillis();
+      long block = StreamArguments.of(next.arguments()).blockMillis();
       long until = block == 0 ? 0 : System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(block);
       Outcome outcome = answer(now, next, block >= 0);
       if (outcome != Outcome.ANSWERED) {
@@ -273,7 +275,7 @@ final class Reader implements AutoCloseable {
    */
   private static void syncHistory(SegmentedLog log) {
     try {
-      log.notes().sync();
+      log.ledgerEvents().sync();
     } catch (IOException e) {
       LOG.warn(
           "Cannot fsync the ledger; after a crash, change stream readers may have to restart from"
@@ -302,7 +304,7 @@ final class Reader implements AutoCloseable {
    * AOF's history. But the executor may have a new replication ID that has not reached the AOF yet.
    * In that case the executor's history is used.
    */
-  private HistoryTags historyFor(ChangeStream now, Question request) {
+  private HistoryTags historyFor(ChangeStream now, PendingRequest request) {
     ReplicationId id = request.history().id();
     boolean aofHasSeenIt =
         now.tags().history().validUpTo(id) >= 0
@@ -315,7 +317,8 @@ final class Reader implements AutoCloseable {
    *
    * @param waits whether the request blocks when there is nothing to read
    */
-  private Outcome answer(ChangeStream now, Question request, boolean waits) throws IOException {
+  private Outcome answer(ChangeStream now, PendingRequest request, boolean waits)
+      throws IOException {
     if (request.isDone()) {
       return Outcome.ANSWERED;
     }
@@ -360,7 +363,7 @@ final class Reader implements AutoCloseable {
     return Outcome.ANSWERED;
   }
 
-  private void groupsChanged(ChangeStream now, Question request, ReplyBuffer reply)
+  private void groupsChanged(ChangeStream now, PendingRequest request, ReplyBuffer reply)
       throws IOException {
     unsaved = true;
     if (request.isXgroup()) {
@@ -379,7 +382,7 @@ final class Reader implements AutoCloseable {
   }
 
   private void journal(ChangeStream now, List<byte[]> command) throws IOException {
-    if (Words.at(command, 0).equals("xack")) {
+    if (StreamArguments.at(command, 0).equals("xack")) {
       file.acknowledged(now, command);
       return;
     }
@@ -392,7 +395,7 @@ final class Reader implements AutoCloseable {
     }
   }
 
-  private void refuse(Question request, String error) {
+  private void refuse(PendingRequest request, String error) {
     server.executor().execute(() -> request.refuse(error));
   }
 

@@ -10,7 +10,7 @@ import dev.millrace.aof.ThreadPriority;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.changes.StreamState.Origin;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -57,7 +57,7 @@ final class Snapshots implements AutoCloseable {
 
   private record Build(BaseInfo base, FileChannel file, FutureTask<BitSet> task, Thread thread) {}
 
-  private final PartContext server;
+  private final PluginContext server;
   private final SegmentedLog log;
   private Origin origin = Origin.UNKNOWN;
   private @Nullable BaseInfo inspected;
@@ -65,7 +65,7 @@ final class Snapshots implements AutoCloseable {
   private @Nullable Snapshot current;
   private long usedNanos;
 
-  Snapshots(PartContext server, SegmentedLog log) {
+  Snapshots(PluginContext server, SegmentedLog log) {
     this.server = server;
     this.log = log;
   }

@@ -41,15 +41,15 @@ record StreamState(String history, Origin origin, List<Range> quiet, byte[] grou
   byte[] encode() {
     StringBuilder text = new StringBuilder(MARKER + "2 " + history + " " + origin);
     quiet.forEach(range -> text.append(' ').append(range.from()).append(' ').append(range.until()));
-    byte[] line = Words.bytes(text.append('\n'));
+    byte[] line = StreamArguments.bytes(text.append('\n'));
     byte[] content = Arrays.copyOf(line, line.length + groups.length);
     System.arraycopy(groups, 0, content, line.length, groups.length);
     return content;
   }
 
   static StreamState decode(byte[] content) throws IOException {
-    int lineEnd = Words.text(content).indexOf('\n');
-    String line = Words.text(Arrays.copyOf(content, Math.max(0, lineEnd)));
+    int lineEnd = StreamArguments.text(content).indexOf('\n');
+    String line = StreamArguments.text(Arrays.copyOf(content, Math.max(0, lineEnd)));
     List<String> fields = List.of(line.split(" "));
     byte[] groups = Arrays.copyOfRange(content, lineEnd + 1, content.length);
     if (line.startsWith(MARKER + "1 ") && fields.size() == 3) {

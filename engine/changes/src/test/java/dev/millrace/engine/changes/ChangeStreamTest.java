@@ -79,10 +79,11 @@ class ChangeStreamTest {
   void halfClosingTheSocketShouldCancelOnlyBlockingReads() throws IOException {
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
       String requests = "XRANGE changes - +\r\nPING\r\nXREAD BLOCK 0 STREAMS changes $\r\nPING\r\n";
-      socket.getOutputStream().write(Words.bytes(requests));
+      socket.getOutputStream().write(StreamArguments.bytes(requests));
       socket.shutdownOutput();
 
-      assertThat(Words.text(socket.getInputStream().readAllBytes())).isEqualTo("*0\r\n+PONG\r\n");
+      assertThat(StreamArguments.text(socket.getInputStream().readAllBytes()))
+          .isEqualTo("*0\r\n+PONG\r\n");
     }
   }
 

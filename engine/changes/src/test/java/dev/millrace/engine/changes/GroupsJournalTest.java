@@ -13,7 +13,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests recovery from the consumer group journal. */
 class GroupsJournalTest {
-  private static final byte[] SAVED = Words.bytes("saved");
+  private static final byte[] SAVED = StreamArguments.bytes("saved");
 
   @TempDir Path directory;
   private Path path;
@@ -22,17 +22,20 @@ class GroupsJournalTest {
   void writeTwoRecords() throws IOException {
     path = directory.resolve("journal");
     GroupsJournal journal = new GroupsJournal(path);
-    journal.restart(Words.bytes("older"));
-    journal.append(List.of(Words.bytes("superseded")));
+    journal.restart(StreamArguments.bytes("older"));
+    journal.append(List.of(StreamArguments.bytes("superseded")));
     journal.restart(SAVED);
-    journal.append(List.of(Words.bytes("state")));
-    journal.append(List.of(Words.bytes("XACK"), new byte[0], Words.bytes("1-1")));
+    journal.append(List.of(StreamArguments.bytes("state")));
+    journal.append(
+        List.of(StreamArguments.bytes("XACK"), new byte[0], StreamArguments.bytes("1-1")));
     journal.close();
   }
 
   private List<List<String>> read(byte[] saved) throws IOException {
     return new GroupsJournal(path)
-        .read(saved).stream().map(words -> words.stream().map(Words::text).toList()).toList();
+        .read(saved).stream()
+            .map(words -> words.stream().map(StreamArguments::text).toList())
+            .toList();
   }
 
   @Test
@@ -42,7 +45,7 @@ class GroupsJournalTest {
 
   @Test
   void shouldIgnoreAJournalThatDoesNotMatchTheSavedConsumerGroups() throws IOException {
-    assertThat(read(Words.bytes("newer"))).isEmpty();
+    assertThat(read(StreamArguments.bytes("newer"))).isEmpty();
   }
 
   @Test

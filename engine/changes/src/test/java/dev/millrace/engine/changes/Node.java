@@ -89,7 +89,9 @@ final class Node implements AutoCloseable {
       List<?> words = (List<?>) entry.get(1);
       Map<String, String> fields = new LinkedHashMap<>();
       for (int i = 0; i < words.size(); i += 2) {
-        fields.put(Words.text((byte[]) words.get(i)), Words.text((byte[]) words.get(i + 1)));
+        fields.put(
+            StreamArguments.text((byte[]) words.get(i)),
+            StreamArguments.text((byte[]) words.get(i + 1)));
       }
       changes.add(new Change(RespClient.render(entry.getFirst()), fields));
     }

@@ -206,7 +206,7 @@ class ReadersTest {
     byte[] dump = (byte[]) Objects.requireNonNull(node.server.client().call("DUMP", "model"));
     node.server.stop();
     Path file = node.server.directory().resolve("change-stream.groups");
-    Files.write(file, Words.bytes(line + Words.text(dump)));
+    Files.write(file, StreamArguments.bytes(line + StreamArguments.text(dump)));
 
     node.server.restart();
 

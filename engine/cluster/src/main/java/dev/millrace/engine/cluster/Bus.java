@@ -8,8 +8,8 @@ import dev.millrace.engine.cluster.wire.Packet;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.net.BindName;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.PartContext.NodeLayers;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.PluginContext.NodeLayers;
 import java.io.IOException;
 import java.net.BindException;
 import java.net.InetSocketAddress;
@@ -43,7 +43,7 @@ final class Bus implements AutoCloseable {
   /** Ordered, so that a simulated shutdown replays exactly. */
   private final Queue<BusConnection> open = new ConcurrentLinkedQueue<>();
 
-  Bus(PartContext server, Cluster cluster) {
+  Bus(PluginContext server, Cluster cluster) {
     this.machine = server.machine();
     this.config = server.config();
     this.layers = server.nodes();
@@ -76,7 +76,7 @@ final class Bus implements AutoCloseable {
   /** Starts accepting connections. */
   void open() {
     for (ServerSocket serverSocket : serverSockets) {
-      machine.environment().newVirtualThread("bus entrance", () -> accept(serverSocket)).start();
+      machine.environment().newVirtualThread("bus listener", () -> accept(serverSocket)).start();
     }
   }
 

@@ -20,10 +20,10 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.KeyWait;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.link.MasterCheck;
-import dev.millrace.engine.part.Membership;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.pipeline.SlotCheck;
+import dev.millrace.engine.plugin.Membership;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.ShardRole;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.pubsub.MessageRoute;
 import java.io.IOException;
@@ -50,15 +50,15 @@ final class ClusterNode implements Membership, AutoCloseable {
   private final ServerHost host = new ServerHost();
   private final Cluster cluster;
   private final Redirects redirects;
-  private final Answers answers;
-  private final Orders orders;
+  private final ClusterQueries queries;
+  private final ClusterAdminCommands adminCommands;
   private final Request blockedRequest = new Request();
   private @Nullable Components components;
   private long ticks;
 
   /** The components created by {@link #attach}, once the server exists. */
   private record Components(
-      PartContext server,
+      PluginContext server,
       Copies copies,
       Imports imports,
       MigrationCommand migration,
@@ -102,8 +102,9 @@ final class ClusterNode implements Membership, AutoCloseable {
             endpoints,
             () -> config.consensus.isOn() && config.consensus.followerReads.value(),
             () -> server().replication().consensus().servesReads());
-    answers = new Answers(config, cluster, endpoints, () -> server().keyspace().slots(), host);
-    orders = new Orders(cluster, () -> server().clients());
+    queries =
+        new ClusterQueries(config, cluster, endpoints, () -> server().keyspace().slots(), host);
+    adminCommands = new ClusterAdminCommands(cluster, () -> server().clients());
     Node master = cluster.nodes().self().master();
     if (master != null && master.address().port() != 0 && !config.consensus.isOn()) {
       config.replication.replicaof.value(settings.replicationAddress(master.address()));
@@ -114,12 +115,12 @@ final class ClusterNode implements Membership, AutoCloseable {
     return Objects.requireNonNull(components);
   }
 
-  private PartContext server() {
+  private PluginContext server() {
     return components().server;
   }
 
   /** Connects the node to the server and binds the cluster bus port. */
-  void attach(PartContext server) throws IOException {
+  void attach(PluginContext server) throws IOException {
     if (!settings.hasBusPort()) {
       throw new IOException(
           "Redis port number too high. Cluster communication port is 10,000 port numbers higher"
@@ -259,7 +260,7 @@ final class ClusterNode implements Membership, AutoCloseable {
           };
       case "cluster|setslot" ->
           new SetSlotCommand(
-              cluster.changes().slots(), orders::saveThenOk, () -> components().openSlots);
+              cluster.changes().slots(), adminCommands::saveThenOk, () -> components().openSlots);
       case "cluster|syncslots" -> call -> components().openSlots.syncSlots(call);
       case "cluster|migration" -> call -> components().migration.run(call);
       default -> subcommand(command.substring(command.indexOf('|') + 1));
@@ -272,10 +273,11 @@ final class ClusterNode implements Membership, AutoCloseable {
   }
 
   private CommandHandler subcommand(String name) {
-    CommandHandler answer = answers.handlerFor(name);
+    CommandHandler answer = queries.handlerFor(name);
     return answer != null
         ? answer
-        : Objects.requireNonNull(orders.handlerFor(name), () -> "no work for CLUSTER " + name);
+        : Objects.requireNonNull(
+            adminCommands.handlerFor(name), () -> "no work for CLUSTER " + name);
   }
 
   @Override

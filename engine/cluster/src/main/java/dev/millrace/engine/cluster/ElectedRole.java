@@ -8,7 +8,7 @@ import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
-import dev.millrace.engine.part.ShardRole;
+import dev.millrace.engine.plugin.ShardRole;
 import io.netty.util.NetUtil;
 import java.util.BitSet;
 import java.util.Collection;

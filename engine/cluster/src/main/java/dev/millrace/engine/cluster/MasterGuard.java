@@ -9,8 +9,8 @@ import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterConnection;
 import dev.millrace.engine.following.link.MasterHistory;
-import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.io.InterruptedIOException;
 import java.util.Optional;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Runs on: the master-link thread.
  */
-record MasterGuard(Cluster cluster, PartContext server) implements MasterCheck {
+record MasterGuard(Cluster cluster, PluginContext server) implements MasterCheck {
   private static final int INFO_BYTES_MAX = 1 << 20;
   private static final Pattern KEYS = Pattern.compile("db0:keys=(\\d{1,18})");
 

@@ -8,7 +8,7 @@ import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlotHashing;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.promotion.ReplicaFacts;
 import dev.millrace.engine.promotion.ReplicaFacts.Content;
 import dev.millrace.engine.pubsub.Frame;
@@ -32,7 +32,7 @@ final class ServerHost implements Host {
   private final Frame channel = new Frame();
   private final Frame text = new Frame();
   private final BitSet left = new BitSet();
-  private @Nullable PartContext context;
+  private @Nullable PluginContext context;
   private final BitSet lost = new BitSet();
   private @Nullable Copies copies;
   private Consumer<BitSet> onSlotsLeft = gone -> {};
@@ -43,7 +43,7 @@ final class ServerHost implements Host {
    * @param slotCopies tracks the keys that are stored on this node but belong to other masters
    * @param left called with the slots that this shard no longer owns
    */
-  void attach(PartContext server, Copies slotCopies, Consumer<BitSet> left) {
+  void attach(PluginContext server, Copies slotCopies, Consumer<BitSet> left) {
     context = server;
     copies = slotCopies;
     onSlotsLeft = left;
@@ -53,7 +53,7 @@ final class ServerHost implements Host {
     return Objects.requireNonNull(copies);
   }
 
-  private PartContext server() {
+  private PluginContext server() {
     return Objects.requireNonNull(context);
   }
 

@@ -7,8 +7,8 @@ import dev.millrace.engine.cluster.wire.NodeFlag;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
-import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.time.Duration;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Runs on: the signal handler's thread, or a background thread for the SHUTDOWN command.
  */
-record ShutdownFailover(Cluster cluster, PartContext server) {
+record ShutdownFailover(Cluster cluster, PluginContext server) {
   private static final Logger LOG = LoggerFactory.getLogger(ShutdownFailover.class);
   private static final Duration REPLY_TIMEOUT = Duration.ofSeconds(2);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(50);

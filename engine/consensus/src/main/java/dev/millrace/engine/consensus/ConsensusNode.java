@@ -19,10 +19,10 @@ import dev.millrace.engine.consensus.member.Profiles;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterConnection;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ShardRole;
 import dev.millrace.engine.pipeline.CommitOffset;
 import dev.millrace.engine.pipeline.Gatekeeper;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.ShardRole;
 import dev.millrace.engine.replication.Consensus;
 import dev.millrace.engine.replication.Replica;
 import java.io.IOException;
@@ -48,7 +48,7 @@ final class ConsensusNode
   private static final int VERSION_TRIES = 30;
   private static final long VERSION_RETRY_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  private final PartContext server;
+  private final PluginContext server;
   private final Config config;
   private final VoterClient voters;
 
@@ -66,7 +66,7 @@ final class ConsensusNode
   private long ticks;
   private long retryAtTick = -1;
 
-  ConsensusNode(PartContext server) {
+  ConsensusNode(PluginContext server) {
     this.server = server;
     config = server.config();
     VoterCheck check = new VoterCheck(server, this::groupId);

@@ -5,7 +5,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.Verdict;
 import dev.millrace.engine.following.link.MasterConnection;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.function.Consumer;
@@ -32,9 +32,9 @@ final class PeerClient {
     T run(VoterConnection to) throws IOException;
   }
 
-  private final PartContext server;
+  private final PluginContext server;
 
-  PeerClient(PartContext server) {
+  PeerClient(PluginContext server) {
     this.server = server;
   }
 

@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.Verdict;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
@@ -24,7 +24,7 @@ final class ReadConfirmations implements AutoCloseable {
 
   private record Request(Message message, Consumer<Verdict> then) {}
 
-  private final PartContext server;
+  private final PluginContext server;
   private final String address;
   private final BlockingQueue<Request> requests = new LinkedBlockingQueue<>();
   private final Thread thread;
@@ -32,7 +32,7 @@ final class ReadConfirmations implements AutoCloseable {
   private volatile @Nullable VoterConnection connection;
 
   /** Starts the sending thread. The connection is opened on the first request. */
-  ReadConfirmations(PartContext server, String address) {
+  ReadConfirmations(PluginContext server, String address) {
     this.server = server;
     this.address = address;
     thread = server.machine().environment().newThread("consensus-reads", this::run);

@@ -4,7 +4,7 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.consensus.member.Profile;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.value.ModuleRdb;
 import dev.millrace.engine.value.ModuleType;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ final class ReplicaAbilities {
   }
 
   /** Returns the names of this server's write commands and module types. */
-  static Set<String> of(PartContext server) {
+  static Set<String> of(PluginContext server) {
     Set<String> all = new HashSet<>(server.commands().writeCommands());
     for (int type = 0; type < Keyspace.TYPES; type++) {
       if (server.keyspace().valueType(type) instanceof ModuleType module) {

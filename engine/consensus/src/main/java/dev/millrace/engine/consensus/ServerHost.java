@@ -13,8 +13,8 @@ import dev.millrace.engine.consensus.member.Message;
 import dev.millrace.engine.consensus.member.NodeIdentity;
 import dev.millrace.engine.consensus.member.Profile;
 import dev.millrace.engine.consensus.member.Verdict;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ShardRole;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.ShardRole;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.net.URLEncoder;
@@ -46,7 +46,7 @@ final class ServerHost implements Host {
   /** Keeps a proposal that names the zone within the voters' limit for a token. */
   private static final int ZONE_CHARS_MAX = 192;
 
-  private final PartContext server;
+  private final PluginContext server;
   private final Supplier<String> localHost;
   private final NodeIdentityFile file;
   private final OffExecutor files;
@@ -80,7 +80,7 @@ final class ServerHost implements Host {
    * @param tick advances the consensus state machine
    */
   ServerHost(
-      PartContext server,
+      PluginContext server,
       Supplier<String> localHost,
       NodeIdentityFile file,
       OffExecutor files,

@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -30,11 +30,11 @@ final class VoterCheck {
     MAJORITY
   }
 
-  private final PartContext server;
+  private final PluginContext server;
   private final List<ReplicaOf> configured;
   private final VoterTrust trust;
 
-  VoterCheck(PartContext server, Supplier<String> groupId) {
+  VoterCheck(PluginContext server, Supplier<String> groupId) {
     this.server = server;
     configured = server.config().consensus.voters.value();
     trust =

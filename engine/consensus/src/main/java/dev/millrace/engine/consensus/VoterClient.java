@@ -5,7 +5,7 @@ import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.member.Voters;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -48,7 +48,7 @@ final class VoterClient implements Voters, AutoCloseable {
   /** A reply, or a failure if {@code tokens} is null. */
   private record Result(Lane from, @Nullable List<String> tokens, String failure) {}
 
-  private final PartContext server;
+  private final PluginContext server;
   private final Environment environment;
   private final VoterCheck check;
   private final List<Lane> lanes;
@@ -61,7 +61,7 @@ final class VoterClient implements Voters, AutoCloseable {
 
   private volatile String localHost = "";
 
-  VoterClient(PartContext server, VoterCheck check) {
+  VoterClient(PluginContext server, VoterCheck check) {
     this.server = server;
     this.check = check;
     environment = server.machine().environment();

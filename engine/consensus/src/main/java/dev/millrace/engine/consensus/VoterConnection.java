@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.following.link.MasterConnection;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.List;
@@ -24,7 +24,7 @@ public final class VoterConnection implements AutoCloseable {
   private final MasterConnection connection;
   private volatile int timeoutSeconds = CONNECT_SECONDS;
 
-  private VoterConnection(ReplicaOf voter, PartContext server) throws IOException {
+  private VoterConnection(ReplicaOf voter, PluginContext server) throws IOException {
     Config config = server.config();
     connection =
         new MasterConnection(
@@ -37,7 +37,7 @@ public final class VoterConnection implements AutoCloseable {
   }
 
   /** Connects and authenticates. */
-  public static VoterConnection to(ReplicaOf voter, PartContext server) throws IOException {
+  public static VoterConnection to(ReplicaOf voter, PluginContext server) throws IOException {
     VoterConnection created = new VoterConnection(voter, server);
     boolean done = false;
     try {

@@ -3,7 +3,7 @@
  * acknowledged only after every electable node has fsynced it.
  *
  * <p>Start with {@link dev.millrace.engine.consensus.member.Member}, which makes all decisions;
- * {@link dev.millrace.engine.consensus.ConsensusPart} connects it to a server.
+ * {@link dev.millrace.engine.consensus.ConsensusPlugin} connects it to a server.
  */
 @NullMarked
 package dev.millrace.engine.consensus;

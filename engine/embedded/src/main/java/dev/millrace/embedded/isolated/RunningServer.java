@@ -5,7 +5,7 @@ import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.GracefulShutdown;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
@@ -39,11 +39,11 @@ final class RunningServer implements IntSupplier, Runnable {
       throws IOException {
     this.directory = directory;
     this.isTemporary = isTemporary;
-    ServerParts parts = ServerParts.load();
+    Plugins plugins = Plugins.load();
     server =
         new Server(
-            configure(parts, directory, options),
-            parts,
+            configure(plugins, directory, options),
+            plugins,
             () -> {
               LOG.error("A server thread has terminated: close this server and start a new one");
               end.reached();
@@ -85,12 +85,12 @@ final class RunningServer implements IntSupplier, Runnable {
     }
   }
 
-  private static Config configure(ServerParts parts, Path directory, List<String> options) {
+  private static Config configure(Plugins plugins, Path directory, List<String> options) {
     List<String> arguments = new ArrayList<>();
     arguments.addAll(List.of("--port", Integer.toString(ServerProcess.freePort())));
     arguments.addAll(List.of("--dir", directory.toString()));
     arguments.addAll(options);
-    Config config = new Config(Mode.STANDALONE, parts::declare);
+    Config config = new Config(Mode.STANDALONE, plugins::declare);
     try {
       new ConfigLoader(config, "Millrace")
           .load(ServerArguments.parse(arguments), InputStream.nullInputStream());

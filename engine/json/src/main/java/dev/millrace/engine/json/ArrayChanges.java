@@ -108,7 +108,7 @@ final class ArrayChanges {
         work.dialect.onlyRedis();
       }
       int path = hasFormat ? 4 : 2;
-      Words.requireAtMost(call, path + 2);
+      JsonArguments.requireAtMost(call, path + 2);
       work.parsePath(call, path);
       index = path + 1 < call.argc() ? call.longArgument(path + 1) : -1;
       change.run(call, path).reply(call, form);

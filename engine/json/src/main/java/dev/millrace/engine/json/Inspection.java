@@ -54,7 +54,7 @@ final class Inspection {
 
   private CommandHandler of(Kind kind, IntConsumer result) {
     return call -> {
-      Words.requireAtMost(call, 3);
+      JsonArguments.requireAtMost(call, 3);
       work.parsePath(call, 2);
       long entry = work.find(call, 1);
       if (entry == 0 && !work.path.isLegacy()) {
@@ -110,7 +110,7 @@ final class Inspection {
   }
 
   void type(Call call) {
-    Words.requireAtMost(call, 3);
+    JsonArguments.requireAtMost(call, 3);
     work.parsePath(call, 2);
     long entry = work.find(call, 1);
     collect(entry, null, typeName);
@@ -139,7 +139,7 @@ final class Inspection {
    * use.
    */
   void memory(Call call) {
-    Words.requireAtMost(call, 4);
+    JsonArguments.requireAtMost(call, 4);
     work.parsePath(call, 3);
     long entry = work.find(call, 2);
     if (collect(entry, null, textBytes)) {
@@ -156,7 +156,7 @@ final class Inspection {
   }
 
   void indexOf(Call call) {
-    Words.requireAtMost(call, 6);
+    JsonArguments.requireAtMost(call, 6);
     work.parsePath(call, 2);
     work.parseValue(call, 3);
     wanted.open(work.values.address(), work.values.length());

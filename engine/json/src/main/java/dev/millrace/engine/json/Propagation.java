@@ -33,12 +33,12 @@ final class Propagation implements AutoCloseable {
    */
   static final String POINTER_CHARS = "/~";
 
-  private static final byte[] SET = Words.of("json.set");
-  private static final byte[] DEL = Words.of("json.del");
-  private static final byte[] TRIM = Words.of("json.arrtrim");
-  private static final byte[] PERSIST = Words.of("persist");
-  private static final byte[] PEXPIREAT = Words.of("pexpireat");
-  private static final byte[] ROOT = Words.of("$");
+  private static final byte[] SET = JsonArguments.of("json.set");
+  private static final byte[] DEL = JsonArguments.of("json.del");
+  private static final byte[] TRIM = JsonArguments.of("json.arrtrim");
+  private static final byte[] PERSIST = JsonArguments.of("persist");
+  private static final byte[] PEXPIREAT = JsonArguments.of("pexpireat");
+  private static final byte[] ROOT = JsonArguments.of("$");
 
   // A write can be replicated as many small commands or as one large value. To compare the two, the
   // cost of a command on a replica is expressed in bytes of JSON. Rewriting one chunk of the

@@ -31,7 +31,7 @@ final class Removal {
 
   /** As in Redis 8.8, deleting the root's last child also deletes the key. */
   void delete(Call call) {
-    Words.requireAtMost(call, 3);
+    JsonArguments.requireAtMost(call, 3);
     work.parsePath(call, 2);
     long entry = work.findForWrite(call, 1);
     if (entry == 0 && call.isReplayed()) {
@@ -66,7 +66,7 @@ final class Removal {
   }
 
   void clear(Call call) {
-    Words.requireAtMost(call, 3);
+    JsonArguments.requireAtMost(call, 3);
     work.parsePath(call, 2);
     long entry = work.findForWrite(call, 1);
     if (entry == 0) {

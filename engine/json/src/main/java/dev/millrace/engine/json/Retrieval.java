@@ -13,16 +13,16 @@ import dev.millrace.engine.memory.Memory;
  * <p>Owned by: executor thread.
  */
 final class Retrieval {
-  static final byte[] FORMAT = Words.of("format");
+  static final byte[] FORMAT = JsonArguments.of("format");
 
-  private static final byte[] INDENT = Words.of("indent");
-  private static final byte[] NEWLINE = Words.of("newline");
-  private static final byte[] SPACE = Words.of("space");
-  private static final byte[] NOESCAPE = Words.of("noescape");
-  private static final byte[] STRING = Words.of("string");
-  private static final byte[] STRINGS = Words.of("strings");
-  private static final byte[] EXPAND = Words.of("expand");
-  private static final byte[] EXPAND1 = Words.of("expand1");
+  private static final byte[] INDENT = JsonArguments.of("indent");
+  private static final byte[] NEWLINE = JsonArguments.of("newline");
+  private static final byte[] SPACE = JsonArguments.of("space");
+  private static final byte[] NOESCAPE = JsonArguments.of("noescape");
+  private static final byte[] STRING = JsonArguments.of("string");
+  private static final byte[] STRINGS = JsonArguments.of("strings");
+  private static final byte[] EXPAND = JsonArguments.of("expand");
+  private static final byte[] EXPAND1 = JsonArguments.of("expand1");
   private static final CommandError BAD_FORMAT = new CommandError("ERR wrong reply format");
   private static final CommandError NEEDS_RESP3 =
       new CommandError("ERR FORMAT argument is not supported on RESP2");

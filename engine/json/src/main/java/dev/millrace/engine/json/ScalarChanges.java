@@ -192,7 +192,7 @@ final class ScalarChanges {
             "json.strappend",
             match -> appendString(work.matches.node(match)));
     return call -> {
-      Words.requireAtMost(call, 4);
+      JsonArguments.requireAtMost(call, 4);
       work.parsePath(call, call.argc() == 4 ? 2 : call.argc());
       work.parseValue(call, call.argc() - 1);
       if (Kind.of(values.at(0)) != Kind.STRING) {

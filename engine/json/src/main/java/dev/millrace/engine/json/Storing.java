@@ -33,11 +33,11 @@ final class Storing {
     EDITS
   }
 
-  private static final byte[] NX = Words.of("nx");
-  private static final byte[] XX = Words.of("xx");
-  private static final byte[] FPHA = Words.of("fpha");
-  private static final byte[] JSON = Words.of("json");
-  private static final byte[] STRING = Words.of("string");
+  private static final byte[] NX = JsonArguments.of("nx");
+  private static final byte[] XX = JsonArguments.of("xx");
+  private static final byte[] FPHA = JsonArguments.of("fpha");
+  private static final byte[] JSON = JsonArguments.of("json");
+  private static final byte[] STRING = JsonArguments.of("string");
   private static final CommandError NOT_ROOT =
       CommandError.ofData("ERR new objects must be created at the root");
   private static final CommandError NOT_DEFINITE = CommandError.ofData("ERR wrong static path");
@@ -345,7 +345,7 @@ final class Storing {
    */
   void setMany(Call call) {
     if (call.argc() % 3 != 1) {
-      throw Words.wrongArity(call);
+      throw JsonArguments.wrongArity(call);
     }
     work.triplets.begin(call);
     for (int key = 1; key < call.argc(); key += 3) {

@@ -61,7 +61,7 @@ class JsonModelTest {
   @ValueSource(longs = {1, 2})
   void shouldSnapshotConsistentlyDuringWritesAndCompaction(long seed, @TempDir Path directory)
       throws Exception {
-    try (ModuleTypeModel model = new ModuleTypeModel(seed, JsonPart::new, JsonModelTest::write)) {
+    try (ModuleTypeModel model = new ModuleTypeModel(seed, JsonPlugin::new, JsonModelTest::write)) {
       for (int round = 0; round < 2; round++) {
         model.checkSnapshot(directory.resolve(round + ".rdb"));
       }
@@ -70,7 +70,8 @@ class JsonModelTest {
 
   @Test
   void shouldSnapshotSmallInlineDocumentsConsistently(@TempDir Path directory) throws Exception {
-    try (ModuleTypeModel model = new ModuleTypeModel(1, JsonPart::new, JsonModelTest::smallWrite)) {
+    try (ModuleTypeModel model =
+        new ModuleTypeModel(1, JsonPlugin::new, JsonModelTest::smallWrite)) {
       for (int round = 0; round < 10; round++) {
         model.checkSnapshot(directory.resolve(round + ".rdb"));
       }

@@ -12,7 +12,7 @@ import java.util.List;
 
 /** Runs JSON commands without a server, and formats the replies compactly. */
 final class JsonRunner implements AutoCloseable {
-  final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart());
+  final CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPlugin());
 
   /**
    * Runs a command and returns its reply. A bulk string is returned as plain text. Any other reply

@@ -48,7 +48,8 @@ final class DictSample {
     long buckets = buckets(tables);
     long index = random.nextLong(buckets);
     // Stopping at a number of entries instead would favor those with few neighbors.
-    long bucketsPerSample = Math.ceilDiv(wanted * Math.min(buckets, BUCKETS_PER_ENTRY_MAX * size), size);
+    long bucketsPerSample =
+        Math.ceilDiv(wanted * Math.min(buckets, BUCKETS_PER_ENTRY_MAX * size), size);
     for (long left = Math.min(buckets, bucketsPerSample); left > 0; left--) {
       into.addChain(headAt(tables, index));
       index = index + 1 == buckets ? 0 : index + 1;

@@ -9,7 +9,7 @@ import dev.millrace.engine.config.ConfigException;
 import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.config.ServerSettings.LogLevel;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.sentinel.watch.Connection;
 import dev.millrace.engine.sentinel.watch.World;
@@ -42,7 +42,7 @@ final class SystemWorld implements World {
   private final Frame channel = new Frame();
   private final Frame message = new Frame();
   private final Programs programs = new Programs();
-  private @Nullable PartContext context;
+  private @Nullable PluginContext context;
   private @Nullable Path file;
   private @Nullable OffExecutor files;
 
@@ -58,7 +58,7 @@ final class SystemWorld implements World {
   }
 
   /** Completes the wiring once the server exists; {@code path} is its config file. */
-  void attach(PartContext server, Path path) {
+  void attach(PluginContext server, Path path) {
     context = server;
     hosts.attach(server.executor());
     programs.attach(server.executor());
@@ -66,7 +66,7 @@ final class SystemWorld implements World {
     files = new BackgroundThread(environment, server.executor());
   }
 
-  private PartContext server() {
+  private PluginContext server() {
     return Objects.requireNonNull(context);
   }
 

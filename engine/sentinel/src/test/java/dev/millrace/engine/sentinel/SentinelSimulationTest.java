@@ -38,6 +38,6 @@ public final class SentinelSimulationTest extends FailoverSimulation {
     assertFinds(
         Incident.CATCH_UP,
         "writes do not resume",
-        new Mutation("engine.sentinel.watch.Turns", "hasSwitched", IS_NOT_STALE));
+        new Mutation("engine.sentinel.watch.ReplicaReconfiguration", "hasSwitched", IS_NOT_STALE));
   }
 }

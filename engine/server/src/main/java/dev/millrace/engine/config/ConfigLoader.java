@@ -16,9 +16,10 @@ import java.util.Set;
 
 /**
  * Loads a configuration file into a {@link Config}, followed by the command-line options as extra
- * lines. The format is that of redis.conf: one directive per line, tokenized by {@link Words};
- * {@code #} starts a comment line; {@code include} inserts another file, or all files that match a
- * glob. Loading continues after an invalid line, so that all errors are reported at once.
+ * lines. The format is that of redis.conf: one directive per line, tokenized by {@link
+ * ConfigSyntax}; {@code #} starts a comment line; {@code include} inserts another file, or all
+ * files that match a glob. Loading continues after an invalid line, so that all errors are reported
+ * at once.
  *
  * <p>Owned by: the startup thread.
  */
@@ -129,7 +130,7 @@ public final class ConfigLoader {
         if (line.indexOf(0) >= 0) {
           throw new ConfigException("This line contains a NUL byte: is this a text file?");
         }
-        List<String> words = Words.split(line);
+        List<String> words = ConfigSyntax.split(line);
         if (words == null) {
           throw new ConfigException("Unbalanced quotes in configuration line");
         }

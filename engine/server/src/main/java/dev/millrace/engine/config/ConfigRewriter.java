@@ -47,7 +47,7 @@ public final class ConfigRewriter {
         users.stream()
             // A user may be defined only once, so those of an included file stay there.
             .filter(line -> !config.includedUsers().contains(line.split(" ")[1]))
-            .map(line -> Words.join(List.of(line.split(" "))))
+            .map(line -> ConfigSyntax.join(List.of(line.split(" "))))
             .map(line -> new Directive.FileLine(line, true))
             .toList());
     nameByAlias.put(USER, USER);
@@ -147,7 +147,7 @@ public final class ConfigRewriter {
         lines.add(line);
         continue;
       }
-      List<String> words = Words.split(line);
+      List<String> words = ConfigSyntax.split(line);
       String first = words == null ? "" : words.get(0).toLowerCase(Locale.ROOT);
       String name = nameByAlias.get(first);
       if (name == null

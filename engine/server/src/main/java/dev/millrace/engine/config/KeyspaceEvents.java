@@ -150,7 +150,7 @@ public final class KeyspaceEvents {
 
     @Override
     public List<Directive.FileLine> lines(String name, Integer value, Integer initial) {
-      String line = name + " " + Words.quote(text(value));
+      String line = name + " " + ConfigSyntax.quote(text(value));
       return List.of(new Directive.FileLine(line, !value.equals(initial)));
     }
   }

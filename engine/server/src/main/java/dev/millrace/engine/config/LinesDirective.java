@@ -76,6 +76,6 @@ public final class LinesDirective extends Directive {
   }
 
   private String text(List<String> arguments) {
-    return name() + " " + Words.join(arguments);
+    return name() + " " + ConfigSyntax.join(arguments);
   }
 }

@@ -35,7 +35,7 @@ final class ListFormats {
 
     @Override
     public List<Directive.FileLine> lines(String name, List<String> value, List<String> initial) {
-      String text = value.isEmpty() ? "\"\"" : Words.join(value);
+      String text = value.isEmpty() ? "\"\"" : ConfigSyntax.join(value);
       return List.of(new Directive.FileLine(name + " " + text, !value.equals(initial)));
     }
   }

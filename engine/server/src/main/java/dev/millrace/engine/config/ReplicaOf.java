@@ -76,7 +76,7 @@ public record ReplicaOf(String host, int port) {
       }
       return List.of(
           new Directive.FileLine(
-              name + " " + Words.quoteIfNeeded(value.host) + " " + value.port, true));
+              name + " " + ConfigSyntax.quoteIfNeeded(value.host) + " " + value.port, true));
     }
   }
 }

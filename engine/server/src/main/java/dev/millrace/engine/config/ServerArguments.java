@@ -91,7 +91,7 @@ public record ServerArguments(
           nameMayFollow = !alone;
         }
       } else {
-        options.append(Words.quote(word)).append(' ');
+        options.append(ConfigSyntax.quote(word)).append(' ');
         nameMayFollow = true;
       }
     }

@@ -41,7 +41,7 @@ enum StockModule {
                 new ConfigException(
                     "Modules are not supported, except for the built-in JSON, Bloom and time series"
                         + " modules. Remove the line if you do not need this one"));
-    String line = "loadmodule " + Words.quote(file);
+    String line = "loadmodule " + ConfigSyntax.quote(file);
     if (module == ABSENT) {
       config.addWarning(
           line
@@ -50,7 +50,7 @@ enum StockModule {
     }
     config.addNotice(line + " is not needed: its commands are built in");
     for (int i = 0; i < arguments.size(); i += 2) {
-      String name = Words.quote(arguments.get(i));
+      String name = ConfigSyntax.quote(arguments.get(i));
       Directive directive = module.directiveFor(config, arguments.get(i));
       if (directive == null) {
         config.addWarning(line + ": the argument " + name + " has no effect in Millrace");

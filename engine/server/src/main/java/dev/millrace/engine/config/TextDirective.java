@@ -70,7 +70,7 @@ public final class TextDirective extends Directive {
 
   @Override
   String fileText() {
-    return Words.quote(raw);
+    return ConfigSyntax.quote(raw);
   }
 
   @Override

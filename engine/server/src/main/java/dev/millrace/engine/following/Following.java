@@ -41,7 +41,7 @@ import dev.millrace.engine.following.sync.RollbackStart;
 import dev.millrace.engine.following.sync.SecondDatasetRoom;
 import dev.millrace.engine.following.sync.SyncSpace;
 import dev.millrace.engine.persistence.BaseRequests;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.ReplacedFiles;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
@@ -216,7 +216,7 @@ public final class Following implements AutoCloseable {
       LostMaster lostMaster, PluginCommands plugins, Listeners listeners) {
     Config config = core.config();
     Dataset dataset = core.dataset();
-    DiskLog disk = storage.store().log();
+    CurrentAof aof = storage.store().log();
     Snapshots snapshots = storage.snapshots();
     Replication replication = masterSide.replication();
     KeyspaceSwap datasets =
@@ -234,11 +234,11 @@ public final class Following implements AutoCloseable {
             queue,
             position,
             datasets,
-            storage.keeper(),
+            storage.lifeCycle(),
             () -> snapshots.isRunning() || delay.isStillReadingLog(),
             replication,
             dataset.clock);
-    DatasetSwitch datasetSwitch = new DatasetSwitch(executor, liveDataset, disk);
+    DatasetSwitch datasetSwitch = new DatasetSwitch(executor, liveDataset, aof);
     Rollback rollback =
         new Rollback(
             config,
@@ -246,18 +246,18 @@ public final class Following implements AutoCloseable {
             executor,
             new RollbackStart(
                 config,
-                storage.keeper(),
-                disk,
+                storage.lifeCycle(),
+                aof,
                 replication,
                 core.condition(),
                 dataset.keyspace,
                 liveDataset),
             liveDataset,
             datasetSwitch,
-            disk,
+            aof,
             rollbackProgress,
             new SecondDatasetRoom(SystemMemory.CURRENT::availableBytes));
-    SyncSpace space = new SyncSpace(disk, new ReplacedFiles(config.persistence::rdbFile));
+    SyncSpace space = new SyncSpace(aof, new ReplacedFiles(config.persistence::rdbFile));
     return new LinkFollower(
         config.replication,
         ownership,
@@ -269,7 +269,7 @@ public final class Following implements AutoCloseable {
             executor,
             liveDataset,
             dataset.keyspace,
-            disk,
+            aof,
             datasetSwitch,
             lostMaster,
             partialBase),
@@ -321,7 +321,7 @@ public final class Following implements AutoCloseable {
           offset,
           database,
           DelayAtStart.arrivals(log, core.clock()),
-          saved.atStart(log.notes().times(), offset, core.clock().wallMillis()));
+          saved.atStart(log.ledgerEvents().times(), offset, core.clock().wallMillis()));
     } else {
       storage.store().stream().databaseAtEnd(database);
     }
@@ -392,7 +392,7 @@ public final class Following implements AutoCloseable {
    * FAILOVER, and updates the replica's state files.
    */
   public void endOfRound() {
-    link.acknowledgeDurable(storage.keptLog());
+    link.acknowledgeDurable(storage.durability());
     failover.endOfRound();
     ageWatch.update();
     stuckFile.writeIfDue();

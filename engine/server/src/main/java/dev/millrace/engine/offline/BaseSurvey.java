@@ -3,7 +3,7 @@ package dev.millrace.engine.offline;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbFormatException;
@@ -35,8 +35,7 @@ public record BaseSurvey(Map<String, String> aux, int highestDatabase, String un
       return new BaseSurvey(Map.of(), 0, "");
     }
     Config config = ToolConfig.with(List.of("--databases", Integer.toString(RdbFile.DATABASES)));
-    try (PastDataset scratch =
-            new PastDataset(config, ServerParts.load(), EvictionPolicy.NOEVICTION);
+    try (PastDataset scratch = new PastDataset(config, Plugins.load(), EvictionPolicy.NOEVICTION);
         FileChannel file = FileChannel.open(base);
         RdbReader reader = new RdbReader(file, RdbFile.DATABASES, false)) {
       Keyspace keyspace = scratch.dataset().keyspace;

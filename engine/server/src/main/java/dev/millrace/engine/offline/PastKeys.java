@@ -13,7 +13,7 @@ import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.recovery.PastDataset;
 import dev.millrace.engine.recovery.ReplayTimes;
 import dev.millrace.engine.snapshot.StoredTypes;
@@ -174,7 +174,7 @@ public final class PastKeys implements AutoCloseable {
     past =
         new PastDataset(
             ToolConfig.with(List.of("--databases", Integer.toString(RdbFile.DATABASES))),
-            ServerParts.load(),
+            Plugins.load(),
             EvictionPolicy.NOEVICTION);
     types = new StoredTypes(past.dataset().keyspace);
     selected = selection.new Filter();

@@ -5,7 +5,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.keyspace.EvictionPolicy;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.CommandTrial;
 import dev.millrace.engine.recovery.PastDataset;
@@ -24,9 +24,9 @@ public final class StreamCheck implements ReplayTarget, AutoCloseable {
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final PastDataset commands =
-      new PastDataset(new Config(), ServerParts.load(), EvictionPolicy.NOEVICTION);
+      new PastDataset(new Config(), Plugins.load(), EvictionPolicy.NOEVICTION);
   private final CommandTrial trial =
-      new CommandTrial(Environment.SYSTEM, new Config(), ServerParts.load());
+      new CommandTrial(Environment.SYSTEM, new Config(), Plugins.load());
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
   private final byte[] chunk = new byte[CHUNK_BYTES];
   private long commandOffset;

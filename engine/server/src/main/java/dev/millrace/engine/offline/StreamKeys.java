@@ -7,7 +7,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.PastDataset;
 import java.io.IOException;
@@ -25,7 +25,7 @@ public final class StreamKeys implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 << 10;
 
   private final PastDataset commands =
-      new PastDataset(new Config(), ServerParts.load(), EvictionPolicy.NOEVICTION);
+      new PastDataset(new Config(), Plugins.load(), EvictionPolicy.NOEVICTION);
   private final StreamDecoder decoder = new StreamDecoder(commands.commands());
   private final byte[] chunk = new byte[CHUNK_BYTES];
   private boolean found;

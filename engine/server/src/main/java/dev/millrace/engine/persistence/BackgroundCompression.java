@@ -33,7 +33,7 @@ final class BackgroundCompression implements Periodic {
 
   private final Environment environment;
   private final PersistenceSettings settings;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final RateLimit rate;
   private final Cooldown retry = new Cooldown(RETRY_MILLIS);
   private volatile State state = State.IDLE;
@@ -42,10 +42,10 @@ final class BackgroundCompression implements Periodic {
   // Owned by the compression thread.
   private String lastFailure = "";
 
-  BackgroundCompression(Environment environment, PersistenceSettings settings, DiskLog disk) {
+  BackgroundCompression(Environment environment, PersistenceSettings settings, CurrentAof aof) {
     this.environment = environment;
     this.settings = settings;
-    this.disk = disk;
+    this.aof = aof;
     this.rate = new RateLimit(environment, settings.aofCompressionRate::value);
   }
 
@@ -56,12 +56,12 @@ final class BackgroundCompression implements Periodic {
       retry.start(nowMillis);
       state = State.IDLE;
     }
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     if (state != State.IDLE || shouldStop() || log == null || !retry.isOver(nowMillis)) {
       return;
     }
     SegmentCompression segments = log.compression();
-    if (disk.isWriting() && segments.hasWork()) {
+    if (aof.isWriting() && segments.hasWork()) {
       state = State.RUNNING;
       ThreadPriority.newLowPriorityThread(environment, "aof-compression", NICE, () -> run(segments))
           .start();

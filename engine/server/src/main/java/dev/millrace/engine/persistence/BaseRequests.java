@@ -4,7 +4,7 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.backlog.Cooldown;
 import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.ReplicaCondition;
-import dev.millrace.engine.persistence.LogKeeper.Purpose;
+import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.pipeline.Slice;
 import dev.millrace.engine.snapshot.SnapshotOutcome.Result;
 import java.util.Collections;
@@ -15,7 +15,7 @@ import java.util.function.Supplier;
 
 /**
  * Queues and retries all requests to write a base snapshot or replace the AOF. A request waits
- * until the state of the AOF ({@link LogKeeper}) and of the dataset allow it. One snapshot
+ * until the state of the AOF ({@link AofLifeCycle}) and of the dataset allow it. One snapshot
  * satisfies all queued requests.
  *
  * <p>Owned by: executor thread.
@@ -60,9 +60,9 @@ public final class BaseRequests implements Slice {
   /** The dataset state that determines whether a base snapshot may start. */
   record DatasetState(DatasetPosition position, ReplicaCondition condition, Loading loading) {}
 
-  private final LogKeeper keeper;
-  private final DiskLog disk;
-  private final LogMaker maker;
+  private final AofLifeCycle lifeCycle;
+  private final CurrentAof aof;
+  private final AofCreator creator;
   private final Bases bases;
   private final Snapshots snapshots;
   private final DatasetState dataset;
@@ -81,17 +81,17 @@ public final class BaseRequests implements Slice {
    *     server has no persistent AOF
    */
   BaseRequests(
-      LogKeeper keeper,
-      DiskLog disk,
-      LogMaker maker,
+      AofLifeCycle lifeCycle,
+      CurrentAof aof,
+      AofCreator creator,
       Bases bases,
       Snapshots snapshots,
       DatasetState dataset,
       Supplier<SingleBaseLog.Opener> standaloneTarget,
       LongSupplier monotonicMillis) {
-    this.keeper = keeper;
-    this.disk = disk;
-    this.maker = maker;
+    this.lifeCycle = lifeCycle;
+    this.aof = aof;
+    this.creator = creator;
     this.bases = bases;
     this.snapshots = snapshots;
     this.dataset = dataset;
@@ -121,9 +121,9 @@ public final class BaseRequests implements Slice {
    */
   public void startForReplicas() {
     add(Cause.FIRST_REPLICA);
-    if (keeper.state() == LogState.OFF && !isClosed) {
+    if (lifeCycle.state() == LogState.OFF && !isClosed) {
       queue.remove(Cause.FIRST_REPLICA);
-      maker.start(Purpose.REPLICAS, "a replica needs one", this::ended);
+      creator.start(Purpose.REPLICAS, "a replica needs one", this::ended);
     }
   }
 
@@ -142,14 +142,14 @@ public final class BaseRequests implements Slice {
    * is no AOF.
    */
   public boolean promoted() {
-    if (keeper.purpose() == Purpose.NONE) {
+    if (lifeCycle.purpose() == Purpose.NONE) {
       return false;
     }
     add(Cause.PROMOTION);
     // Cancel any running snapshot instead of waiting for it. It could take minutes, and client
     // writes are blocked until the new AOF exists.
     snapshots.cancel();
-    keeper.detach("the promoted dataset is not what it holds");
+    lifeCycle.detach("the promoted dataset is not what it holds");
     return true;
   }
 
@@ -158,7 +158,7 @@ public final class BaseRequests implements Slice {
    * #promoted}, because the full sync will create a new AOF.
    */
   public void demoted() {
-    if (queue.remove(Cause.PROMOTION) && keeper.state() == LogState.RENEWING) {
+    if (queue.remove(Cause.PROMOTION) && lifeCycle.state() == LogState.RENEWING) {
       snapshots.cancel();
     }
   }
@@ -217,7 +217,7 @@ public final class BaseRequests implements Slice {
 
   /** Whether the server may start a base snapshot automatically. */
   boolean mayAddAutomatic() {
-    return disk.isWriting()
+    return aof.isWriting()
         && !dataset.loading.isInProgress()
         && retry.isOver(monotonicMillis.getAsLong());
   }
@@ -230,12 +230,14 @@ public final class BaseRequests implements Slice {
   /** Starts any pending AOF creation or replacement. */
   @Override
   public boolean run(long nowMillis) {
-    keeper.update();
-    LogState state = keeper.state();
+    lifeCycle.update();
+    LogState state = lifeCycle.state();
     set(
         Cause.FIRST_BASE,
-        state == LogState.AWAITS_BASE && keeper.isAppendonlyOn() && !bases.isInProgress());
-    set(Cause.FAILURE, keeper.isNeededByClients() ? keeper.hasFailed() : keeper.isFailing());
+        state == LogState.AWAITS_BASE && lifeCycle.isAppendonlyOn() && !bases.isInProgress());
+    set(
+        Cause.FAILURE,
+        lifeCycle.isNeededByClients() ? lifeCycle.hasFailed() : lifeCycle.isFailing());
     if (!queue.isEmpty() && !isClosed && !state.isChanging()) {
       changeLog();
     }
@@ -251,15 +253,15 @@ public final class BaseRequests implements Slice {
   }
 
   private void changeLog() {
-    if (keeper.isForRestart()) {
+    if (lifeCycle.isForRestart()) {
       queue.remove(Cause.APPENDONLY);
     }
-    if (has(Cause.PROMOTION) && keeper.state() == LogState.OFF) {
+    if (has(Cause.PROMOTION) && lifeCycle.state() == LogState.OFF) {
       renewed();
     } else if (has(Cause.PROMOTION)) {
-      keeper.detach("the dataset was promoted during a change");
+      lifeCycle.detach("the dataset was promoted during a change");
     }
-    if (queue.remove(Cause.FIRST_REPLICA) && keeper.state() == LogState.OFF) {
+    if (queue.remove(Cause.FIRST_REPLICA) && lifeCycle.state() == LogState.OFF) {
       startForReplicas();
     } else if (!snapshots.isRunning() && !dataset.loading.isInProgress()) {
       replaceLog(retry.isOver(monotonicMillis.getAsLong()));
@@ -267,18 +269,18 @@ public final class BaseRequests implements Slice {
   }
 
   private void replaceLog(boolean mayRetry) {
-    if (has(Cause.FAILURE) && !keeper.isNeededByClients()) {
+    if (has(Cause.FAILURE) && !lifeCycle.isNeededByClients()) {
       // The disk is failing, and would soon stall client writes. This AOF exists only to serve
       // replicas, so replace it with one in memory.
-      if (mayRetry || !disk.require().isInMemory()) {
-        maker.start(Purpose.REPLICAS, "its disk is failing", this::ended);
+      if (mayRetry || !aof.require().isInMemory()) {
+        creator.start(Purpose.REPLICAS, "its disk is failing", this::ended);
       }
     } else if (mayRetry && has(Cause.PROMOTION)) {
-      maker.renew("of a promotion", this::promotionEnded);
+      creator.renew("of a promotion", this::promotionEnded);
     } else if (mayRetry && has(Cause.APPENDONLY)) {
-      maker.start(Purpose.RESTART, "appendonly was turned on", this::ended);
+      creator.start(Purpose.RESTART, "appendonly was turned on", this::ended);
     } else if (mayRetry && mayRenewFailed()) {
-      maker.renew("it has failed", this::recoveryEnded);
+      creator.renew("it has failed", this::recoveryEnded);
     }
   }
 
@@ -287,7 +289,7 @@ public final class BaseRequests implements Slice {
    * because it would lose the writes that it has not applied yet.
    */
   private boolean mayRenewFailed() {
-    return keeper.state() == LogState.FAILED && dataset.position.isAtEnd();
+    return lifeCycle.state() == LogState.FAILED && dataset.position.isAtEnd();
   }
 
   private void promotionEnded(Result result) {
@@ -311,7 +313,7 @@ public final class BaseRequests implements Slice {
    * replication ID, and must be recreated once more.
    */
   private boolean isPromotedAgain() {
-    return dataset.position.history().validUpTo(disk.require().history().id()) < 0;
+    return dataset.position.history().validUpTo(aof.require().history().id()) < 0;
   }
 
   private void renewed() {
@@ -338,17 +340,17 @@ public final class BaseRequests implements Slice {
     if (!isBaseDue() || !dataset.position.mayTakeBase()) {
       return;
     }
-    if (has(Cause.COMMAND) && !has(Cause.FULL_SYNC) && !keeper.isForRestart()) {
+    if (has(Cause.COMMAND) && !has(Cause.FULL_SYNC) && !lifeCycle.isForRestart()) {
       queue.remove(Cause.COMMAND);
       count++;
       bases.takeStandalone(standaloneTarget.get(), dataset.position.history(), nowMillis);
       return;
     }
-    boolean isCommandLeft = !keeper.isForRestart() && queue.remove(Cause.COMMAND);
+    boolean isCommandLeft = !lifeCycle.isForRestart() && queue.remove(Cause.COMMAND);
     queue.remove(Cause.FULL_SYNC);
     count += queue.removeAll(FOR_BASE) ? 1 : 0;
     set(Cause.COMMAND, isCommandLeft);
-    bases.take(disk.require(), new Retry(), nowMillis);
+    bases.take(aof.require(), new Retry(), nowMillis);
   }
 
   private final class Retry implements Bases.Listener {

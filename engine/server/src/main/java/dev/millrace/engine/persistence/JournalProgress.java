@@ -5,7 +5,7 @@ package dev.millrace.engine.persistence;
  *
  * <p>Owned by: executor thread.
  */
-record JournalProgress(StreamStore store, LogKeeper keeper, Snapshots snapshots)
+record JournalProgress(StreamStore store, AofLifeCycle lifeCycle, Snapshots snapshots)
     implements DiskPressure.Progress {
   @Override
   public long appendedOffset() {
@@ -14,12 +14,12 @@ record JournalProgress(StreamStore store, LogKeeper keeper, Snapshots snapshots)
 
   @Override
   public long writtenOffset() {
-    return keeper.crashSafeOffset();
+    return lifeCycle.crashSafeOffset();
   }
 
   @Override
   public boolean isFailing() {
-    return keeper.isFailing();
+    return lifeCycle.isFailing();
   }
 
   @Override

@@ -42,7 +42,7 @@ final class JournalWatch implements FailureListener {
   @Override
   public void onStateChange(JournalState state, String why) {
     wake.run();
-    ReplyGate.Until until = DiskLogSettings.replyPolicy(settings);
+    ReplyGate.Until until = AofSettings.replyPolicy(settings);
     if (state == JournalState.FAILED
         && until != ReplyGate.Until.NOW
         && isNeededByClients.getAsBoolean()) {

@@ -14,15 +14,15 @@ final class LastBase {
   private static final Logger LOG = LoggerFactory.getLogger(LastBase.class);
 
   private final BaseRequests requests;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final DatasetPosition position;
   private final LogRepair repair;
   private boolean hasUnloggedKeys;
   private boolean isRequested;
 
-  LastBase(BaseRequests requests, DiskLog disk, DatasetPosition position, LogRepair repair) {
+  LastBase(BaseRequests requests, CurrentAof aof, DatasetPosition position, LogRepair repair) {
     this.requests = requests;
-    this.disk = disk;
+    this.aof = aof;
     this.position = position;
     this.repair = repair;
   }
@@ -42,10 +42,10 @@ final class LastBase {
    * snapshot if one is needed.
    */
   boolean isAwaited(boolean mustLoadInRedis) {
-    if (!disk.isWriting() || !position.mayTakeBase()) {
+    if (!aof.isWriting() || !position.mayTakeBase()) {
       return false;
     }
-    boolean isMisread = mustLoadInRedis && position.isAtEnd() && disk.isMisread();
+    boolean isMisread = mustLoadInRedis && position.isAtEnd() && aof.isMisread();
     boolean isNeeded = hasUnloggedKeys || repair.isPossible() || isMisread;
     // A snapshot that is already pending may miss the latest changes. So let it finish before
     // requesting the final snapshot.

@@ -26,8 +26,8 @@ final class LogDirectives {
 
   private final PersistenceSettings settings;
   private final StreamStore store;
-  private final DiskLog log;
-  private final LogKeeper keeper;
+  private final CurrentAof log;
+  private final AofLifeCycle lifeCycle;
   private final ReplicationStream stream;
   private final ReplyGate gate;
   private final Storage storage;
@@ -47,7 +47,7 @@ final class LogDirectives {
     this.settings = settings;
     this.store = storage.store();
     this.log = store.log();
-    this.keeper = storage.keeper();
+    this.lifeCycle = storage.lifeCycle();
     this.stream = store.stream();
     this.gate = storage.replyGate();
     this.requests = storage.baseRequests();
@@ -69,15 +69,15 @@ final class LogDirectives {
   }
 
   private void holdReplies() {
-    ReplyGate.Until until = DiskLogSettings.replyPolicy(settings);
+    ReplyGate.Until until = AofSettings.replyPolicy(settings);
     store.repliesWait(until);
     gate.holdUntil(until);
   }
 
   private void configure() {
-    stream.segmentBytes(keeper.segmentBytes());
+    stream.segmentBytes(lifeCycle.segmentBytes());
     holdReplies();
-    LogOptions options = keeper.options();
+    LogOptions options = lifeCycle.options();
     SegmentedLog open = log.log();
     if (open != null) {
       // Apply the options directly, in addition to sending the CONFIGURE event below. The AOF
@@ -126,7 +126,7 @@ final class LogDirectives {
       LOG.info(
           "AOF was enabled but there is already another background operation. An AOF background was scheduled to start when possible.");
     }
-    if (keeper.isForRestart() && keeper.state() != LogState.STARTING) {
+    if (lifeCycle.isForRestart() && lifeCycle.state() != LogState.STARTING) {
       storage.persistence().takeBase();
     } else {
       requests.add(BaseRequests.Cause.APPENDONLY);

@@ -36,7 +36,7 @@ final class LogRepair implements Periodic {
   }
 
   private final Environment environment;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final BaseRequests bases;
   private final OffExecutor thread;
   private final LongSupplier datasetOffset;
@@ -50,19 +50,19 @@ final class LogRepair implements Periodic {
   private @Nullable FinalCheck finalCheck;
 
   /**
-   * Monitors the current AOF of {@code disk}.
+   * Monitors the current AOF of {@code aof}.
    *
    * @param thread runs the checks
    * @param datasetOffset the dataset's replication offset
    */
   LogRepair(
-      DiskLog disk,
+      CurrentAof aof,
       BaseRequests bases,
       OffExecutor thread,
       LongSupplier datasetOffset,
       LongSupplier scrubBytesPerSecond) {
-    this.environment = disk.environment();
-    this.disk = disk;
+    this.environment = aof.environment();
+    this.aof = aof;
     this.bases = bases;
     this.thread = thread;
     this.datasetOffset = datasetOffset;
@@ -94,8 +94,8 @@ final class LogRepair implements Periodic {
    * then being replaced.
    */
   private @Nullable SegmentedLog runningLog() {
-    SegmentedLog log = disk.log();
-    return log == null || log.isInMemory() || !disk.isWriting() ? null : log;
+    SegmentedLog log = aof.log();
+    return log == null || log.isInMemory() || !aof.isWriting() ? null : log;
   }
 
   private void scrub(SegmentedLog log) {
@@ -138,7 +138,7 @@ final class LogRepair implements Periodic {
 
   /** Whether a restart would fail because of a missing or corrupt file. */
   boolean isNeeded() {
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     return log != null && log.checks().needsRepair();
   }
 
@@ -148,7 +148,7 @@ final class LogRepair implements Periodic {
   boolean isNeededAfterStop() throws IOException {
     // The shutdown has already checked the segments, but the newest bytes had no checksum yet. That
     // checksum was written when the server stopped, so check again.
-    disk.require().checks().checkSegmentsForRestart();
+    aof.require().checks().checkSegmentsForRestart();
     return isNeeded();
   }
 

@@ -1,7 +1,7 @@
 package dev.millrace.engine.persistence;
 
 /**
- * The states in the life cycle of the AOF. {@link LogKeeper} holds the current state, and the
+ * The states in the life cycle of the AOF. {@link AofLifeCycle} holds the current state, and the
  * package documentation lists the transitions.
  */
 public enum LogState {

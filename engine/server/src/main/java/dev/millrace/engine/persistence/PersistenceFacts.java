@@ -20,8 +20,8 @@ final class PersistenceFacts implements PersistenceStatus {
   private final SaveRequests saveRequests;
   private final Bases bases;
   private final BaseRequests baseRequests;
-  private final LogKeeper keeper;
-  private final DiskLog log;
+  private final AofLifeCycle lifeCycle;
+  private final CurrentAof log;
   private final Supplier<DiskStatus> disk;
   private final BooleanSupplier replicasAwaitBase;
 
@@ -30,9 +30,9 @@ final class PersistenceFacts implements PersistenceStatus {
       Dataset dataset,
       SaveRequests saveRequests,
       BaseRequests baseRequests,
-      LogKeeper keeper,
+      AofLifeCycle lifeCycle,
       Bases bases,
-      DiskLog log,
+      CurrentAof log,
       Supplier<DiskStatus> disk,
       BooleanSupplier replicasAwaitBase) {
     this.settings = settings;
@@ -42,7 +42,7 @@ final class PersistenceFacts implements PersistenceStatus {
     this.saveRequests = saveRequests;
     this.bases = bases;
     this.baseRequests = baseRequests;
-    this.keeper = keeper;
+    this.lifeCycle = lifeCycle;
     this.log = log;
     this.disk = disk;
     this.replicasAwaitBase = replicasAwaitBase;
@@ -120,7 +120,7 @@ final class PersistenceFacts implements PersistenceStatus {
         || (baseRequests.isBaseQueued() && saveRequests.isSavingFlush())
         || (baseRequests.isStartingForRestart() && !snapshots.isRunning())
         || baseRequests.has(BaseRequests.Cause.PROMOTION)
-        || keeper.state() == LogState.RENEWING;
+        || lifeCycle.state() == LogState.RENEWING;
   }
 
   @Override
@@ -151,12 +151,12 @@ final class PersistenceFacts implements PersistenceStatus {
 
   @Override
   public boolean lastAofWriteOk() {
-    return !keeper.isFailing();
+    return !lifeCycle.isFailing();
   }
 
   @Override
   public long aofBytes() {
-    return keeper.bytesToRead();
+    return lifeCycle.bytesToRead();
   }
 
   @Override

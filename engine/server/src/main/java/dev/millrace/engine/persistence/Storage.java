@@ -42,8 +42,8 @@ public final class Storage implements StorageAtShutdown {
   private final Snapshots snapshots;
   private final Bases bases;
   private final DigestsAtOffset digests;
-  private final LogKeeper keeper;
-  private final LogMaker maker;
+  private final AofLifeCycle lifeCycle;
+  private final AofCreator creator;
   private final SaveRequests saveRequests;
   private final BaseRequests baseRequests;
   private final ServerPersistence persistence;
@@ -78,7 +78,7 @@ public final class Storage implements StorageAtShutdown {
     store =
         new StreamStore(environment, bounds, config, core.condition(), offset -> requests.wake());
     DatasetPosition position = store.position();
-    DiskLog disk = store.log();
+    CurrentAof aof = store.log();
 
     dumps = new ForeignDumps(environment, config);
     RdbHeaders headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps);
@@ -108,20 +108,20 @@ public final class Storage implements StorageAtShutdown {
             headers::ofFile,
             config.server.databases.intValue());
 
-    keeper =
-        new LogKeeper(
+    lifeCycle =
+        new AofLifeCycle(
             config,
-            disk,
+            aof,
             store.backlog(),
             store.stream(),
             () -> dataset.dispatching.serving().flushEffects());
-    bases = new Bases(snapshots, keeper::mayBeginBase, position::cut, headers::ofBase);
-    disk.reportFailuresTo(
-        new JournalWatch(config.persistence, keeper::isNeededByClients, requests::wake, fatal));
-    maker =
-        new LogMaker(
-            keeper,
-            disk,
+    bases = new Bases(snapshots, lifeCycle::mayBeginBase, position::cut, headers::ofBase);
+    aof.reportFailuresTo(
+        new JournalWatch(config.persistence, lifeCycle::isNeededByClients, requests::wake, fatal));
+    creator =
+        new AofCreator(
+            lifeCycle,
+            aof,
             new LogLocations(environment, config, directories, position::history),
             snapshots,
             headers,
@@ -129,13 +129,13 @@ public final class Storage implements StorageAtShutdown {
     saveRequests = new SaveRequests(config.persistence, dataset.call, snapshots, saves);
     baseRequests =
         new BaseRequests(
-            keeper,
-            disk,
-            maker,
+            lifeCycle,
+            aof,
+            creator,
             bases,
             snapshots,
             new BaseRequests.DatasetState(position, core.condition(), core.loading()),
-            () -> new StandaloneLog(environment, config, directories),
+            () -> new StandaloneAof(environment, config, directories),
             environment::monotonicMillis);
     persistence =
         new ServerPersistence(
@@ -143,16 +143,16 @@ public final class Storage implements StorageAtShutdown {
     checker = new BackgroundThread(environment, requests::submit);
     repair =
         new LogRepair(
-            disk, baseRequests, checker, position::offset, config.persistence.aofScrubRate::value);
-    lastBase = new LastBase(baseRequests, disk, position, repair);
-    compression = new BackgroundCompression(environment, config.persistence, disk);
+            aof, baseRequests, checker, position::offset, config.persistence.aofScrubRate::value);
+    lastBase = new LastBase(baseRequests, aof, position, repair);
+    compression = new BackgroundCompression(environment, config.persistence, aof);
 
     pressure =
-        new DiskPressure(new JournalProgress(store, keeper, snapshots), environment::nanoTime);
+        new DiskPressure(new JournalProgress(store, lifeCycle, snapshots), environment::nanoTime);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
-    ReplyOrder order = new ReplyOrder(config.persistence, environment, keeper, requests);
-    gate = new ReplyGate(order, keeper::acknowledgeableOffset, core.commit());
+    ReplyOrder order = new ReplyOrder(config.persistence, environment, lifeCycle, requests);
+    gate = new ReplyGate(order, lifeCycle::acknowledgeableOffset, core.commit());
   }
 
   /** The replication stream, with its backlog and its AOF. */
@@ -189,8 +189,8 @@ public final class Storage implements StorageAtShutdown {
     return writeTimes;
   }
 
-  public LogKeeper keeper() {
-    return keeper;
+  public AofLifeCycle lifeCycle() {
+    return lifeCycle;
   }
 
   public BaseRequests baseRequests() {
@@ -199,12 +199,12 @@ public final class Storage implements StorageAtShutdown {
 
   /** Sets the callback that disconnects replicas when the AOF they read is replaced. */
   public void setDisconnectReaders(Runnable action) {
-    maker.setDisconnectReaders(action);
+    creator.setDisconnectReaders(action);
   }
 
   /** The AOF that a restart would load. */
-  public KeptLog keptLog() {
-    return keeper;
+  public AofDurability durability() {
+    return lifeCycle;
   }
 
   /** The implementation of SAVE, BGSAVE and BGREWRITEAOF. */
@@ -245,7 +245,7 @@ public final class Storage implements StorageAtShutdown {
 
   @Override
   public boolean isComplete() {
-    return keeper.isReadAtStart();
+    return lifeCycle.isReadAtStart();
   }
 
   private boolean awaitsRenewal() {
@@ -254,17 +254,17 @@ public final class Storage implements StorageAtShutdown {
 
   @Override
   public boolean hasLogFailed() {
-    return keeper.writeError() == JournalState.FAILED;
+    return lifeCycle.writeError() == JournalState.FAILED;
   }
 
   @Override
   public long unwritableBytes() {
-    return keeper.unwritableBytes();
+    return lifeCycle.unwritableBytes();
   }
 
   @Override
   public boolean isBaseAwaited(boolean mustLoadInRedis) {
-    return (awaitsRenewal() && !keeper.hasFailed()) || lastBase.isAwaited(mustLoadInRedis);
+    return (awaitsRenewal() && !lifeCycle.hasFailed()) || lastBase.isAwaited(mustLoadInRedis);
   }
 
   @Override
@@ -289,8 +289,8 @@ public final class Storage implements StorageAtShutdown {
    */
   private long snapshotRate() {
     return core.shutdown().isInProgress()
-            || keeper.state() == LogState.RENEWING
-            || keeper.state() == LogState.FAILED
+            || lifeCycle.state() == LogState.RENEWING
+            || lifeCycle.state() == LogState.FAILED
         ? 0
         : core.config().persistence.snapshotMaxRate.value();
   }
@@ -320,9 +320,9 @@ public final class Storage implements StorageAtShutdown {
         && !baseRequests.isStartingForRestart()
         && !baseRequests.isBaseQueued()
         && !core.shutdown().isInProgress()
-        && !keeper.state().isChanging()
+        && !lifeCycle.state().isChanging()
         && (log == null
-            || (keeper.state() == LogState.RUNNING
+            || (lifeCycle.state() == LogState.RUNNING
                 && !repair.isNeeded()
                 && log.retention().hasAmpleRoom(snapshots.datasetBytes())));
   }
@@ -396,7 +396,7 @@ public final class Storage implements StorageAtShutdown {
             core.dataset(),
             saveRequests,
             baseRequests,
-            keeper,
+            lifeCycle,
             bases,
             store.log(),
             diskWatch::status,
@@ -430,7 +430,7 @@ public final class Storage implements StorageAtShutdown {
     executor.run(snapshots::cancel);
     checker.close();
     compression.close();
-    while (executor.call(() -> keeper.state().isChanging())) {
+    while (executor.call(() -> lifeCycle.state().isChanging())) {
       if (store.log().state().isWaiting()) {
         // Do not wait for disk space during shutdown.
         store.log().abortSpaceWait();
@@ -439,7 +439,7 @@ public final class Storage implements StorageAtShutdown {
     }
     executor.run(writeTimes::end);
     writeTimes.awaitWritten();
-    executor.run(keeper::stopJournal);
+    executor.run(lifeCycle::stopJournal);
     store.awaitDrained(executor::submit);
   }
 
@@ -449,17 +449,20 @@ public final class Storage implements StorageAtShutdown {
    */
   public AofLoss lossAfterStop() throws IOException {
     boolean ranUntilStop =
-        keeper.state().hasJournal() || (keeper.state() == LogState.FAILED && !failedBeforeStop);
-    if (keeper.isForRestart() && ranUntilStop && repair.isNeededAfterStop()) {
+        lifeCycle.state().hasJournal()
+            || (lifeCycle.state() == LogState.FAILED && !failedBeforeStop);
+    if (lifeCycle.isForRestart() && ranUntilStop && repair.isNeededAfterStop()) {
       return AofLoss.MISSING_FILE;
     }
     if (failedBeforeStop) {
       return AofLoss.FAILED;
     }
-    if (!keeper.isFullyPersisted()) {
+    if (!lifeCycle.isFullyPersisted()) {
       return AofLoss.UNWRITTEN_END;
     }
-    return keeper.isAppendonlyOn() && awaitsRenewal() ? AofLoss.NO_BASE_OF_PROMOTION : AofLoss.NONE;
+    return lifeCycle.isAppendonlyOn() && awaitsRenewal()
+        ? AofLoss.NO_BASE_OF_PROMOTION
+        : AofLoss.NONE;
   }
 
   public Environment environment() {

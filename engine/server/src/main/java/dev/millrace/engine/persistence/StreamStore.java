@@ -43,7 +43,7 @@ public final class StreamStore {
 
   private final Environment environment;
   private final Backlog backlog;
-  private final DiskLog log;
+  private final CurrentAof log;
   private final StreamRing ring;
   private final Pace journalPace;
   private final ReplicationStream stream;
@@ -67,7 +67,7 @@ public final class StreamStore {
             bounds.backlogBytesMax());
     config.replication.replBacklogSize.onChange(
         () -> backlog.retain(config.replication.replBacklogSize.value()));
-    log = new DiskLog(environment, backlog, whenDurable);
+    log = new CurrentAof(environment, backlog, whenDurable);
     log.spareFiles(new ReplacedFiles(config.persistence::rdbFile));
     ring =
         new StreamRing(
@@ -94,7 +94,7 @@ public final class StreamStore {
     return backlog;
   }
 
-  public DiskLog log() {
+  public CurrentAof log() {
     return log;
   }
 

@@ -31,7 +31,7 @@ public final class WriteTimes {
 
   private final Environment environment;
   private final ReplicationStream stream;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final Consumer<Runnable> executor;
   private final WriteBursts bursts;
   private final ExecutorService files;
@@ -52,14 +52,14 @@ public final class WriteTimes {
             new ArrayBlockingQueue<>(TASKS_MAX),
             task -> environment.newThread("millrace-times", task));
     this.stream = store.stream();
-    this.disk = store.log();
+    this.aof = store.log();
     this.executor = executor;
     this.bursts = new WriteBursts(clock::wallMillis, clock, this::store);
   }
 
   /** Records the current replication offset. Called at the end of every executor loop iteration. */
   public void observe() {
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     long restorable = log == null ? -1 : log.oldestRestorableOffset();
     if (restartsSeen != stream.restarts()) {
       restartsSeen = stream.restarts();
@@ -89,7 +89,7 @@ public final class WriteTimes {
    */
   public void read(long offset, int countMax, Consumer<List<TimeMark>> listener) {
     observe();
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     if (log == null
         || log.isInMemory()
         || !offer(() -> {
@@ -135,7 +135,7 @@ public final class WriteTimes {
   }
 
   private void update(Update update) {
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     if (log != null && !log.isInMemory()) {
       // The queue is bounded (law L7). During a long disk stall, timestamps are dropped.
       offer(() -> {

@@ -7,16 +7,16 @@
  *   <li>{@code Snapshots} scans the dataset incrementally, without fork, for AOF base snapshots
  *       ({@code Bases}), RDB files ({@code RdbSaves}) and digests. Before a base snapshot starts,
  *       the segment is rolled and the AOF is pinned against deletion (law L4).
- *   <li>{@code LogKeeper} owns the {@code LogState} of the AOF, and documents crash recovery for
+ *   <li>{@code AofLifeCycle} owns the {@code LogState} of the AOF, and documents crash recovery for
  *       each step of an AOF replacement. All requests for a base or a new AOF go through {@code
- *       BaseRequests}; {@code LogMaker} does the I/O.
+ *       BaseRequests}; {@code AofCreator} does the I/O.
  * </ul>
  *
- * <p>{@code LogKeeper} refuses any transition that is not listed below, and answers whether a write
- * may be acknowledged, a base may begin, or a base may be sent. {@code BaseRequests} has the one
- * queue and the one retry timer; a replica's full sync or rollback calls {@code
- * LogKeeper.beginSwitch}. An AOF is either for restarts, or with {@code appendonly no} for replicas
- * only.
+ * <p>{@code AofLifeCycle} refuses any transition that is not listed below, and answers whether a
+ * write may be acknowledged, a base may begin, or a base may be sent. {@code BaseRequests} has the
+ * one queue and the one retry timer; a replica's full sync or rollback calls {@code
+ * AofLifeCycle.beginSwitch}. An AOF is either for restarts, or with {@code appendonly no} for
+ * replicas only.
  *
  * <ul>
  *   <li>{@code OFF}: there is no AOF. Leaves for {@code RUNNING} at a start; {@code STARTING} for a
@@ -31,9 +31,9 @@
  *       {@code RENEWING}; {@code STARTING} in memory if only replicas need it; {@code SWITCHING}.
  *   <li>{@code DETACHED}: the journal was stopped; writers wait if clients need the AOF. Leaves for
  *       {@code RENEWING}, {@code STARTING}, {@code SWITCHING}.
- *   <li>{@code STARTING}: {@code LogMaker} creates an AOF without a base. Leaves for the state that
- *       describes the result.
- *   <li>{@code RENEWING}: {@code LogMaker} replaces the AOF by a base from memory. Leaves for the
+ *   <li>{@code STARTING}: {@code AofCreator} creates an AOF without a base. Leaves for the state
+ *       that describes the result.
+ *   <li>{@code RENEWING}: {@code AofCreator} replaces the AOF by a base from memory. Leaves for the
  *       state that describes the result.
  *   <li>{@code SWITCHING}: {@code DatasetSwitch} replaces the AOF and the dataset: a full sync or a
  *       rollback. Leaves for the state that describes the result.

@@ -1,7 +1,7 @@
 package dev.millrace.engine.pipeline;
 
 import dev.millrace.aof.StockBarrier;
-import dev.millrace.aof.integrity.Proof;
+import dev.millrace.aof.integrity.CommandChecksum;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.Check;
 import dev.millrace.backlog.StreamEvent;
@@ -39,8 +39,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
   private final StreamRing ring;
   private final Region constants;
   private final int[] selectLength;
-  private final Prover prover = new Prover();
-  private final byte[] head = new byte[Proof.BYTES];
+  private final CommandChecksumBuilder checksums = new CommandChecksumBuilder();
+  private final byte[] head = new byte[CommandChecksum.BYTES];
   private LongConsumer onMisread = segment -> {};
   private int selected = NO_DATABASE;
   private long segmentStart;
@@ -192,8 +192,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
       return;
     }
     select(database);
-    if (bytes > Proof.SECTOR_BYTES) {
-      backlog.append(prover.of(address, bytes), 0, Proof.BYTES);
+    if (bytes > CommandChecksum.SECTOR_BYTES) {
+      backlog.append(checksums.of(address, bytes), 0, CommandChecksum.BYTES);
     }
     backlog.append(address, bytes);
   }
@@ -236,8 +236,8 @@ public final class ReplicationStream implements Effects.Sink, AutoCloseable {
     for (byte[] part : parts) {
       bytes += part.length;
     }
-    if (bytes > Proof.SECTOR_BYTES) {
-      backlog.append(prover.of(parts), 0, Proof.BYTES);
+    if (bytes > CommandChecksum.SECTOR_BYTES) {
+      backlog.append(checksums.of(parts), 0, CommandChecksum.BYTES);
     }
     for (byte[] part : parts) {
       backlog.append(part, 0, part.length);

@@ -2,7 +2,7 @@ package dev.millrace.engine.recovery;
 
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.aof.format.SegmentName;
-import dev.millrace.engine.config.Words;
+import dev.millrace.engine.config.ConfigSyntax;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -66,7 +66,7 @@ public record RedisManifest(List<String> files) {
 
     /** Parses a line; returns redis-server's error message, or null if the line is valid. */
     @Nullable String add(String line) {
-      List<String> tokens = Words.split(line);
+      List<String> tokens = ConfigSyntax.split(line);
       if (line.length() > LINE_CHARS_MAX) {
         return "The AOF manifest file contains too long line";
       }

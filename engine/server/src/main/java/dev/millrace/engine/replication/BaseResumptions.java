@@ -9,7 +9,7 @@ import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncSources;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.GrowingBase;
 import dev.millrace.engine.replication.transfer.BaseFile;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
@@ -33,14 +33,14 @@ final class BaseResumptions {
    */
   record Result(ResyncDecision decision, @Nullable BaseFile rest) {}
 
-  private final DiskLog log;
+  private final CurrentAof log;
   private final Supplier<@Nullable GrowingBase> growing;
   private final Supplier<ReplicationHistory> history;
   private final UnloadedBases unloaded;
   private final ReplicationCounters counters;
 
   BaseResumptions(
-      DiskLog log,
+      CurrentAof log,
       Supplier<@Nullable GrowingBase> growing,
       Supplier<ReplicationHistory> history,
       UnloadedBases unloaded,

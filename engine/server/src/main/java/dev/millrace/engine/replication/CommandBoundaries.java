@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.UnitBoundaries;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.RequestRing;
 import dev.millrace.engine.recovery.UnitScanner;
 import dev.millrace.engine.replication.transfer.TransferThreads;
@@ -42,7 +42,7 @@ final class CommandBoundaries {
    * @param onResult called with the result on the executor thread. The call is synchronous unless
    *     the AOF has to be read.
    */
-  void check(long offset, DiskLog log, Consumer<Boolean> onResult) {
+  void check(long offset, CurrentAof log, Consumer<Boolean> onResult) {
     SegmentedLog open = log.isRunning() ? log.require() : null;
     if (backlog.held().serves(offset)) {
       onResult.accept(isBoundaryInBacklog(offset));

@@ -5,11 +5,11 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.engine.keyspace.SkippedData;
+import dev.millrace.engine.persistence.AofLifeCycle;
 import dev.millrace.engine.persistence.BaseRequests;
 import dev.millrace.engine.persistence.Bases;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.GrowingBase;
-import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.ReplicationStream;
@@ -104,9 +104,9 @@ public final class FullSyncs implements Slice {
   private final Bases bases;
   private final MemorySyncs inMemory;
   private final Snapshots snapshots;
-  private final DiskLog log;
+  private final CurrentAof log;
   private final ReplicationStream stream;
-  private final LogKeeper keeper;
+  private final AofLifeCycle lifeCycle;
   private final BaseRequests requests;
   private final BooleanSupplier mayTakeBase;
   private final GrowingRule growingRule;
@@ -134,7 +134,7 @@ public final class FullSyncs implements Slice {
       MemorySyncs inMemory,
       Snapshots snapshots,
       StreamStore store,
-      LogKeeper keeper,
+      AofLifeCycle lifeCycle,
       BaseRequests requests,
       BooleanSupplier mayTakeBase,
       GrowingRule growingRule,
@@ -144,7 +144,7 @@ public final class FullSyncs implements Slice {
     this.snapshots = snapshots;
     this.log = store.log();
     this.stream = store.stream();
-    this.keeper = keeper;
+    this.lifeCycle = lifeCycle;
     this.requests = requests;
     this.mayTakeBase = mayTakeBase;
     this.growingRule = growingRule;
@@ -265,7 +265,7 @@ public final class FullSyncs implements Slice {
 
   private void serveAnother(SegmentedLog open, long nowMillis) {
     Waiter first = queue.getFirst().waiter;
-    boolean isWritable = !keeper.isFailing();
+    boolean isWritable = !lifeCycle.isFailing();
     boolean lacksDisk = !isWritable || !bases.isLikelyToFit(open);
     Source next = source == Source.NEW_BASE && lacksDisk ? Source.MEMORY : source;
     if (next == Source.OLD_BASE) {
@@ -306,7 +306,7 @@ public final class FullSyncs implements Slice {
 
   private boolean serveNewest(Waiter waiter, boolean evenIfOld) {
     List<BaseInfo> all = bases();
-    if (all.isEmpty() || !keeper.maySendBase()) {
+    if (all.isEmpty() || !lifeCycle.maySendBase()) {
       return false;
     }
     // Do not reuse the AOF's base snapshot if the AOF needs repair. An AOF that is kept in memory

@@ -49,7 +49,7 @@ public final class MasterSide implements AutoCloseable {
     Config config = core.config();
     ReplicationSettings settings = config.replication;
     StreamStore store = storage.store();
-    LongSupplier written = storage.keeper()::sendableOffset;
+    LongSupplier written = storage.lifeCycle()::sendableOffset;
     ReplyOrder order = storage.replyGate().order();
     Feeder feeder = new Feeder(written, store::wakeJournal, order::advanced);
     order.recipients(feeder);
@@ -77,7 +77,7 @@ public final class MasterSide implements AutoCloseable {
                 SystemMemory.CURRENT::availableBytes),
             storage.snapshots(),
             store,
-            storage.keeper(),
+            storage.lifeCycle(),
             storage.baseRequests(),
             store.position()::mayTakeBase,
             // A replica loads a smaller RDB in another way, for which it needs the length.
@@ -94,7 +94,7 @@ public final class MasterSide implements AutoCloseable {
             core.clients(),
             fullSyncs,
             core.requests(),
-            storage.keptLog(),
+            storage.durability(),
             new ReplicationDirectives(settings, config.persistence),
             core.clock());
     feederPacing = new FeederPacing(feeder, pace, store, written, replication, order);
@@ -109,7 +109,7 @@ public final class MasterSide implements AutoCloseable {
                 saver,
                 core.clock(),
                 core.clock()::wallMillis),
-            () -> config.mode().hasDataset() && storage.keptLog().isAppendonlyOn(),
+            () -> config.mode().hasDataset() && storage.durability().isAppendonlyOn(),
             settings.replBacklogSize::value);
   }
 

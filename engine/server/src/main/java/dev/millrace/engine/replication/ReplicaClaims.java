@@ -4,7 +4,7 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.retention.BaseClaim;
 import dev.millrace.aof.retention.Claim;
 import dev.millrace.aof.retention.Headroom;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongSupplier;
@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaClaims {
   private final Replicas replicas;
-  private final DiskLog log;
+  private final CurrentAof log;
   private final LongSupplier graceMillis;
   private final UnloadedBases bases;
 
-  ReplicaClaims(Replicas replicas, DiskLog log, LongSupplier graceMillis, UnloadedBases bases) {
+  ReplicaClaims(Replicas replicas, CurrentAof log, LongSupplier graceMillis, UnloadedBases bases) {
     this.bases = bases;
     this.replicas = replicas;
     this.log = log;

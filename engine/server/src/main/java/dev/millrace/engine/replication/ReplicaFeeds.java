@@ -3,7 +3,7 @@ package dev.millrace.engine.replication;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.net.Connection;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.CommitOffset;
 import dev.millrace.engine.replication.transfer.LinkCompression;
 import dev.millrace.engine.replication.transfer.LinkCompression.BaseFormat;
@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaFeeds {
   private final Backlog backlog;
   private final Feeder feeder;
-  private final DiskLog log;
+  private final CurrentAof log;
   private final TransferThreads threads;
   private final CommitOffset commit;
   private final long windowBytes;
@@ -32,7 +32,7 @@ final class ReplicaFeeds {
   ReplicaFeeds(
       Backlog backlog,
       Feeder feeder,
-      DiskLog log,
+      CurrentAof log,
       TransferThreads threads,
       CommitOffset commit,
       StreamBounds bounds) {
@@ -79,7 +79,7 @@ final class ReplicaFeeds {
     return feeder;
   }
 
-  DiskLog log() {
+  CurrentAof log() {
     return log;
   }
 

@@ -4,7 +4,7 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.command.Clients;
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.persistence.KeptLog;
+import dev.millrace.engine.persistence.AofDurability;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,13 +21,13 @@ final class WriteWaits {
           "ERR WAITAOF cannot be used when numlocal is set but appendonly is disabled.");
 
   private final Replicas replicas;
-  private final KeptLog log;
+  private final AofDurability log;
   private final Clients clients;
   private final List<Wait> waits = new ArrayList<>();
   private int localWaits;
   private boolean needsAck;
 
-  WriteWaits(Replicas replicas, KeptLog log, Clients clients) {
+  WriteWaits(Replicas replicas, AofDurability log, Clients clients) {
     this.replicas = replicas;
     this.log = log;
     this.clients = clients;

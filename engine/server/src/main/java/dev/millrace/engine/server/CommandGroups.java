@@ -28,7 +28,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.DataCommands;
 import dev.millrace.engine.core.Dataset;
-import dev.millrace.engine.part.Membership;
+import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.pubsub.MessageRoute;
 import dev.millrace.engine.pubsub.Messaging;
 import dev.millrace.engine.pubsub.PubSubCommands;
@@ -158,8 +158,8 @@ final class CommandGroups {
         config.persistence.rdbcompression::value,
         new BackgroundThread(core.environment(), core.requests()::submit),
         new MigrateConnections(
-            server.entrances().machine(),
-            server.entrances().tls().layer(config.tls.cluster),
+            server.listeners().machine(),
+            server.listeners().tls().layer(config.tls.cluster),
             core.statistics().migrateSockets()),
         new OwnClient(core.dataset(), core.commands()),
         config.cluster.enabled.value());

@@ -10,19 +10,19 @@ import java.util.function.Supplier;
 /** The settings of this server's link to its master, including the client port to announce. */
 final class LinkSettings extends ConfiguredLink {
   private final Config config;
-  private final ClientListeners entrances;
+  private final ClientListeners listeners;
   private final Supplier<Consensus> consensus;
   private final MasterCheck masterCheck;
 
   /** Values are read from the configuration on each call. */
   LinkSettings(
       Config config,
-      ClientListeners entrances,
+      ClientListeners listeners,
       Supplier<Consensus> consensus,
       MasterCheck masterCheck) {
-    super(config, entrances.tls().layer(config.tls.replication));
+    super(config, listeners.tls().layer(config.tls.replication));
     this.config = config;
-    this.entrances = entrances;
+    this.listeners = listeners;
     this.consensus = consensus;
     this.masterCheck = masterCheck;
   }
@@ -50,12 +50,12 @@ final class LinkSettings extends ConfiguredLink {
     if (announced != 0) {
       return announced;
     }
-    int secure = config.tls.replication.value() ? entrances.network().tlsPort() : 0;
-    return secure != 0 ? secure : entrances.network().port();
+    int secure = config.tls.replication.value() ? listeners.network().tlsPort() : 0;
+    return secure != 0 ? secure : listeners.network().port();
   }
 
   @Override
   public Machine machine() {
-    return entrances.machine();
+    return listeners.machine();
   }
 }

@@ -7,7 +7,7 @@ import dev.millrace.backlog.StreamEvent;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Core;
 import dev.millrace.engine.core.Dispatching;
-import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.persistence.StreamStore;
 import dev.millrace.engine.pipeline.RequestRing;
@@ -52,7 +52,7 @@ final class LogReload {
   void begin(Consumer<@Nullable String> ended) {
     StreamStore store = storage.store();
     SegmentedLog open = store.log().log();
-    if (open == null || !storage.keeper().isForRestart()) {
+    if (open == null || !storage.lifeCycle().isForRestart()) {
       // Load the AOF only after the DEBUG LOADAOF handler has returned. Replaying commands now
       // would overwrite the state of that call.
       requests.submit(() -> loadInactive(ended));
@@ -95,7 +95,7 @@ final class LogReload {
       ended.accept(null);
       return;
     }
-    try (SegmentedLog found = DiskLogSettings.open(storage.environment(), config)) {
+    try (SegmentedLog found = AofSettings.open(storage.environment(), config)) {
       replay(found, found.writtenOffset(), ended);
     }
   }

@@ -10,7 +10,7 @@ import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.OwnProcess;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
@@ -57,8 +57,8 @@ public final class MillraceServer {
 
   private static int run(List<String> arguments) throws InterruptedException {
     ServerArguments parsed = ServerArguments.ofThisProcess(arguments);
-    ServerParts parts = ServerParts.load(parsed.mode());
-    Config config = new Config(parsed.mode(), parts::declare);
+    Plugins plugins = Plugins.load(parsed.mode());
+    Config config = new Config(parsed.mode(), plugins::declare);
     try {
       switch (parsed.action()) {
         case VERSION -> {
@@ -76,10 +76,10 @@ public final class MillraceServer {
       System.err.print(e.text());
       return 1;
     }
-    return serve(config, parts);
+    return serve(config, plugins);
   }
 
-  private static int serve(Config config, ServerParts parts) throws InterruptedException {
+  private static int serve(Config config, Plugins plugins) throws InterruptedException {
 
     Server server;
 
@@ -89,7 +89,7 @@ public final class MillraceServer {
           new Server(
               Machine.SYSTEM,
               config,
-              parts,
+              plugins,
               process.supervision(),
               () -> Runtime.getRuntime().halt(1),
               () -> new Thread(() -> System.exit(0), "exit").start());

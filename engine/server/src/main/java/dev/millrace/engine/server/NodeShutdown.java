@@ -2,7 +2,7 @@ package dev.millrace.engine.server;
 
 import dev.millrace.engine.admin.ClusterShutdown;
 import dev.millrace.engine.admin.OffExecutor;
-import dev.millrace.engine.part.Membership;
+import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.replication.Role;
 
 /**

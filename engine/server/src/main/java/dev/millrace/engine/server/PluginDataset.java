@@ -8,8 +8,8 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.part.OwnDataset;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.OwnDataset;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
@@ -27,7 +27,7 @@ final class PluginDataset implements OwnDataset {
   private final Request request = new Request();
 
   PluginDataset(Config config) {
-    past = new PastDataset(config, ServerParts.load(), EvictionPolicy.NOEVICTION);
+    past = new PastDataset(config, Plugins.load(), EvictionPolicy.NOEVICTION);
   }
 
   @Override

@@ -87,7 +87,7 @@ final class Rounds {
                 core.scripts().warmUp(core.startedMillis()),
                 now -> memoryPeak.sample(),
                 limits.idleClients(),
-                server.entrances().tls().certificateWatch(),
+                server.listeners().tls().certificateWatch(),
                 outbox::closeSlow,
                 storage.dueSnapshots()));
   }

@@ -7,12 +7,12 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.part.Membership;
-import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Executor;
 import dev.millrace.engine.pipeline.ReplyPath;
+import dev.millrace.engine.plugin.DatasetContext;
+import dev.millrace.engine.plugin.Membership;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.OomScore;
 import dev.millrace.engine.process.StopSignals;
 import dev.millrace.engine.process.Supervision;
@@ -56,7 +56,7 @@ public final class Server {
    *     return
    * @throws IOException if the data directory is unusable or corrupt
    */
-  public Server(Config config, ServerParts plugins, Runnable onFatal, Runnable onShutdown)
+  public Server(Config config, Plugins plugins, Runnable onFatal, Runnable onShutdown)
       throws IOException {
     this(Machine.SYSTEM, config, plugins, Supervision.NONE, onFatal, onShutdown);
   }
@@ -65,7 +65,7 @@ public final class Server {
   public Server(
       Machine machine,
       Config config,
-      ServerParts plugins,
+      Plugins plugins,
       Supervision supervision,
       Runnable onFatal,
       Runnable onShutdown)
@@ -74,7 +74,7 @@ public final class Server {
     core = Core.of(machine.environment(), config);
     link = new CurrentLink(core.condition());
     Dataset dataset = core.dataset();
-    plugins.join(new SharedParts(dataset.types, dataset.scratch));
+    plugins.join(new DatasetContext(dataset.types, dataset.scratch));
     plugins.prepare(config);
     OomScore oomScore = new OomScore(OomScore.PROC_FILE, config.server, link::isSet);
     subsystems = Subsystems.build(machine, core, plugins, link, this::roleChanged, onFatal);
@@ -92,7 +92,7 @@ public final class Server {
     storage.store().resume(startup.history(), startup.offset());
 
     subsystems
-        .entrances()
+        .listeners()
         .createLoops(
             core.commands().typed(),
             new ClientIntake(
@@ -155,7 +155,7 @@ public final class Server {
         new ReplyPath(
             subsystems.limits().outputBound(subsystems.clients().messaging().outbox()),
             storage.replyGate(),
-            subsystems.entrances().network()::wakeLoops),
+            subsystems.listeners().network()::wakeLoops),
         core.clock(),
         core.dataset().keyspace,
         storage.backPressure());
@@ -249,7 +249,7 @@ public final class Server {
     executorThread = thread;
     core.dataset().handOver();
     thread.start();
-    subsystems.entrances().open();
+    subsystems.listeners().open();
     loading.listening();
     if (loading.await()) {
       LOG.info("Ready to accept connections on port {}", port());
@@ -258,7 +258,7 @@ public final class Server {
 
   /** The client port: the plain TCP port, or the TLS port if there is no plain one. */
   public int port() {
-    return subsystems.entrances().port();
+    return subsystems.listeners().port();
   }
 
   /**
@@ -282,8 +282,8 @@ public final class Server {
     // the next steps need.
     loading.abandon();
     core.scripts().engine().signalShutdown();
-    subsystems.entrances().network().stop();
-    subsystems.entrances().tls().close();
+    subsystems.listeners().network().stop();
+    subsystems.listeners().tls().close();
     subsystems.plugins().stop();
     subsystems.following().stop();
     storage.stop();

@@ -5,8 +5,8 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.admin.info.ServerStatus;
 import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.config.Release;
-import dev.millrace.engine.part.Membership;
 import dev.millrace.engine.persistence.Snapshots;
+import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.Replication;
 import java.util.Map;
@@ -25,7 +25,7 @@ final class ServerFacts implements ServerStatus {
   private final Environment environment;
   private final long startedNanos;
   private final Supervision supervision;
-  private final ClientListeners entrances;
+  private final ClientListeners listeners;
 
   private final Replication replication;
   private final Snapshots snapshots;
@@ -37,7 +37,7 @@ final class ServerFacts implements ServerStatus {
       Environment environment,
       RedisVersion version,
       Supervision supervision,
-      ClientListeners entrances,
+      ClientListeners listeners,
       Replication replication,
       Snapshots snapshots,
       ServerLifecycle lifecycle,
@@ -47,7 +47,7 @@ final class ServerFacts implements ServerStatus {
     this.environment = environment;
     this.startedNanos = environment.nanoTime();
     this.supervision = supervision;
-    this.entrances = entrances;
+    this.listeners = listeners;
 
     this.replication = replication;
     this.snapshots = snapshots;
@@ -83,27 +83,27 @@ final class ServerFacts implements ServerStatus {
 
   @Override
   public int port() {
-    return entrances.port();
+    return listeners.port();
   }
 
   @Override
   public String tlsEngine() {
-    return entrances.tls().engineName();
+    return listeners.tls().engineName();
   }
 
   @Override
   public String tlsEngineReason() {
-    return entrances.tls().engineReason();
+    return listeners.tls().engineReason();
   }
 
   @Override
   public Map<String, Long> tlsExpiries() {
-    return entrances.tls().expiries();
+    return listeners.tls().expiries();
   }
 
   @Override
   public String transport() {
-    return entrances.network().transportName();
+    return listeners.network().transportName();
   }
 
   @Override
@@ -123,22 +123,22 @@ final class ServerFacts implements ServerStatus {
 
   @Override
   public long networkReads() {
-    return entrances.network().traffic().reads();
+    return listeners.network().traffic().reads();
   }
 
   @Override
   public long networkWrites() {
-    return entrances.network().traffic().writes();
+    return listeners.network().traffic().writes();
   }
 
   @Override
   public long networkInputBytes() {
-    return entrances.network().traffic().bytesRead() + replicationInputBytes();
+    return listeners.network().traffic().bytesRead() + replicationInputBytes();
   }
 
   @Override
   public long networkOutputBytes() {
-    return entrances.network().traffic().bytesWritten() + replication.counters().sendfileBytes();
+    return listeners.network().traffic().bytesWritten() + replication.counters().sendfileBytes();
   }
 
   @Override

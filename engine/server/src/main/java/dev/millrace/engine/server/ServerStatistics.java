@@ -36,7 +36,7 @@ final class ServerStatistics {
             core.environment(),
             core.commands().version(),
             supervision,
-            server.entrances(),
+            server.listeners(),
             replication,
             server.storage().snapshots(),
             lifecycle,
@@ -86,7 +86,7 @@ final class ServerStatistics {
     stats.reset();
     server.observers().latency().reset();
     server.limits().memoryPeak().reset();
-    server.entrances().network().resetStatistics();
+    server.listeners().network().resetStatistics();
     server.master().replication().resetStatistics();
     server.storage().resetStatistics();
   }

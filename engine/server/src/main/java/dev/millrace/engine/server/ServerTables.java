@@ -9,8 +9,8 @@ import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.part.SharedParts;
+import dev.millrace.engine.plugin.DatasetContext;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.Supervision;
 import java.io.IOException;
 import java.util.List;
@@ -36,9 +36,9 @@ public final class ServerTables implements AutoCloseable {
   /** The tables of a server in this mode. */
   public ServerTables(Mode mode) throws IOException {
     Runnable never = () -> {};
-    ServerParts plugins = ServerParts.load(mode);
+    Plugins plugins = Plugins.load(mode);
     core = Core.of(Machine.SYSTEM.environment(), new Config(mode, plugins::declare));
-    plugins.join(new SharedParts(core.dataset().types, core.dataset().scratch));
+    plugins.join(new DatasetContext(core.dataset().types, core.dataset().scratch));
     plugins.prepare(core.config());
     subsystems =
         Subsystems.build(

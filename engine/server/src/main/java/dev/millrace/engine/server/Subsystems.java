@@ -9,10 +9,10 @@ import dev.millrace.engine.following.Following;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.limits.Limits;
 import dev.millrace.engine.net.Machine;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ServerParts;
 import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.Dispatcher;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.replication.MasterSide;
 import java.io.IOException;
 import java.util.List;
@@ -23,14 +23,14 @@ import java.util.List;
  */
 record Subsystems(
     Core core,
-    ServerParts plugins,
+    Plugins plugins,
     ClientServices clients,
     OwnObservers observers,
     Storage storage,
     MasterSide master,
     Following following,
     Limits limits,
-    ClientListeners entrances) {
+    ClientListeners listeners) {
 
   /**
    * Builds the subsystems and the command dispatcher.
@@ -42,7 +42,7 @@ record Subsystems(
   static Subsystems build(
       Machine machine,
       Core core,
-      ServerParts plugins,
+      Plugins plugins,
       CurrentLink link,
       Runnable roleChanged,
       Runnable fatal)
@@ -70,7 +70,7 @@ record Subsystems(
                 core.statistics(),
                 plugins.gatekeepers(List.of(limits.gatekeeper())),
                 List.of(observers))));
-    ClientListeners entrances =
+    ClientListeners listeners =
         new ClientListeners(machine, config, tls, clients.access(), storage.directories());
     Following following =
         new Following(
@@ -79,25 +79,25 @@ record Subsystems(
             master,
             link,
             new LinkSettings(
-                config, entrances, master.replication()::consensus, plugins.masterCheck()),
+                config, listeners, master.replication()::consensus, plugins.masterCheck()),
             plugins,
             new Following.Listeners(clients.tracking(), limits::writeObstacle, roleChanged, fatal));
     return new Subsystems(
-        core, plugins, clients, observers, storage, master, following, limits, entrances);
+        core, plugins, clients, observers, storage, master, following, limits, listeners);
   }
 
   /** The services exposed to plugins. */
-  PartContext contextForPlugins(Machine machine) {
+  PluginContext contextForPlugins(Machine machine) {
     Config config = core.config();
-    TlsDirectives tls = entrances.tls();
-    return new PartContext(
+    TlsDirectives tls = listeners.tls();
+    return new PluginContext(
         machine,
         config,
         core.clients(),
         clients.messaging().pubSub(),
         core.requests()::submit,
         tls.layer(config.tls.replication),
-        new PartContext.NodeLayers(
+        new PluginContext.NodeLayers(
             tls.layer(config.tls.cluster), tls.acceptLayer(config.tls.cluster)),
         tls::material,
         () -> new ConfigRewriter(config, Users.lines(config, clients.access()), false),
@@ -123,7 +123,7 @@ record Subsystems(
     storage.watchDirectives();
     following.watchDirectives();
     limits.watchDirectives();
-    entrances.watch(clients.messaging().outbox());
+    listeners.watch(clients.messaging().outbox());
   }
 
   /** Releases memory, files and directory locks. Call after the executor has stopped. */

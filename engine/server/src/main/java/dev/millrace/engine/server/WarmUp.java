@@ -6,7 +6,7 @@ import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.net.Descriptors;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.OwnProcess;
 import java.io.IOException;
 import java.io.InputStream;
@@ -178,9 +178,10 @@ final class WarmUp {
     directory.toFile().deleteOnExit();
     socket.toFile().deleteOnExit();
     try {
-      ServerParts parts = ServerParts.load();
+      Plugins plugins = Plugins.load();
       Server temporary =
-          new Server(configure(parts, socket), parts, Thread.currentThread()::interrupt, () -> {});
+          new Server(
+              configure(plugins, socket), plugins, Thread.currentThread()::interrupt, () -> {});
       try (WarmUpClients clients = new WarmUpClients()) {
         temporary.start();
         clients.connect(socket);
@@ -206,8 +207,8 @@ final class WarmUp {
     Files.deleteIfExists(directory);
   }
 
-  private Config configure(ServerParts parts, Path socket) throws ConfigFileException {
-    Config temporary = new Config(config.mode(), parts::declare);
+  private Config configure(Plugins plugins, Path socket) throws ConfigFileException {
+    Config temporary = new Config(config.mode(), plugins::declare);
     List<String> arguments =
         List.of(
             "--port", "0",

@@ -5,10 +5,10 @@ import dev.millrace.aof.files.FileSegmentStore;
 import dev.millrace.aof.format.BaseName;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.persistence.AofLifeCycle;
+import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.Bases;
 import dev.millrace.engine.persistence.DatasetPosition;
-import dev.millrace.engine.persistence.DiskLogSettings;
-import dev.millrace.engine.persistence.LogKeeper;
 import dev.millrace.engine.persistence.OldLogs;
 import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.persistence.Storage;
@@ -57,7 +57,7 @@ final class RedisLogImport {
   private final Bases bases;
   private final Snapshots snapshots;
   private final DatasetPosition position;
-  private final LogKeeper keeper;
+  private final AofLifeCycle lifeCycle;
 
   RedisLogImport(Config config, Clock clock, Storage storage) {
     this.environment = storage.environment();
@@ -66,7 +66,7 @@ final class RedisLogImport {
     this.bases = storage.bases();
     this.snapshots = storage.snapshots();
     this.position = storage.store().position();
-    this.keeper = storage.keeper();
+    this.lifeCycle = storage.lifeCycle();
   }
 
   /**
@@ -94,15 +94,15 @@ final class RedisLogImport {
         "imported the redis-server AOF. It was renamed to {}, unchanged, and {}",
         renamed,
         isComplete ? "can be deleted" : "holds data that was skipped: keep it");
-    SegmentedLog log = DiskLogSettings.open(environment, config);
+    SegmentedLog log = AofSettings.open(environment, config);
     position.history(log.history());
-    keeper.resume(log);
+    lifeCycle.resume(log);
   }
 
   private void write(Path converted, Runnable poll) throws IOException {
     clock.refresh();
     bases.takeStandalone(
-        () -> DiskLogSettings.open(environment, config, converted),
+        () -> AofSettings.open(environment, config, converted),
         position.history(),
         clock.getAsLong());
     while (bases.isInProgress()) {

@@ -19,8 +19,8 @@ import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.PausedExpiry;
 import dev.millrace.engine.following.Following;
 import dev.millrace.engine.following.delay.DelayAtStart;
+import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.ChannelCopy;
-import dev.millrace.engine.persistence.DiskLogSettings;
 import dev.millrace.engine.persistence.ForeignDumps;
 import dev.millrace.engine.persistence.LogDirectories;
 import dev.millrace.engine.persistence.Storage;
@@ -102,7 +102,7 @@ public record Startup(
       Runnable serveOthers)
       throws IOException {
     if (log != null) {
-      storage.keeper().resume(log);
+      storage.lifeCycle().resume(log);
       following.recovered();
     }
     return new StartLoading(core, this, storage, following, pausedExpiry, serveOthers);
@@ -135,7 +135,7 @@ public record Startup(
     }
     try {
       LastWriteTime lastWrite = LastWriteTime.in(config.persistence.logDirectory());
-      SegmentedLog log = DiskLogSettings.open(environment, config);
+      SegmentedLog log = AofSettings.open(environment, config);
       lastWrite.recordIn(log);
       Recovery found = log.recovery();
       return new Startup(
@@ -277,7 +277,7 @@ public record Startup(
 
   private static List<ResyncEntry> savedResyncs(SegmentedLog log) {
     try {
-      return log.notes().resyncs();
+      return log.ledgerEvents().resyncs();
     } catch (IOException e) {
       // Ignore an unreadable ledger (the AOF's metadata). Recovery has already logged that it is
       // being recreated.

@@ -6,7 +6,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ConfigRewriter;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.Server;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
@@ -86,7 +86,7 @@ class StoredUsersTest {
       Config config = new Config();
       new ConfigLoader(config, "test")
           .load(ServerArguments.parse(List.of(file.toString())), InputStream.nullInputStream());
-      Server server = new Server(config, new ServerParts(List.of()), () -> {}, () -> {});
+      Server server = new Server(config, new Plugins(List.of()), () -> {}, () -> {});
       server.start();
       try (RespClient client = RespClient.connect(port)) {
         client.text("CONFIG", "REWRITE");

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.Server;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
@@ -53,8 +53,7 @@ class AdminServerTest {
     new ConfigLoader(config, "Millrace")
         .load(
             ServerArguments.parse(List.of(file.toString())), new ByteArrayInputStream(new byte[0]));
-    server =
-        new Server(config, new ServerParts(List.of()), shutdown::countDown, shutdown::countDown);
+    server = new Server(config, new Plugins(List.of()), shutdown::countDown, shutdown::countDown);
     server.start();
     one = RespClient.connect(server.port());
     two = RespClient.connect(server.port());

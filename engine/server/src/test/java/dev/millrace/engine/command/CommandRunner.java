@@ -30,13 +30,13 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.Scratch;
 import dev.millrace.engine.memory.SlabAllocator;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.pipeline.Dispatcher;
 import dev.millrace.engine.pipeline.LookAhead;
 import dev.millrace.engine.pipeline.Statistics;
 import dev.millrace.engine.pipeline.StreamLookAhead;
+import dev.millrace.engine.plugin.DatasetContext;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.DoubleFormat;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.protocol.ReplyPool;
@@ -110,12 +110,12 @@ public final class CommandRunner implements AutoCloseable {
   /**
    * Creates a runner with an empty dataset, the built-in commands and those of the given plugins.
    */
-  public CommandRunner(long seed, ServerPart... plugins) {
+  public CommandRunner(long seed, Plugin... plugins) {
     this(KeyHashing.PLAIN, seed, plugins);
   }
 
   /** Creates a runner with the given key hashing: by cluster slot, or plain. */
-  public CommandRunner(KeyHashing hashing, long seed, ServerPart... plugins) {
+  public CommandRunner(KeyHashing hashing, long seed, Plugin... plugins) {
     this(RedisVersion.V7_0, hashing, seed, plugins);
   }
 
@@ -123,11 +123,11 @@ public final class CommandRunner implements AutoCloseable {
    * Creates a runner that emulates the given Redis version. The other constructors use 7.0, to
    * match Debian's Redis.
    */
-  public CommandRunner(RedisVersion version, long seed, ServerPart... plugins) {
+  public CommandRunner(RedisVersion version, long seed, Plugin... plugins) {
     this(version, KeyHashing.PLAIN, seed, plugins);
   }
 
-  public CommandRunner(RedisVersion version, KeyHashing hashing, long seed, ServerPart... plugins) {
+  public CommandRunner(RedisVersion version, KeyHashing hashing, long seed, Plugin... plugins) {
     config.server.redisVersion.value(version);
     table.reporting(version);
     pool =
@@ -168,10 +168,10 @@ public final class CommandRunner implements AutoCloseable {
             Environment.SYSTEM, table, pool, dispatcher::scripts, () -> 5_000, List::of);
     scripts = new Scripts(scriptEngine);
     libraries = new Libraries(scriptEngine);
-    ServerParts parts = new ServerParts(List.of(plugins));
-    parts.join(new SharedParts(types, scratch));
+    Plugins allPlugins = new Plugins(List.of(plugins));
+    allPlugins.join(new DatasetContext(types, scratch));
     table.addAll(
-        parts.commands(),
+        allPlugins.commands(),
         new StringCommands(() -> valueBytesMax, scratch),
         new BitmapCommands(() -> valueBytesMax, scratch),
         new HyperLogLogCommands(() -> sparseBytesMax, scratch, keyspace),

@@ -111,7 +111,7 @@ class ConfigTest {
     set("requirepass", anyBytes);
 
     assertThat(config.server.requirepass.text()).isEqualTo(anyBytes);
-    assertThat(Words.split(Words.quote(anyBytes))).containsExactly(anyBytes);
+    assertThat(ConfigSyntax.split(ConfigSyntax.quote(anyBytes))).containsExactly(anyBytes);
   }
 
   @Test

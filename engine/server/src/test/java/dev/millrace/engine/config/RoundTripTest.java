@@ -57,7 +57,7 @@ class RoundTripTest {
         values.addAll(List.of(Long.toString(number.min()), Long.toUnsignedString(number.max())));
       }
       for (String value : values) {
-        String line = directive.name() + " " + Words.quote(value);
+        String line = directive.name() + " " + ConfigSyntax.quote(value);
         if (loads(config, line)) {
           Config read = new Config();
           softly

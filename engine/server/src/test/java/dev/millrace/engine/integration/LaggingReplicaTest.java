@@ -7,9 +7,9 @@ import static org.awaitility.Awaitility.await;
 import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.format.BaseName;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.Peer;
@@ -52,17 +52,17 @@ class LaggingReplicaTest {
 
   @TempDir Path directory;
 
-  private final AtomicReference<PartContext> context = new AtomicReference<>();
+  private final AtomicReference<PluginContext> context = new AtomicReference<>();
 
   private InProcessServer master() {
-    ServerPart spy =
-        new ServerPart() {
+    Plugin spy =
+        new Plugin() {
           @Override
-          public void initialize(PartContext server) {
+          public void initialize(PluginContext server) {
             context.set(server);
           }
         };
-    return InProcessServer.start(directory, new ServerParts(List.of(spy)), SMALL);
+    return InProcessServer.start(directory, new Plugins(List.of(spy)), SMALL);
   }
 
   /**

@@ -9,8 +9,8 @@ import dev.millrace.aof.format.SegmentName;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.core.DatasetFixture;
 import dev.millrace.engine.core.Loading;
+import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.persistence.BaseRequests.Cause;
-import dev.millrace.engine.persistence.LogKeeper.Purpose;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -60,7 +60,7 @@ class BaseRequestsTest {
           requests.run(nowMillis);
           requests.startBase(nowMillis);
           store.stream.publish();
-          return !store.keeper.state().isChanging() && !parts.snapshots.isRunning();
+          return !store.lifeCycle.state().isChanging() && !parts.snapshots.isRunning();
         });
   }
 
@@ -78,7 +78,7 @@ class BaseRequestsTest {
     Path obstacle =
         Files.createDirectory(aof.resolve(new SegmentName(store.stream.offset()).fileName()));
     store.stream.roll();
-    await().until(() -> store.disk.state() == JournalState.FAILED);
+    await().until(() -> store.aof.state() == JournalState.FAILED);
     Files.delete(obstacle);
   }
 
@@ -89,7 +89,7 @@ class BaseRequestsTest {
     requests.startForReplicas();
     settle();
 
-    assertThat(store.keeper.state()).isEqualTo(LogState.OFF);
+    assertThat(store.lifeCycle.state()).isEqualTo(LogState.OFF);
   }
 
   @Test
@@ -101,13 +101,13 @@ class BaseRequestsTest {
     parts.loading.begin(Loading.Kind.ASYNC, -1, 0);
     requests.add(Cause.APPENDONLY);
     settle();
-    assertThat(store.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
+    assertThat(store.lifeCycle.purpose()).isEqualTo(Purpose.REPLICAS);
     assertThat(requests.isStartingForRestart()).isTrue();
 
     parts.loading.end();
     settle();
-    assertThat(store.keeper.state()).isEqualTo(LogState.RUNNING);
-    assertThat(store.keeper.isReadAtStart()).isTrue();
+    assertThat(store.lifeCycle.state()).isEqualTo(LogState.RUNNING);
+    assertThat(store.lifeCycle.isReadAtStart()).isTrue();
     assertThat(requests.isStartingForRestart()).isFalse();
     assertThat(requests.count()).isOne();
     await().untilAsserted(() -> assertThat(replicaAofDirectory()).doesNotExist());
@@ -115,15 +115,16 @@ class BaseRequestsTest {
 
   @Test
   void anAofRequestedDuringAFullSyncShouldStartAtTheOffsetOfThatSync() {
-    LogKeeper.Change sync = store.keeper.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
+    AofLifeCycle.Change sync =
+        store.lifeCycle.begin(LogState.SWITCHING, Purpose.NONE, "a full sync");
     requests.startForReplicas();
     store.awaitDrained();
     sync.restartStream(1_000_000, 0);
     sync.done();
     settle();
 
-    assertThat(store.keeper.purpose()).isEqualTo(Purpose.REPLICAS);
-    assertThat(store.disk.require().held().start()).isEqualTo(1_000_000);
+    assertThat(store.lifeCycle.purpose()).isEqualTo(Purpose.REPLICAS);
+    assertThat(store.aof.require().held().start()).isEqualTo(1_000_000);
   }
 
   @Test
@@ -132,7 +133,7 @@ class BaseRequestsTest {
     requests.appendonlyOff();
     settle();
 
-    assertThat(store.keeper.state()).isEqualTo(LogState.OFF);
+    assertThat(store.lifeCycle.state()).isEqualTo(LogState.OFF);
   }
 
   @Test
@@ -143,16 +144,16 @@ class BaseRequestsTest {
       settle();
     }
     settle();
-    assertThat(store.keeper.state()).isEqualTo(LogState.OFF);
+    assertThat(store.lifeCycle.state()).isEqualTo(LogState.OFF);
 
     nowMillis += 2000;
     settle();
-    assertThat(store.keeper.isReadAtStart()).isTrue();
+    assertThat(store.lifeCycle.isReadAtStart()).isTrue();
   }
 
   @Test
   void oneSnapshotShouldSatisfyAllPendingRequests() throws IOException {
-    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
+    store.lifeCycle.resume(AofSettings.open(Environment.SYSTEM, store.config));
     requests.add(Cause.GROWTH);
     requests.add(Cause.REPAIR);
     requests.add(Cause.COMMAND);
@@ -169,40 +170,40 @@ class BaseRequestsTest {
     failJournal(replicaAofDirectory());
     settle();
 
-    assertThat(store.disk.require().isInMemory()).isTrue();
+    assertThat(store.aof.require().isInMemory()).isTrue();
     store.appendEcho("kept");
     store.awaitWritten();
-    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("kept");
+    assertThat(StreamOnDisk.echoedText(store.aof.require())).isEqualTo("kept");
     await().untilAsserted(() -> assertThat(replicaAofDirectory()).doesNotExist());
   }
 
   @Test
   void shouldRefuseWritesUntilAFailedAofIsRecreated() throws IOException {
-    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
+    store.lifeCycle.resume(AofSettings.open(Environment.SYSTEM, store.config));
     failJournal(directory.resolve("appendonlydir"));
     requests.run(nowMillis);
-    assertThat(store.keeper.state()).isEqualTo(LogState.RENEWING);
-    assertThat(store.keeper.writeError()).isEqualTo(JournalState.FAILED);
+    assertThat(store.lifeCycle.state()).isEqualTo(LogState.RENEWING);
+    assertThat(store.lifeCycle.writeError()).isEqualTo(JournalState.FAILED);
     settle();
 
-    assertThat(store.keeper.writeError()).isNull();
-    assertThat(store.disk.require().bases())
+    assertThat(store.lifeCycle.writeError()).isNull();
+    assertThat(store.aof.require().bases())
         .extracting(BaseInfo::offset)
         .containsExactly(store.stream.offset());
   }
 
   @Test
   void l5_aPromotedReplicaShouldNotAppendToAnAofThatDiffersFromItsDataset() throws IOException {
-    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
+    store.lifeCycle.resume(AofSettings.open(Environment.SYSTEM, store.config));
     store.appendEcho("followed");
     parts.condition.promoted(requests.promoted());
     store.appendEcho("own");
     store.awaitDrained();
-    assertThat(StreamOnDisk.echoedText(store.disk.require())).isEqualTo("followed");
-    assertThat(store.keeper.durableOffset()).isNegative();
+    assertThat(StreamOnDisk.echoedText(store.aof.require())).isEqualTo("followed");
+    assertThat(store.lifeCycle.durableOffset()).isNegative();
     settle();
 
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(store.keeper.durableOffset()).isEqualTo(store.stream.offset());
+    assertThat(store.lifeCycle.durableOffset()).isEqualTo(store.stream.offset());
   }
 }

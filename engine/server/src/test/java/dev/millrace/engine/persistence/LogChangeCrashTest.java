@@ -10,8 +10,8 @@ import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.DivergencePoint;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.Config;
-import dev.millrace.engine.persistence.LogKeeper.Change;
-import dev.millrace.engine.persistence.LogKeeper.Purpose;
+import dev.millrace.engine.persistence.AofLifeCycle.Change;
+import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.startup.Startup;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * Simulates a crash after each step of replacing the AOF, and checks what is recovered. {@link
- * LogKeeper} documents the steps.
+ * AofLifeCycle} documents the steps.
  */
 @Timeout(60)
 class LogChangeCrashTest {
@@ -60,7 +60,7 @@ class LogChangeCrashTest {
 
   private void createOlderAof() throws IOException {
     try (StreamOnDisk older = new StreamOnDisk(directory)) {
-      older.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, older.config));
+      older.lifeCycle.resume(AofSettings.open(Environment.SYSTEM, older.config));
       older.appendEcho("older");
       older.awaitWritten();
     }
@@ -87,7 +87,7 @@ class LogChangeCrashTest {
           () -> {
             assertThat(recoverCopy()).isEqualTo("older");
             SegmentedLog next =
-                places.forRestart(places.at(change.offset(), store.keeper.options()));
+                places.forRestart(places.at(change.offset(), store.lifeCycle.options()));
             assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
             return next;
           });
@@ -95,7 +95,7 @@ class LogChangeCrashTest {
       store.awaitWritten();
       assertThat(recoverCopy()).isEqualTo(THE_RDB_FILE);
 
-      BaseDraft first = store.disk.require().drafts().newBase(change.offset(), 0);
+      BaseDraft first = store.aof.require().drafts().newBase(change.offset(), 0);
       StreamOnDisk.write(first, "dataset").adopt();
       assertThat(recoverCopy()).isEqualTo("dataset: new");
     }
@@ -112,7 +112,7 @@ class LogChangeCrashTest {
           change,
           () -> {
             SegmentedLog next =
-                places.forReplicas(places.at(change.offset(), store.keeper.options()), true);
+                places.forReplicas(places.at(change.offset(), store.lifeCycle.options()), true);
             assertThat(recoverCopy()).isEqualTo("older");
             return next;
           });
@@ -126,8 +126,8 @@ class LogChangeCrashTest {
   @Test
   void l5_recreatingTheAofShouldBeAtomic() throws IOException {
     try (StreamOnDisk store = new StreamOnDisk(directory)) {
-      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
-      store.keeper.resume(log);
+      SegmentedLog log = AofSettings.open(Environment.SYSTEM, store.config);
+      store.lifeCycle.resume(log);
       store.appendEcho("old");
       store.awaitWritten();
       Change change = store.start(Purpose.RESTART);
@@ -151,8 +151,8 @@ class LogChangeCrashTest {
   void l5_aFullSyncShouldReplaceTheAofAtomically() throws Exception {
     long masterOffset = 1_000_000;
     try (StreamOnDisk store = new StreamOnDisk(directory)) {
-      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
-      store.keeper.resume(log);
+      SegmentedLog log = AofSettings.open(Environment.SYSTEM, store.config);
+      store.lifeCycle.resume(log);
       store.appendEcho("old");
       store.awaitWritten();
       try (BaseDraft copy = log.drafts().newRestartBase(masterOffset)) {
@@ -179,8 +179,8 @@ class LogChangeCrashTest {
   @Test
   void l5_aRollbackShouldTruncateTheAofAtomically() throws Exception {
     try (StreamOnDisk store = new StreamOnDisk(directory)) {
-      SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, store.config);
-      store.keeper.resume(log);
+      SegmentedLog log = AofSettings.open(Environment.SYSTEM, store.config);
+      store.lifeCycle.resume(log);
       store.appendEcho("shared");
       DivergencePoint fork = new DivergencePoint(log.history().id(), store.stream.offset());
       store.appendEcho("lost");

@@ -82,9 +82,9 @@ class ServerPersistenceTest {
             dataset,
             saveRequests,
             parts.requests,
-            store.keeper,
+            store.lifeCycle,
             bases,
-            store.disk,
+            store.aof,
             () -> {
               throw new AssertionError("the disk is not asked");
             },
@@ -181,7 +181,7 @@ class ServerPersistenceTest {
 
   @Test
   void shouldNotStartARewriteWhileTheAofIsBeingReplaced() throws IOException {
-    LogKeeper.Change change = store.start(LogKeeper.Purpose.REPLICAS);
+    AofLifeCycle.Change change = store.start(AofLifeCycle.Purpose.REPLICAS);
     persistence.takeBase();
     assertThat(bases.canBegin()).isFalse();
     assertThat(bases.isInProgress()).isFalse();
@@ -252,12 +252,12 @@ class ServerPersistenceTest {
 
   @Test
   void aRewriteShouldAddABaseSnapshotToTheAof() throws IOException {
-    store.keeper.resume(DiskLogSettings.open(Environment.SYSTEM, store.config));
+    store.lifeCycle.resume(AofSettings.open(Environment.SYSTEM, store.config));
     store.appendEcho("more");
     assertThat(persistence.takeBase()).isEqualTo(Outcome.STARTED);
     long offset = bases.cutOffset();
     finish();
-    assertThat(store.disk.require().bases().getFirst().offset()).isEqualTo(offset);
+    assertThat(store.aof.require().bases().getFirst().offset()).isEqualTo(offset);
     assertThat(facts.baseBytes()).isPositive();
     store.appendEcho("after");
     assertThat(facts.aofBytes()).isEqualTo(facts.baseBytes() + store.stream.offset() - offset);

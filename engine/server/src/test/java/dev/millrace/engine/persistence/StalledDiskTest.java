@@ -5,9 +5,9 @@ import static org.awaitility.Awaitility.await;
 
 import dev.millrace.aof.BaseDraft;
 import dev.millrace.aof.SegmentedLog;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import java.io.IOException;
@@ -28,19 +28,19 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(120)
 class StalledDiskTest {
   @TempDir Path directory;
-  private final AtomicReference<PartContext> context = new AtomicReference<>();
+  private final AtomicReference<PluginContext> context = new AtomicReference<>();
   private final List<AutoCloseable> open = new ArrayList<>();
 
   private InProcessServer start(String... directives) {
-    ServerPart spy =
-        new ServerPart() {
+    Plugin spy =
+        new Plugin() {
           @Override
-          public void initialize(PartContext server) {
+          public void initialize(PluginContext server) {
             context.set(server);
           }
         };
     InProcessServer server =
-        closedLater(InProcessServer.start(directory, new ServerParts(List.of(spy)), directives));
+        closedLater(InProcessServer.start(directory, new Plugins(List.of(spy)), directives));
     server.client().text("SET", "before", "kept");
     server.client().text("WAITAOF", 1, 0, 0);
     return server;

@@ -36,19 +36,20 @@ final class StorageParts {
             dataset.effects::isSealed,
             ring,
             () -> SnapshotSettings.options(system, store.config.persistence, () -> 0));
-    bases = new Bases(snapshots, store.keeper::mayBeginBase, store.stream::roll, headers::ofBase);
+    bases =
+        new Bases(snapshots, store.lifeCycle::mayBeginBase, store.stream::roll, headers::ofBase);
     LogLocations places =
         new LogLocations(
             system, store.config, new LogDirectories(system, store.config), position::history);
     requests =
         new BaseRequests(
-            store.keeper,
-            store.disk,
-            new LogMaker(store.keeper, store.disk, places, snapshots, headers, ring::submit),
+            store.lifeCycle,
+            store.aof,
+            new AofCreator(store.lifeCycle, store.aof, places, snapshots, headers, ring::submit),
             bases,
             snapshots,
             new BaseRequests.DatasetState(position, condition, loading),
-            () -> () -> DiskLogSettings.open(system, store.config),
+            () -> () -> AofSettings.open(system, store.config),
             clockMillis);
   }
 }

@@ -18,8 +18,8 @@ import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.persistence.LogKeeper.Change;
-import dev.millrace.engine.persistence.LogKeeper.Purpose;
+import dev.millrace.engine.persistence.AofLifeCycle.Change;
+import dev.millrace.engine.persistence.AofLifeCycle.Purpose;
 import dev.millrace.engine.pipeline.ReplicationStream;
 import dev.millrace.engine.recovery.UnitScanner;
 import java.io.IOException;
@@ -35,7 +35,7 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A fixture with a replication stream, the thread that writes it to the AOF, and a {@link
- * LogKeeper}. No server runs: the test thread acts as the executor.
+ * AofLifeCycle}. No server runs: the test thread acts as the executor.
  */
 public final class StreamOnDisk implements AutoCloseable {
   public static final ReplicationHistory HISTORY =
@@ -45,19 +45,19 @@ public final class StreamOnDisk implements AutoCloseable {
 
   final Config config;
   final Backlog backlog = new Backlog(0, 0, BLOCK_BYTES, BACKLOG_BYTES);
-  final DiskLog disk = new DiskLog(Environment.SYSTEM, backlog, offset -> {});
+  final CurrentAof aof = new CurrentAof(Environment.SYSTEM, backlog, offset -> {});
   final ReplicationStream stream;
-  final LogKeeper keeper;
+  final AofLifeCycle lifeCycle;
   final Pace pace;
   private final StreamRing ring = new StreamRing(Environment.SYSTEM, 64, (t, e, f) -> {});
   private final Region bytes = new Region(BLOCK_BYTES);
 
   StreamOnDisk(Path directory) {
     config = configured("--dir", directory.toString(), "--appendonly", "yes");
-    pace = ring.addConsumer("journal", disk);
+    pace = ring.addConsumer("journal", aof);
     pace.timeOutAfter(() -> TimeUnit.MILLISECONDS.toNanos(1));
     stream = new ReplicationStream(backlog, ring, 1, 0);
-    keeper = new LogKeeper(config, disk, backlog, stream, () -> {});
+    lifeCycle = new AofLifeCycle(config, aof, backlog, stream, () -> {});
     ring.start();
   }
 
@@ -85,7 +85,7 @@ public final class StreamOnDisk implements AutoCloseable {
   }
 
   Change start(Purpose purpose) {
-    return keeper.begin(LogState.STARTING, purpose, "the test wants it");
+    return lifeCycle.begin(LogState.STARTING, purpose, "the test wants it");
   }
 
   /**
@@ -112,7 +112,7 @@ public final class StreamOnDisk implements AutoCloseable {
           // Notify the AOF writer of the new data on every poll, because publish() skips the
           // notification if the writer's queue is full.
           stream.publish();
-          return disk.require().writtenOffset() == stream.offset();
+          return aof.require().writtenOffset() == stream.offset();
         });
   }
 
@@ -142,7 +142,7 @@ public final class StreamOnDisk implements AutoCloseable {
   /** Creates an in-memory AOF that starts at {@code offset}. */
   SegmentedLog inMemory(long offset) throws IOException {
     return LogForReplicas.startInMemory(
-        keeper.options(), new UnitScanner(), System::currentTimeMillis, offset, HISTORY);
+        lifeCycle.options(), new UnitScanner(), System::currentTimeMillis, offset, HISTORY);
   }
 
   /** Writes dummy content to a base snapshot. */
@@ -154,7 +154,7 @@ public final class StreamOnDisk implements AutoCloseable {
   @Override
   public void close() throws IOException {
     ring.close();
-    disk.close();
+    aof.close();
     stream.close();
     backlog.close();
     bytes.close();

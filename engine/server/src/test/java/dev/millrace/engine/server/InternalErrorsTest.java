@@ -10,8 +10,8 @@ import dev.millrace.engine.command.KeyWaiters;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.memory.MemoryRefusedError;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.ProcessPeer;
@@ -37,7 +37,7 @@ class InternalErrorsTest {
   @TempDir Path directory;
 
   /** Makes GET, DEL, INCR and MSET throw after they have run, and BLPOP when it resumes. */
-  private static final class Bugs implements ServerPart {
+  private static final class Bugs implements Plugin {
     @Override
     public CommandHandler around(String command, CommandHandler handler) {
       return switch (command) {
@@ -69,8 +69,8 @@ class InternalErrorsTest {
     }
   }
 
-  private static ServerParts bugs() {
-    return new ServerParts(List.of(new Bugs()));
+  private static Plugins bugs() {
+    return new Plugins(List.of(new Bugs()));
   }
 
   private static void send(RespClient client, String lines) {

@@ -7,7 +7,7 @@ import dev.millrace.engine.config.RedisVersion;
 import dev.millrace.engine.keyspace.Compaction;
 import dev.millrace.engine.memory.BlockMover;
 import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.plugin.Plugin;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.Path;
@@ -32,14 +32,14 @@ public final class ModuleTypeModel implements AutoCloseable {
   private static final int WRITES_BETWEEN_SNAPSHOTS = 200;
 
   private final SplittableRandom random;
-  private final Supplier<ServerPart> plugin;
+  private final Supplier<Plugin> plugin;
   private final Function<SplittableRandom, List<Object>> writes;
   private final CommandRunner live;
   private final CommandRunner twin;
   private final Compaction compaction;
 
   public ModuleTypeModel(
-      long seed, Supplier<ServerPart> plugin, Function<SplittableRandom, List<Object>> writes) {
+      long seed, Supplier<Plugin> plugin, Function<SplittableRandom, List<Object>> writes) {
     assertThat(Memory.CHECKED).isTrue();
     this.plugin = plugin;
     this.writes = writes;

@@ -8,7 +8,7 @@ import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.persistence.DiskLogSettings;
+import dev.millrace.engine.persistence.AofSettings;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -102,7 +102,7 @@ class LeftoverLogTest {
   void shouldKeepTheAofIfTheNewerRdbHasNoAdditionalWrites() throws Exception {
     Config config = configured();
     ReplicationId id;
-    try (SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, config)) {
+    try (SegmentedLog log = AofSettings.open(Environment.SYSTEM, config)) {
       id = log.history().id();
     }
     long later = System.currentTimeMillis() / 1000 + 1000;
@@ -124,7 +124,7 @@ class LeftoverLogTest {
   @Test
   void shouldCompareRdbAndAofTimestampsWithMillisecondPrecision() throws Exception {
     Config config = configured();
-    DiskLogSettings.open(Environment.SYSTEM, config).close();
+    AofSettings.open(Environment.SYSTEM, config).close();
     Path rdb = Files.createFile(directory.resolve("dump.rdb"));
     Instant saved = Files.readAttributes(rdb, BasicFileAttributes.class).creationTime().toInstant();
     rdb(saved.getEpochSecond(), FOREIGN, 14);

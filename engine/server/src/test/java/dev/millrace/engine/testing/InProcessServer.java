@@ -5,7 +5,7 @@ import dev.millrace.engine.config.ConfigFileException;
 import dev.millrace.engine.config.ConfigLoader;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.server.GracefulShutdown;
 import dev.millrace.engine.server.Server;
 import dev.millrace.process.ServerProcess;
@@ -37,7 +37,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
 
   private final Path directory;
   private final boolean ownsDirectory;
-  private final Supplier<ServerParts> parts;
+  private final Supplier<Plugins> plugins;
   private final List<String> arguments;
   private final AtomicBoolean died = new AtomicBoolean();
   private final List<RespClient> clients = new ArrayList<>();
@@ -46,26 +46,26 @@ public final class InProcessServer implements Peer, AutoCloseable {
   private GracefulShutdown end = new GracefulShutdown();
 
   private InProcessServer(
-      @Nullable Path directory, Supplier<ServerParts> parts, String... arguments) {
+      @Nullable Path directory, Supplier<Plugins> plugins, String... arguments) {
     this.ownsDirectory = directory == null;
     this.directory = directory == null ? ServerProcess.newDirectory("millrace-") : directory;
-    this.parts = parts;
+    this.plugins = plugins;
     this.arguments = List.of(arguments);
   }
 
   /** Starts a server in a new temporary directory, which {@link #close} deletes. */
   public static InProcessServer start(String... arguments) {
-    return started(new InProcessServer(null, ServerParts::load, arguments));
+    return started(new InProcessServer(null, Plugins::load, arguments));
   }
 
   /** Starts a server in this directory, on a free port, with the plugins on the class path. */
   public static InProcessServer start(Path directory, String... arguments) {
-    return started(new InProcessServer(directory, ServerParts::load, arguments));
+    return started(new InProcessServer(directory, Plugins::load, arguments));
   }
 
   /** Starts a server with the given plugins. */
-  public static InProcessServer start(Path directory, ServerParts parts, String... arguments) {
-    return started(new InProcessServer(directory, () -> parts, arguments));
+  public static InProcessServer start(Path directory, Plugins plugins, String... arguments) {
+    return started(new InProcessServer(directory, () -> plugins, arguments));
   }
 
   private static InProcessServer started(InProcessServer server) {
@@ -98,7 +98,7 @@ public final class InProcessServer implements Peer, AutoCloseable {
         };
     String[] given = all.toArray(String[]::new);
     try {
-      Server starting = prepare(directory, port, parts.get(), onFatal, ending::reached, given);
+      Server starting = prepare(directory, port, plugins.get(), onFatal, ending::reached, given);
       try {
         starting.start();
       } catch (IOException | RuntimeException e) {
@@ -118,13 +118,13 @@ public final class InProcessServer implements Peer, AutoCloseable {
   /** Creates a server with the configuration that {@link #start} uses, but does not start it. */
   public static Server prepare(Path directory, int port, Runnable onFatal, String... arguments)
       throws IOException {
-    return prepare(directory, port, ServerParts.load(), onFatal, () -> {}, arguments);
+    return prepare(directory, port, Plugins.load(), onFatal, () -> {}, arguments);
   }
 
   private static Server prepare(
       Path directory,
       int port,
-      ServerParts parts,
+      Plugins plugins,
       Runnable onFatal,
       Runnable exit,
       String... arguments)
@@ -134,14 +134,14 @@ public final class InProcessServer implements Peer, AutoCloseable {
     all.addAll(List.of("--dir", directory.toString(), "--enable-debug-command", "yes"));
     all.addAll(AS_DEBIAN_REDIS);
     all.addAll(List.of(arguments));
-    Config config = new Config(Mode.STANDALONE, parts::declare);
+    Config config = new Config(Mode.STANDALONE, plugins::declare);
     try {
       new ConfigLoader(config, "Millrace")
           .load(ServerArguments.parse(all), InputStream.nullInputStream());
     } catch (ConfigFileException e) {
       throw new IllegalArgumentException(e.text(), e);
     }
-    return new Server(config, parts, onFatal, exit);
+    return new Server(config, plugins, onFatal, exit);
   }
 
   /** The server's port on 127.0.0.1, which is stable across restarts. */

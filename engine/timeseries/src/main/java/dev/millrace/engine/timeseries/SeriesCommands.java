@@ -12,7 +12,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.RedisModuleName;
-import dev.millrace.engine.part.SharedParts;
+import dev.millrace.engine.plugin.DatasetContext;
 import dev.millrace.engine.timeseries.store.Aggregator;
 import dev.millrace.engine.timeseries.store.Direction;
 import dev.millrace.engine.timeseries.store.SeriesType;
@@ -84,7 +84,7 @@ final class SeriesCommands implements CommandGroup {
   private final SeriesInfo info;
   private final LabelQueries queries;
 
-  SeriesCommands(SharedParts dataset, SeriesSettings settings) {
+  SeriesCommands(DatasetContext dataset, SeriesSettings settings) {
     SeriesType type = dataset.types().module(SeriesType.class);
     definitions = new Definitions(type, settings, dataset.scratch());
     writes = new SampleWrites(type, settings, definitions);

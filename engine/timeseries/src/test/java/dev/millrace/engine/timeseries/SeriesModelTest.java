@@ -105,7 +105,7 @@ class SeriesModelTest {
                   (request.startsWith("TS.MADD") ? request + burst(random, now[0]) : request)
                       .split(" ", -1));
         };
-    try (ModuleTypeModel model = new ModuleTypeModel(seed, SeriesPart::new, writes)) {
+    try (ModuleTypeModel model = new ModuleTypeModel(seed, SeriesPlugin::new, writes)) {
       for (int round = 0; round < 4; round++) {
         model.checkSnapshot(directory.resolve(round + ".rdb"));
       }

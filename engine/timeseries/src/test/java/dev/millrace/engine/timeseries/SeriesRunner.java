@@ -31,9 +31,9 @@ final class SeriesRunner implements AutoCloseable {
   }
 
   SeriesRunner(KeyHashing hashing) {
-    SeriesPart part = new SeriesPart();
-    config = new Config(Mode.STANDALONE, part::declare);
-    runner = new CommandRunner(RedisVersion.V8_8, hashing, 1, part);
+    SeriesPlugin plugin = new SeriesPlugin();
+    config = new Config(Mode.STANDALONE, plugin::declare);
+    runner = new CommandRunner(RedisVersion.V8_8, hashing, 1, plugin);
   }
 
   /** Creates a runner whose commands come from a master with these {@link SourceDefaults}. */

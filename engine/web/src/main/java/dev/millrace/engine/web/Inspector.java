@@ -1,7 +1,7 @@
 package dev.millrace.engine.web;
 
 import dev.millrace.engine.config.Mode;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.web.Readiness.Purpose;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
@@ -15,10 +15,10 @@ import java.util.stream.Stream;
  * <p>Runs on: executor thread.
  */
 final class Inspector {
-  private final PartContext server;
+  private final PluginContext server;
   private final long startedMillis;
 
-  Inspector(PartContext server) {
+  Inspector(PluginContext server) {
     this.server = server;
     this.startedMillis = server.clock().wallMillis();
   }

@@ -8,7 +8,7 @@ import dev.millrace.aof.format.TimeSearch.Crossing;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.offline.StreamWrites;
 import dev.millrace.engine.offline.WritesByPrefix;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.recovery.WriteTimesFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -27,7 +27,7 @@ final class PrefixScan {
   private static final int ROWS = 10;
 
   private final Period period;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private volatile long percent;
   private volatile boolean cancelled;
 
@@ -42,8 +42,8 @@ final class PrefixScan {
    */
   private record Bound(long offset, boolean exact, boolean isPreceded) {}
 
-  PrefixScan(Period period, DiskLog disk) {
-    this.disk = disk;
+  PrefixScan(Period period, CurrentAof aof) {
+    this.aof = aof;
     this.period = period;
   }
 
@@ -120,7 +120,7 @@ final class PrefixScan {
         }
         // Stop if a full sync, rollback or repair is replacing the AOF. That operation cannot
         // proceed until this scan ends.
-        if (disk.log() != log || disk.state().isTerminal() || source.remainingBytes() == 0) {
+        if (aof.log() != log || aof.state().isTerminal() || source.remainingBytes() == 0) {
           throw new IOException("it is being replaced");
         }
         SegmentPiece piece = source.next(Math.min(CHUNK_BYTES, to - source.offset()));

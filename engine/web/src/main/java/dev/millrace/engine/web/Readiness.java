@@ -2,8 +2,8 @@ package dev.millrace.engine.web;
 
 import dev.millrace.engine.command.Pauses;
 import dev.millrace.engine.command.Pauses.Reason;
-import dev.millrace.engine.part.OwnCommands;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.OwnCommands;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.replication.LinkStatus;
 import java.util.List;
 import java.util.Map;
@@ -45,9 +45,9 @@ final class Readiness {
     MEMBERSHIP
   }
 
-  private final PartContext server;
+  private final PluginContext server;
 
-  Readiness(PartContext server) {
+  Readiness(PluginContext server) {
     this.server = server;
   }
 

@@ -8,7 +8,7 @@ import static io.netty.handler.codec.http.HttpResponseStatus.OK;
 import static io.netty.handler.codec.http.HttpResponseStatus.SERVICE_UNAVAILABLE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.web.Readiness.Purpose;
 import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpRequest;
@@ -63,7 +63,7 @@ final class Routes {
   private final SharedQuery<PageState> state;
   private final SharedQuery<InfoReply> activity;
 
-  Routes(PartContext server, Access access, WriteRoutes writes, Executor httpThread)
+  Routes(PluginContext server, Access access, WriteRoutes writes, Executor httpThread)
       throws IOException {
     this.writes = writes;
     this.access = access;

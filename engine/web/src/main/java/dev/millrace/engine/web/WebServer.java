@@ -1,6 +1,6 @@
 package dev.millrace.engine.web;
 
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
@@ -33,7 +33,7 @@ final class WebServer implements AutoCloseable {
 
   /** Starts listening. */
   WebServer(
-      PartContext server,
+      PluginContext server,
       String host,
       int port,
       Supplier<byte[]> password,

@@ -7,9 +7,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.engine.part.OwnDataset;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.plugin.OwnDataset;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -34,9 +34,9 @@ final class WriteRoutes implements AutoCloseable {
   private static final int PROGRESS_SECONDS = 2;
   private static final int ABANDONED_SECONDS = 10;
 
-  private final PartContext server;
+  private final PluginContext server;
   private final BooleanSupplier showsKeyNames;
-  private final DiskLog disk;
+  private final CurrentAof currentAof;
   private final ExecutorService readers =
       Executors.newCachedThreadPool(Thread.ofPlatform().name("http-aof").daemon().factory());
   private CompletableFuture<Response> rate = completedFuture(Response.json(Map.of()));
@@ -51,10 +51,10 @@ final class WriteRoutes implements AutoCloseable {
     Object of(SegmentedLog log) throws IOException;
   }
 
-  WriteRoutes(PartContext server, BooleanSupplier showsKeyNames) {
+  WriteRoutes(PluginContext server, BooleanSupplier showsKeyNames) {
     this.server = server;
     this.showsKeyNames = showsKeyNames;
-    this.disk = server.replication().log();
+    this.currentAof = server.replication().log();
   }
 
   /** Serves {@code /writes}. Concurrent requests share one disk read (law L7). */
@@ -90,7 +90,7 @@ final class WriteRoutes implements AutoCloseable {
     if (job == null
         || (job.result().isDone()
             && !(job.period().equals(period) && parameters.containsKey("again")))) {
-      PrefixScan scan = new PrefixScan(period, disk);
+      PrefixScan scan = new PrefixScan(period, currentAof);
       job =
           new Job(
               period,
@@ -126,7 +126,7 @@ final class WriteRoutes implements AutoCloseable {
   }
 
   private CompletableFuture<Response> read(AofQuery query) {
-    SegmentedLog aof = disk.log();
+    SegmentedLog aof = currentAof.log();
     if (aof == null || aof.isInMemory()) {
       return completedFuture(Response.line(SERVICE_UNAVAILABLE, "There is no AOF on disk"));
     }

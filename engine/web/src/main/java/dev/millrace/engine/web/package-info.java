@@ -4,7 +4,7 @@
  * <p>{@code HttpListener} bounds the connections, {@code Routes} selects the content, and {@code
  * Inspector} reads the server's state on the executor. {@code WriteRoutes} reads the AOF on {@code
  * http-aof} threads. Everything else runs on the {@code http} thread. Without {@code http-port},
- * only {@code WebPart} is loaded.
+ * only {@code WebPlugin} is loaded.
  */
 @NullMarked
 package dev.millrace.engine.web;

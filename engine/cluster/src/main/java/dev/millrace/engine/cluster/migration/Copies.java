@@ -9,7 +9,7 @@ import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import dev.millrace.engine.memory.SlotHashing;
-import dev.millrace.engine.part.OwnCommands;
+import dev.millrace.engine.plugin.OwnCommands;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;

@@ -7,7 +7,7 @@ import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.link.MasterLinkSettings;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.util.ArrayDeque;
 import java.util.BitSet;
@@ -32,7 +32,7 @@ public final class Imports {
   private static final int FIELDS = 12;
 
   private final Cluster cluster;
-  private final PartContext server;
+  private final PluginContext server;
   private final Environment environment;
   private final Supplier<SlotFinder> finders;
   private final MasterLinkSettings settings;
@@ -47,7 +47,8 @@ public final class Imports {
    * @param copies tracks the slots being imported
    * @param finders supplies one finder per thread
    */
-  public Imports(Cluster cluster, PartContext server, Copies copies, Supplier<SlotFinder> finders) {
+  public Imports(
+      Cluster cluster, PluginContext server, Copies copies, Supplier<SlotFinder> finders) {
     this.cluster = cluster;
     this.server = server;
     environment = server.machine().environment();

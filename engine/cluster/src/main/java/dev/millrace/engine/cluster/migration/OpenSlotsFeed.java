@@ -8,8 +8,8 @@ import dev.millrace.engine.cluster.state.OpenSlots;
 import dev.millrace.engine.cluster.state.SlotTable;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.generic.SlotDeletion;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.TaggedPing;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.TaggedPing;
 import dev.millrace.engine.replication.LinkStatus;
 import dev.millrace.engine.replication.Replica;
 import java.util.BitSet;
@@ -39,7 +39,7 @@ public final class OpenSlotsFeed {
   private static final byte[] PING = ascii("PING");
 
   private final Cluster cluster;
-  private final PartContext server;
+  private final PluginContext server;
 
   /** The slots announced to replicas as MIGRATING or IMPORTING. */
   private final BitSet announced = new BitSet();
@@ -48,7 +48,7 @@ public final class OpenSlotsFeed {
   private boolean everAnnounced;
   private boolean sending;
 
-  public OpenSlotsFeed(Cluster cluster, PartContext server) {
+  public OpenSlotsFeed(Cluster cluster, PluginContext server) {
     this.cluster = cluster;
     this.server = server;
   }

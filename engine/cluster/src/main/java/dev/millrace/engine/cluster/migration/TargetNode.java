@@ -8,8 +8,8 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.SourceFacts;
-import dev.millrace.engine.part.PartContext;
 import dev.millrace.engine.pipeline.ExecutorCalls;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.CommandLookup;
 import dev.millrace.engine.protocol.RequestBuffer;
 import dev.millrace.engine.replication.Replica;
@@ -34,7 +34,7 @@ final class TargetNode {
 
   private final boolean fromReplica;
   private final Cluster cluster;
-  private final PartContext server;
+  private final PluginContext server;
   private final ExecutorCalls executor;
   private final Copies copies;
   private volatile SourceFacts sourceFacts = SourceFacts.NONE;
@@ -51,7 +51,7 @@ final class TargetNode {
    *
    * @param fromReplica whether to read from a replica of the source, if it has one
    */
-  TargetNode(Cluster cluster, PartContext server, Copies copies, boolean fromReplica) {
+  TargetNode(Cluster cluster, PluginContext server, Copies copies, boolean fromReplica) {
     this.fromReplica = fromReplica;
     this.cluster = cluster;
     this.server = server;

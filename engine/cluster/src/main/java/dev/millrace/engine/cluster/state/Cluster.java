@@ -30,7 +30,7 @@ public final class Cluster {
   private final Changes changes;
   private final DeliveryReceipts echoes;
   private final EpochCollision collision;
-  private final Witnesses witnesses;
+  private final OwnerConfirmations confirmations;
   private final Handoffs handoffs;
   private final Probes probes;
   private final PacketHandler packetHandler;
@@ -50,7 +50,7 @@ public final class Cluster {
     echoes = new DeliveryReceipts(known, sender);
     collision = new EpochCollision(world, settings, known, sender, durable);
     handoffs = new Handoffs(world, host, known, sender, durable);
-    witnesses = new Witnesses(known, sender, echoes);
+    confirmations = new OwnerConfirmations(known, sender, echoes);
     Handover handover = new Handover(world, host, sender);
     Roles roles = new Roles(host, known, sender, durable, condition, handover);
     claims = new Claims(host, settings, known, roles, sender, durable);
@@ -115,7 +115,7 @@ public final class Cluster {
     rounds.next();
     echoes.advance();
     collision.advance();
-    witnesses.advance();
+    confirmations.advance();
     handoffs.tick();
     probes.next();
     condition.tick();
@@ -297,7 +297,7 @@ public final class Cluster {
    * guarantee. The callback must therefore check which node owns the slots now.
    */
   public void whenOwnershipConfirmed(Node owner, Runnable then) {
-    witnesses.whenConfirmed(owner, then);
+    confirmations.whenConfirmed(owner, then);
   }
 
   /** The number of failure reports about a node. */

@@ -1,7 +1,7 @@
 package dev.millrace.engine.consensus.marks;
 
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.nio.charset.StandardCharsets;
 
 /**
@@ -9,7 +9,7 @@ import java.nio.charset.StandardCharsets;
  *
  * <p>Owned by: executor thread.
  */
-record MarkedServer(PartContext server) implements Marks.Node {
+record MarkedServer(PluginContext server) implements Marks.Node {
   private static final int HISTORY_CHARS = 8;
 
   @Override

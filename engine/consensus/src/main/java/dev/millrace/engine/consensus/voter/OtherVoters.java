@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.voter;
 
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.VoterConnection;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.io.IOException;
 import java.util.List;
 import java.util.Objects;
@@ -15,7 +15,7 @@ final class OtherVoters {
   private OtherVoters() {}
 
   /** Whether the other voter accepts our password and runs a release that predates VOTER STATUS. */
-  static boolean isOfEarlierRelease(ReplicaOf other, PartContext context) {
+  static boolean isOfEarlierRelease(ReplicaOf other, PluginContext context) {
     if (context.config().replication.masterauth.bytes().length == 0) {
       return false;
     }
@@ -29,7 +29,7 @@ final class OtherVoters {
   }
 
   /** The voter list of the running voters; empty if none replies. */
-  static List<ReplicaOf> known(List<ReplicaOf> configured, ReplicaOf self, PartContext context) {
+  static List<ReplicaOf> known(List<ReplicaOf> configured, ReplicaOf self, PluginContext context) {
     return known(configured, self, other -> listOf(other, context));
   }
 
@@ -59,7 +59,7 @@ final class OtherVoters {
     return list.stream().filter(configured::contains).count();
   }
 
-  private static List<ReplicaOf> listOf(ReplicaOf other, PartContext context) {
+  private static List<ReplicaOf> listOf(ReplicaOf other, PluginContext context) {
     try (VoterConnection open = VoterConnection.to(other, context)) {
       return open.ask(List.of("VOTER", "LIST")).stream()
           .map(ReplicaOf::parse)

@@ -2,7 +2,7 @@ package dev.millrace.engine.consensus.voter;
 
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.net.TlsMaterial;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.nio.file.Path;
@@ -50,7 +50,7 @@ final class RaftSettings {
   private final Parameters parameters = new Parameters();
 
   RaftSettings(
-      PartContext server,
+      PluginContext server,
       List<InetAddress> addresses,
       int port,
       RaftPortGuard guard,

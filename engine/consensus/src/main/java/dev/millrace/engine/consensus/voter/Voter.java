@@ -5,7 +5,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.consensus.group.Group;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.pubsub.Frame;
 import dev.millrace.engine.pubsub.PubSub;
 import java.io.IOException;
@@ -27,13 +27,13 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Voter.class);
 
   private final RegisterMachine machine = new RegisterMachine(this);
-  private volatile @Nullable PartContext server;
+  private volatile @Nullable PluginContext server;
   private volatile @Nullable VoterHealth health;
   private volatile boolean isClosing;
   private @Nullable RaftVoters voters;
 
   /** Joins the other voters. */
-  void start(PartContext context) throws IOException {
+  void start(PluginContext context) throws IOException {
     server = context;
     Config config = context.config();
     List<ReplicaOf> configured = config.consensus.voters.value();
@@ -110,7 +110,7 @@ final class Voter implements RegisterMachine.Listener, AutoCloseable {
 
   @Override
   public void changed(String name, Group before, Group now) {
-    PartContext context = server;
+    PluginContext context = server;
     if (context != null) {
       boolean listsFollowers = context.config().consensus.followerReads.value();
       List<SentinelEvent> events = SentinelEvent.between(name, before, now, listsFollowers);

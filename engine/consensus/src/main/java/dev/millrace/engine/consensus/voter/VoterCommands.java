@@ -23,7 +23,7 @@ import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
-import dev.millrace.engine.part.PartContext;
+import dev.millrace.engine.plugin.PluginContext;
 import dev.millrace.engine.protocol.ReplyWriter;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ final class VoterCommands implements CommandGroup {
 
   private final Register register;
   private final Supplier<String> deploymentId;
-  private final Supplier<PartContext> server;
+  private final Supplier<PluginContext> server;
   private final Supplier<RaftVoters> voters;
   private final Supplier<VoterHealth> health;
 
@@ -62,7 +62,7 @@ final class VoterCommands implements CommandGroup {
   VoterCommands(
       Register register,
       Supplier<String> deploymentId,
-      Supplier<PartContext> server,
+      Supplier<PluginContext> server,
       Supplier<RaftVoters> voters,
       Supplier<VoterHealth> health) {
     this.health = health;

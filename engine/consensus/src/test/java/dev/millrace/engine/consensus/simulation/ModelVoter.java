@@ -10,7 +10,7 @@ import dev.millrace.engine.consensus.group.Answer;
 import dev.millrace.engine.consensus.group.Group;
 import dev.millrace.engine.consensus.group.Proposal;
 import dev.millrace.engine.consensus.group.Register;
-import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.plugin.Plugin;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
 import java.util.ArrayList;
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * Stands in for a quorum of voters: the real {@link Register} without Raft. As with a lagging
  * voter, a query may return the state before the last proposal.
  */
-final class ModelVoter implements ServerPart {
+final class ModelVoter implements Plugin {
   private static final String UNKNOWN = "ERR the outcome is unknown";
 
   private final Register register = new Register();

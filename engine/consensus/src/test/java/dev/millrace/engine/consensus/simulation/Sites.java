@@ -3,7 +3,7 @@ package dev.millrace.engine.consensus.simulation;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.consensus.group.Group;
-import dev.millrace.engine.consensus.voter.VoterPart;
+import dev.millrace.engine.consensus.voter.VoterPlugin;
 import dev.millrace.engine.simulation.machine.Host;
 import dev.millrace.engine.simulation.machine.Route;
 import dev.millrace.engine.simulation.machine.Service;
@@ -49,7 +49,7 @@ final class Sites {
     voter = new Service(world, "voter", Mode.VOTER, List.of());
     promises = new Promises(layout);
     register = new ModelVoter(world, promises, addressOf(voter));
-    voter.host.plugins(plugin -> plugin instanceof VoterPart ? register : plugin);
+    voter.host.plugins(plugin -> plugin instanceof VoterPlugin ? register : plugin);
     voter.start();
     add(false);
     awaitWhole();

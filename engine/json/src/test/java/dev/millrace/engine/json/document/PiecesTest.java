@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.config.RedisVersion;
-import dev.millrace.engine.json.JsonPart;
+import dev.millrace.engine.json.JsonPlugin;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
 import java.util.Set;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 class PiecesTest {
   @Test
   void anEditShouldReplaceOnlyTheAffectedBlocks() {
-    try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart())) {
+    try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPlugin())) {
       runner.wire(
           "JSON.SET", "k", "$", "{\"l\":[" + "\"element\",".repeat(100_000) + "0],\"z\":1}");
       Set<Long> before = blocks(runner);
@@ -40,7 +40,7 @@ class PiecesTest {
   void repeatedArrayLookupsShouldNotRescanEarlierElements() {
     Budget budget = new Budget();
     Document document = new Document(budget);
-    try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPart())) {
+    try (CommandRunner runner = new CommandRunner(RedisVersion.V8_8, 1, new JsonPlugin())) {
       runner.wire("JSON.SET", "k", "$", "[[" + "\"element\",".repeat(100_000) + "0],1]");
       document.open(entry(runner));
       long before = budget.left();

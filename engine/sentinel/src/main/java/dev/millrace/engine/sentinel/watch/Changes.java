@@ -44,16 +44,16 @@ final class Changes {
   }
 
   /** Registers the subcommands. */
-  void declare(Answers answers, Failovers failovers) {
-    answers.addAsync("flushconfig", 1, (args, onReply) -> save(onReply));
-    answers.addAsync("monitor", 5, this::monitor);
-    answers.addAsync("remove", 2, (args, onReply) -> remove(answers.master(args), onReply));
-    answers.addAsync("set", -4, (args, onReply) -> set(answers.master(args), args, onReply));
-    answers.addAsync("config", -2, this::config);
-    answers.add("debug", -1, this::debug);
-    answers.addAsync("reset", 2, (args, onReply) -> save(reset(args.getFirst()), onReply));
-    answers.add("simulate-failure", -2, this::simulateFailure);
-    answers.add(
+  void declare(SentinelQueries queries, Failovers failovers) {
+    queries.addAsync("flushconfig", 1, (args, onReply) -> save(onReply));
+    queries.addAsync("monitor", 5, this::monitor);
+    queries.addAsync("remove", 2, (args, onReply) -> remove(queries.master(args), onReply));
+    queries.addAsync("set", -4, (args, onReply) -> set(queries.master(args), args, onReply));
+    queries.addAsync("config", -2, this::config);
+    queries.add("debug", -1, this::debug);
+    queries.addAsync("reset", 2, (args, onReply) -> save(reset(args.getFirst()), onReply));
+    queries.add("simulate-failure", -2, this::simulateFailure);
+    queries.add(
         "failover",
         -2,
         args -> {
@@ -62,14 +62,14 @@ final class Changes {
           if (args.size() > 1 && !isCoordinated) {
             throw new Refusal("Unknown failover option specified");
           }
-          failovers.force(answers.master(args), isCoordinated ? Cause.COORDINATED : Cause.FORCED);
-          return Answers.OK;
+          failovers.force(queries.master(args), isCoordinated ? Cause.COORDINATED : Cause.FORCED);
+          return SentinelQueries.OK;
         });
   }
 
   /** Replies once the state is on disk. */
   private void save(Consumer<Reply> onReply) {
-    save(Answers.OK, onReply);
+    save(SentinelQueries.OK, onReply);
   }
 
   private void save(Reply done, Consumer<Reply> onReply) {
@@ -79,7 +79,7 @@ final class Changes {
             onReply.accept(
                 failure == null
                     ? done
-                    : Answers.failure("Failed to save config file. Check server logs.")));
+                    : SentinelQueries.failure("Failed to save config file. Check server logs.")));
   }
 
   private void monitor(List<String> args, Consumer<Reply> onReply) {
@@ -91,7 +91,7 @@ final class Changes {
     String host = args.get(1);
     int clampedQuorum = (int) Math.min(quorum, Integer.MAX_VALUE);
     Runnable add = () -> monitor(args.getFirst(), host, port, clampedQuorum, onReply);
-    names.whenResolved(List.of(host), () -> Answers.attempt(onReply, add));
+    names.whenResolved(List.of(host), () -> SentinelQueries.attempt(onReply, add));
   }
 
   private void monitor(String name, String host, long port, int quorum, Consumer<Reply> onReply) {
@@ -172,7 +172,7 @@ final class Changes {
       }
       clock.period(period, Math.min(millis, Settings.MAX_MILLIS));
     }
-    return Answers.OK;
+    return SentinelQueries.OK;
   }
 
   private Reply simulateFailure(List<String> args) {
@@ -189,6 +189,6 @@ final class Changes {
         default -> throw new Refusal("Unknown failure simulation specified");
       }
     }
-    return Answers.OK;
+    return SentinelQueries.OK;
   }
 }

@@ -63,7 +63,7 @@ final class Contact {
     }
     if (instance.link.needsSubscription()) {
       List<List<String>> commands = handshake(instance, "pubsub");
-      commands.add(Orders.command(instance, "SUBSCRIBE", Hello.CHANNEL));
+      commands.add(InstanceCommands.command(instance, "SUBSCRIBE", Hello.CHANNEL));
       instance.link.subscribe(
           instance.address,
           commands,
@@ -86,11 +86,12 @@ final class Contact {
     if (!password.isEmpty()) {
       commands.add(
           user.isEmpty()
-              ? Orders.command(instance, "AUTH", password)
-              : Orders.command(instance, "AUTH", user, password));
+              ? InstanceCommands.command(instance, "AUTH", password)
+              : InstanceCommands.command(instance, "AUTH", user, password));
     }
     String id = self.id.substring(0, Math.min(8, self.id.length()));
-    commands.add(Orders.command(instance, "CLIENT", "SETNAME", "sentinel-" + id + "-" + purpose));
+    commands.add(
+        InstanceCommands.command(instance, "CLIENT", "SETNAME", "sentinel-" + id + "-" + purpose));
     return commands;
   }
 

@@ -12,13 +12,13 @@ final class Corrections {
   private final Clock clock;
   private final Names names;
   private final Events events;
-  private final Orders orders;
+  private final InstanceCommands commands;
 
-  Corrections(Clock clock, Names names, Events events, Orders orders) {
+  Corrections(Clock clock, Names names, Events events, InstanceCommands commands) {
     this.clock = clock;
     this.names = names;
     this.events = events;
-    this.orders = orders;
+    this.commands = commands;
   }
 
   void reported(Replica replica) {
@@ -39,7 +39,7 @@ final class Corrections {
     if (clock.since(wrongSince) > wait
         && clock.since(replica.downSince) > wait
         && clock.since(replica.correctedAt) > clock.period(Period.INFO)
-        && orders.follow(replica, replica.master().address)) {
+        && commands.follow(replica, replica.master().address)) {
       events.emit(Level.NOTICE, type, replica);
       // Until its next report, a failover would refuse the replica as never synced.
       replica.infoRequestedAt = Clock.NEVER;

@@ -13,7 +13,7 @@ final class Failovers {
   private final Events events;
   private final Candidacy candidacy;
   private final Promotion promotion;
-  private final Turns turns;
+  private final ReplicaReconfiguration reconfiguration;
   private final MasterSwitch succession;
 
   Failovers(
@@ -23,7 +23,7 @@ final class Failovers {
       Events events,
       Candidacy candidacy,
       Promotion promotion,
-      Turns turns,
+      ReplicaReconfiguration reconfiguration,
       MasterSwitch succession) {
     this.world = world;
     this.self = self;
@@ -31,7 +31,7 @@ final class Failovers {
     this.events = events;
     this.candidacy = candidacy;
     this.promotion = promotion;
-    this.turns = turns;
+    this.reconfiguration = reconfiguration;
     this.succession = succession;
   }
 
@@ -47,7 +47,7 @@ final class Failovers {
       case SELECT_SLAVE -> promotion.choose(master, failover);
       case SEND_SLAVEOF_NOONE -> promotion.sendPromotion(master, failover);
       case WAIT_PROMOTION -> promotion.await(master, failover);
-      case RECONF_SLAVES -> turns.tick(master, failover);
+      case RECONF_SLAVES -> reconfiguration.tick(master, failover);
       case UPDATE_CONFIG -> succession.switchMaster(master, failover.chosen().address);
     }
   }
@@ -77,7 +77,7 @@ final class Failovers {
     Master master = replica.master();
     Failover failover = master.failover;
     if (replica.role == Role.REPLICA) {
-      turns.reported(replica);
+      reconfiguration.reported(replica);
     } else if (failover != null
         && failover.promoted == replica
         && failover.state == State.WAIT_PROMOTION) {

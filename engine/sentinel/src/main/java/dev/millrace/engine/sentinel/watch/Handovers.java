@@ -18,12 +18,12 @@ final class Handovers {
 
   private final Clock clock;
   private final Events events;
-  private final Orders orders;
+  private final InstanceCommands commands;
 
-  Handovers(Clock clock, Events events, Orders orders) {
+  Handovers(Clock clock, Events events, InstanceCommands commands) {
     this.clock = clock;
     this.events = events;
-    this.orders = orders;
+    this.commands = commands;
   }
 
   /**
@@ -47,7 +47,7 @@ final class Handovers {
   private void ask(Master master, Failover failover) {
     Replica replica = failover.chosen();
     master.link.send(
-        Orders.command(
+        InstanceCommands.command(
             master,
             "FAILOVER",
             "TO",
@@ -91,7 +91,7 @@ final class Handovers {
    */
   void cancel(Master master, Failover failover) {
     refuse(master, failover, "the replica did not become the master in time");
-    master.link.send(Orders.command(master, "FAILOVER", "ABORT"), reply -> {});
+    master.link.send(InstanceCommands.command(master, "FAILOVER", "ABORT"), reply -> {});
   }
 
   /**
@@ -102,9 +102,9 @@ final class Handovers {
    */
   void finish(Master master, Failover failover) {
     if (failover.handover == Handover.AGREED) {
-      orders.finishRoleChange(master);
-      orders.finishRoleChange(failover.chosen());
-    } else if (mayConvertAtOnce(master) && orders.follow(master, failover.chosen().address)) {
+      commands.finishRoleChange(master);
+      commands.finishRoleChange(failover.chosen());
+    } else if (mayConvertAtOnce(master) && commands.follow(master, failover.chosen().address)) {
       events.emit(Level.NOTICE, "+convert-to-slave", master);
     }
   }

@@ -54,7 +54,7 @@ final class Inquiry {
   private void askWhenAlive(Peer peer) {
     Master master = peer.master();
     peer.link.send(
-        Orders.command(peer, "SENTINEL", "master", master.name()),
+        InstanceCommands.command(peer, "SENTINEL", "master", master.name()),
         reply -> {
           // Without a run ID, the peer has never reached the master and counts from its own start.
           if (!field(reply, "runid").isEmpty()
@@ -82,7 +82,7 @@ final class Inquiry {
     Address master = peer.master().address;
     peer.askedAt = clock.now();
     peer.link.send(
-        Orders.command(
+        InstanceCommands.command(
             peer,
             "SENTINEL",
             "is-master-down-by-addr",

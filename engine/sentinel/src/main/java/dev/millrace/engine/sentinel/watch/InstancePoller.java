@@ -71,7 +71,7 @@ final class InstancePoller {
     server.infoRequestedAt = clock.now();
     Link link = server.link;
     link.send(
-        Orders.command(server, "INFO"),
+        InstanceCommands.command(server, "INFO"),
         reply -> {
           if (reply instanceof Reply.Text(String text)) {
             InfoReport report = InfoReport.read(text, server.report);
@@ -111,7 +111,7 @@ final class InstancePoller {
     if (link.pendingPingAt == Clock.NEVER) {
       link.pendingPingAt = link.pingedAt;
     }
-    link.send(Orders.command(instance, "PING"), reply -> onPingReply(instance, reply));
+    link.send(InstanceCommands.command(instance, "PING"), reply -> onPingReply(instance, reply));
   }
 
   private void onPingReply(Instance instance, Reply reply) {
@@ -140,7 +140,7 @@ final class InstancePoller {
         && !instance.scriptKillSent
         && !instance.isUnrelatedReplica()) {
       instance.scriptKillSent = true;
-      link.send(Orders.command(instance, "SCRIPT", "KILL"), killed -> {});
+      link.send(InstanceCommands.command(instance, "SCRIPT", "KILL"), killed -> {});
     }
   }
 
@@ -163,6 +163,6 @@ final class InstancePoller {
             current.port(),
             master.configEpoch);
     instance.link.send(
-        Orders.command(instance, "PUBLISH", Hello.CHANNEL, hello.message()), reply -> {});
+        InstanceCommands.command(instance, "PUBLISH", Hello.CHANNEL, hello.message()), reply -> {});
   }
 }

@@ -9,15 +9,15 @@ import dev.millrace.engine.sentinel.watch.World.Level;
 final class Promotion {
   private final Clock clock;
   private final Events events;
-  private final Orders orders;
+  private final InstanceCommands commands;
   private final Handovers handovers;
   private final ReplicaChoice choice;
 
-  Promotion(Clock clock, Events events, Orders orders) {
+  Promotion(Clock clock, Events events, InstanceCommands commands) {
     this.clock = clock;
     this.events = events;
-    this.orders = orders;
-    this.handovers = new Handovers(clock, events, orders);
+    this.commands = commands;
+    this.handovers = new Handovers(clock, events, commands);
     this.choice = new ReplicaChoice(clock);
   }
 
@@ -67,7 +67,7 @@ final class Promotion {
       return;
     }
     Replica replica = failover.chosen();
-    if (failover.handover == Handover.AGREED || orders.promote(replica)) {
+    if (failover.handover == Handover.AGREED || commands.promote(replica)) {
       events.emit(Level.NOTICE, "+failover-state-wait-promotion", replica);
       failover.enter(State.WAIT_PROMOTION, clock.now());
     } else {

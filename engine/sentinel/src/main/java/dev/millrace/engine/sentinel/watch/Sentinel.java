@@ -24,7 +24,7 @@ public final class Sentinel {
   private final Tilt tilt;
   private final Hellos hellos;
   private final Rounds rounds;
-  private final Answers answers;
+  private final SentinelQueries queries;
 
   /** Creates a Sentinel that monitors nothing yet. */
   public Sentinel(World world) {
@@ -40,7 +40,7 @@ public final class Sentinel {
     MasterSwitch succession = new MasterSwitch(clock, names, roster, events, scripts, stateFile);
     hellos = new Hellos(clock, self, names, roster, votes, events, stateFile, succession);
 
-    Orders orders = new Orders(names);
+    InstanceCommands commands = new InstanceCommands(names);
     Failovers failovers =
         new Failovers(
             world,
@@ -48,10 +48,10 @@ public final class Sentinel {
             stateFile,
             events,
             new Candidacy(world, clock, self, votes, stateFile, events),
-            new Promotion(clock, events, orders),
-            new Turns(clock, names, events, orders),
+            new Promotion(clock, events, commands),
+            new ReplicaReconfiguration(clock, names, events, commands),
             succession);
-    Corrections corrections = new Corrections(clock, names, events, orders);
+    Corrections corrections = new Corrections(clock, names, events, commands);
     Reports reports =
         new Reports(clock, names, roster, events, stateFile, tilt, failovers, corrections);
     rounds =
@@ -64,12 +64,12 @@ public final class Sentinel {
             failovers,
             new Inquiry(world, clock, self, names, stateFile));
 
-    answers = new Answers(clock, self, names, roster, scripts, stateFile);
+    queries = new SentinelQueries(clock, self, names, roster, scripts, stateFile);
     new Changes(world, clock, self, names, roster, events, stateFile, succession)
-        .declare(answers, failovers);
+        .declare(queries, failovers);
     DownQuery downQuestion = new DownQuery(names, roster, tilt, votes, stateFile);
-    answers.addAsync("is-master-down-by-addr", 5, downQuestion::answer);
-    answers.addAsync("is-primary-down-by-addr", 5, downQuestion::answer);
+    queries.addAsync("is-master-down-by-addr", 5, downQuestion::answer);
+    queries.addAsync("is-primary-down-by-addr", 5, downQuestion::answer);
   }
 
   /**
@@ -118,7 +118,7 @@ public final class Sentinel {
    * @param args the arguments after SENTINEL
    */
   public void handle(List<String> args, Consumer<Reply> onReply) {
-    answers.handle(args, onReply);
+    queries.handle(args, onReply);
   }
 
   /** Processes another Sentinel's hello message. */

@@ -12,9 +12,9 @@
  *   <li>Server identity: {@code Recognition}, based on the master's {@code Lineage}.
  *   <li>Failure detection: {@code DownDetector}, {@code Inquiry} (queries peers), {@code LostData}.
  *   <li>Failover: {@code Failovers} runs {@code Candidacy} with {@code Votes}, then {@code
- *       Promotion}, {@code Turns} and {@code MasterSwitch}.
- *   <li>User interface: {@code Answers}, {@code Changes}, {@code Events}, {@code Scripts} and the
- *       configuration.
+ *       Promotion}, {@code ReplicaReconfiguration} and {@code MasterSwitch}.
+ *   <li>User interface: {@code SentinelQueries}, {@code Changes}, {@code Events}, {@code Scripts}
+ *       and the configuration.
  * </ul>
  *
  * <p>Votes and epochs must never be reused, so {@code StateFileWriter} saves them before they are

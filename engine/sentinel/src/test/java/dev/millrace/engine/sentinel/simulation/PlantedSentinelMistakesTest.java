@@ -102,7 +102,8 @@ class PlantedSentinelMistakesTest {
 
   @Test
   void shouldFindServersThatAreNeverReconfigured() throws ReflectiveOperationException {
-    assertFinds("No agreement", WATCH + "Orders", "follow", code -> code.iconst_1().ireturn());
+    assertFinds(
+        "No agreement", WATCH + "InstanceCommands", "follow", code -> code.iconst_1().ireturn());
   }
 
   private static ClassDesc type(String name) {

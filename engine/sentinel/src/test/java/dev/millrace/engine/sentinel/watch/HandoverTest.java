@@ -28,7 +28,7 @@ class HandoverTest {
 
   @Test
   void aManualFailoverShouldSendTheFailoverCommandToTheMaster() {
-    assertThat(world.call("failover", "m")).isEqualTo(Answers.OK);
+    assertThat(world.call("failover", "m")).isEqualTo(SentinelQueries.OK);
     assertThat(world.call("failover", "m"))
         .isEqualTo(new Reply.Failure("INPROG Failover already in progress"));
     world.advance(1_500);

@@ -86,7 +86,7 @@ class HostNamesTest {
     FakeWorld world = watching();
     Reply refusal = new Reply.Failure("ERR Invalid IP address or hostname specified");
     assertThat(world.call("monitor", "x", "nowhere", "6379", "1")).isEqualTo(refusal);
-    assertThat(world.call("monitor", "x", "redis-1", "6379", "1")).isEqualTo(Answers.OK);
+    assertThat(world.call("monitor", "x", "redis-1", "6379", "1")).isEqualTo(SentinelQueries.OK);
     assertThat(FakeWorld.watching().call("monitor", "x", "redis-1", "6379", "1"))
         .isEqualTo(refusal);
   }

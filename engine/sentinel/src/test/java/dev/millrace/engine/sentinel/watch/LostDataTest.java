@@ -154,7 +154,7 @@ class LostDataTest {
 
   @Test
   void theAllowEmptyMasterOptionShouldPreventAFailoverAfterDataLoss() {
-    assertThat(world.call("set", "m", "allow-empty-master", "yes")).isEqualTo(Answers.OK);
+    assertThat(world.call("set", "m", "allow-empty-master", "yes")).isEqualTo(SentinelQueries.OK);
     world.events.clear();
     restartMaster("b".repeat(40), 0);
     world.advance(20_000);

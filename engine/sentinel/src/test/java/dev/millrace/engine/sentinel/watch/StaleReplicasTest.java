@@ -53,7 +53,7 @@ class StaleReplicasTest {
         .asString()
         .contains(age, "SENTINEL FAILOVER");
 
-    assertThat(world.call("failover", "m")).isEqualTo(Answers.OK);
+    assertThat(world.call("failover", "m")).isEqualTo(SentinelQueries.OK);
     world.advance(2_000);
     assertThat(replica.received).contains(PROMOTION);
   }
@@ -137,7 +137,7 @@ class StaleReplicasTest {
     world.advance(20_000);
     reportAge(20);
     world.advance(11_000);
-    assertThat(world.call("failover", "m")).isEqualTo(Answers.OK);
+    assertThat(world.call("failover", "m")).isEqualTo(SentinelQueries.OK);
   }
 
   @ParameterizedTest

@@ -1,7 +1,7 @@
 package dev.millrace.engine.command.script;
 
 import dev.millrace.engine.command.CommandError;
-import dev.millrace.engine.config.Words;
+import dev.millrace.engine.config.ConfigSyntax;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.EnumSet;
@@ -61,7 +61,8 @@ final class Shebang {
   }
 
   private static List<String> words(byte[] source, int end, String errorMessage) {
-    List<String> words = Words.split(new String(source, 0, end, StandardCharsets.ISO_8859_1));
+    List<String> words =
+        ConfigSyntax.split(new String(source, 0, end, StandardCharsets.ISO_8859_1));
     if (words == null || words.isEmpty()) {
       throw new CommandError(errorMessage);
     }

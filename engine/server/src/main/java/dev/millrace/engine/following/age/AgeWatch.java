@@ -149,7 +149,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
    */
   private void save() {
     if (config.persistence.appendonly.value()) {
-      file.save(age.toSave(storage.keptLog().durableOffset()));
+      file.save(age.toSave(storage.durability().durableOffset()));
     }
   }
 

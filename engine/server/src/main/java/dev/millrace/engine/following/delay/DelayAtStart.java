@@ -40,16 +40,18 @@ public final class DelayAtStart {
       return log.writtenOffset();
     }
     ApplyLimit saved =
-        ApplyLimitFile.read(config.persistence.logDirectory()).atStart(log.notes().times(), 0, now);
+        ApplyLimitFile.read(config.persistence.logDirectory())
+            .atStart(log.ledgerEvents().times(), 0, now);
     long configured = config.replication.replApplyUntil.value();
     long until = configured < 0 ? saved.offset() : Math.min(configured, saved.offset());
     long millis = Math.min(saved.millis(), now - ApplySchedule.delayMillis(config.replication));
-    long found = ArrivalTimes.of(log.notes().times(), log.writtenOffset(), now).offsetAt(millis);
+    long found =
+        ArrivalTimes.of(log.ledgerEvents().times(), log.writtenOffset(), now).offsetAt(millis);
     return found <= until ? found : lastNotAfter(log, until);
   }
 
   private static long lastNotAfter(SegmentedLog log, long until) throws IOException {
-    return log.notes().times().stream()
+    return log.ledgerEvents().times().stream()
         .mapToLong(one -> one.offset())
         .filter(offset -> offset <= until)
         .max()
@@ -61,7 +63,7 @@ public final class DelayAtStart {
    */
   public static ArrivalTimes arrivals(SegmentedLog log, Clock clock) throws IOException {
     List<OffsetTime> known =
-        log.notes().times().stream()
+        log.ledgerEvents().times().stream()
             .map(one -> new OffsetTime(one.offset(), clock.fromWall(one.millis())))
             .toList();
     return ArrivalTimes.of(known, log.writtenOffset(), clock.getAsLong());

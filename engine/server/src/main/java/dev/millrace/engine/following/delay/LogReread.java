@@ -7,7 +7,7 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.stream.StreamPipe;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
@@ -28,7 +28,7 @@ public final class LogReread implements AutoCloseable {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Environment environment;
-  private final DiskLog log;
+  private final CurrentAof log;
   private final StreamPipe pipe;
   private final ByteBuffer chunk = ByteBuffer.allocate(MasterLink.CHUNK_BYTES);
   private volatile long readOffset;
@@ -38,7 +38,7 @@ public final class LogReread implements AutoCloseable {
   private volatile boolean exited;
 
   /** Creates a reader at {@code offset}. Nothing is read until {@link #start}. */
-  public LogReread(DiskLog log, StreamPipe pipe, long offset) {
+  public LogReread(CurrentAof log, StreamPipe pipe, long offset) {
     this.environment = log.environment();
     this.log = log;
     this.pipe = pipe;

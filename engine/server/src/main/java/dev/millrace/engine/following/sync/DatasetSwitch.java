@@ -5,8 +5,8 @@ import dev.millrace.aof.files.FileErrors;
 import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.DiskLog;
-import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.AofLifeCycle;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.LogReaders;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replaces the live dataset and AOF with a fully loaded dataset and its AOF, following the steps of
- * {@link LogKeeper}. In one of these steps, the executor atomically swaps the dataset, replication
- * stream and history.
+ * {@link AofLifeCycle}. In one of these steps, the executor atomically swaps the dataset,
+ * replication stream and history.
  *
  * <p>Owned by: the master link thread.
  */
@@ -48,7 +48,7 @@ public final class DatasetSwitch {
       boolean incomplete) {}
 
   /** The AOF of the new dataset, which replaces the current AOF. */
-  interface NextLog {
+  interface ReplacementAof {
     /** The AOF to be replaced, or null if there is none. */
     @Nullable SegmentedLog oldLog();
 
@@ -94,13 +94,13 @@ public final class DatasetSwitch {
   private final Environment environment;
   private final ExecutorCalls executor;
   private final LiveDataset liveDataset;
-  private final DiskLog disk;
+  private final CurrentAof aof;
 
-  public DatasetSwitch(ExecutorCalls executor, LiveDataset liveDataset, DiskLog disk) {
+  public DatasetSwitch(ExecutorCalls executor, LiveDataset liveDataset, CurrentAof aof) {
     this.environment = executor.environment();
     this.executor = executor;
     this.liveDataset = liveDataset;
-    this.disk = disk;
+    this.aof = aof;
   }
 
   /**
@@ -108,7 +108,8 @@ public final class DatasetSwitch {
    *
    * @throws IOException if the new dataset could not be installed, or its AOF could not be started
    */
-  void run(MasterLink link, NextLog log, Next next) throws IOException, InterruptedException {
+  void run(MasterLink link, ReplacementAof log, Next next)
+      throws IOException, InterruptedException {
     if (!next.libraries().isEmpty()) {
       liveDataset.loadLua();
     }
@@ -126,11 +127,11 @@ public final class DatasetSwitch {
   private final class Session {
 
     private final MasterLink link;
-    private final NextLog log;
+    private final ReplacementAof log;
     private final Next next;
-    private LogKeeper.@Nullable Change change;
+    private AofLifeCycle.@Nullable Change change;
 
-    Session(MasterLink link, NextLog log, Next next) {
+    Session(MasterLink link, ReplacementAof log, Next next) {
       this.link = link;
       this.log = log;
       this.next = next;
@@ -138,7 +139,7 @@ public final class DatasetSwitch {
 
     Step run() throws IOException, InterruptedException {
       Step step = Step.BEGIN_CHANGE;
-      Consumer<LogKeeper.Change> end = begun -> begun.failed("the switch was interrupted");
+      Consumer<AofLifeCycle.Change> end = begun -> begun.failed("the switch was interrupted");
       try {
         while (step != Step.DONE && step != Step.CANCELLED) {
           Step nextStep = runStep(step);
@@ -148,7 +149,9 @@ public final class DatasetSwitch {
           step = nextStep;
         }
         end =
-            step == Step.DONE ? LogKeeper.Change::done : begun -> begun.cancel("it is not wanted");
+            step == Step.DONE
+                ? AofLifeCycle.Change::done
+                : begun -> begun.cancel("it is not wanted");
         return step;
       } catch (IOException e) {
         LOG.error("Cannot replace the AOF, will retry: {}", FileErrors.of(e));
@@ -158,8 +161,8 @@ public final class DatasetSwitch {
       }
     }
 
-    private void endChange(Consumer<LogKeeper.Change> end) {
-      LogKeeper.Change begun = change;
+    private void endChange(Consumer<AofLifeCycle.Change> end) {
+      AofLifeCycle.Change begun = change;
       if (begun != null) {
         executor.submit(() -> end.accept(begun));
       }
@@ -206,7 +209,7 @@ public final class DatasetSwitch {
     private Step leaveOldLog() throws IOException, InterruptedException {
       // The server may have started another AOF before this dataset switch began. Continue only if
       // the current AOF is the one that we planned to replace.
-      if (disk.log() == log.oldLog()
+      if (aof.log() == log.oldLog()
           && log.canReplace(change().isFormerComplete())
           && executor.call(() -> liveDataset.markDiverged(link))) {
         return Step.AWAIT_READERS;
@@ -217,7 +220,7 @@ public final class DatasetSwitch {
       return Step.CANCELLED;
     }
 
-    private LogKeeper.Change change() {
+    private AofLifeCycle.Change change() {
       return Objects.requireNonNull(change);
     }
   }

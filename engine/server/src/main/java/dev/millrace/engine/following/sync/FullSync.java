@@ -42,7 +42,7 @@ import org.slf4j.LoggerFactory;
  *       -LOADING}. A small RDB is loaded without flushing first.
  * </ul>
  *
- * <p>Then {@code LogKeeper} replaces the AOF with one that starts from the new base snapshot.
+ * <p>Then {@code AofLifeCycle} replaces the AOF with one that starts from the new base snapshot.
  * During that change, the executor atomically swaps the datasets and restarts the replication
  * stream at the master's offset.
  *

@@ -7,7 +7,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
@@ -22,7 +22,7 @@ public final class FullSyncStarter {
   private final ExecutorCalls executor;
   private final LiveDataset liveDataset;
   private final Keyspace keyspace;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final DatasetSwitch datasetSwitch;
   private final LostMaster lostMaster;
   private final PartialBaseKeeper partialBase;
@@ -39,7 +39,7 @@ public final class FullSyncStarter {
       ExecutorCalls executor,
       LiveDataset liveDataset,
       Keyspace keyspace,
-      DiskLog disk,
+      CurrentAof aof,
       DatasetSwitch datasetSwitch,
       LostMaster lostMaster,
       PartialBaseKeeper partialBase) {
@@ -47,7 +47,7 @@ public final class FullSyncStarter {
     this.executor = executor;
     this.liveDataset = liveDataset;
     this.keyspace = keyspace;
-    this.disk = disk;
+    this.aof = aof;
     this.datasetSwitch = datasetSwitch;
     this.lostMaster = lostMaster;
     this.partialBase = partialBase;
@@ -105,6 +105,6 @@ public final class FullSyncStarter {
         keyspace.usedBytes(),
         keyspace.evictionPolicy(),
         liveDataset.belongsToHistory(offer.id()),
-        disk.log());
+        aof.log());
   }
 }

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the master link thread.
  */
-interface FullSyncStore extends DatasetSwitch.NextLog, AutoCloseable {
+interface FullSyncStore extends DatasetSwitch.ReplacementAof, AutoCloseable {
   /**
    * Whether this transfer resumes an earlier one, so that the master sends only the rest of the
    * RDB.

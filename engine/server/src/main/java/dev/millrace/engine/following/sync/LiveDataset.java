@@ -10,7 +10,7 @@ import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.following.queue.MasterStreamQueue;
 import dev.millrace.engine.following.queue.ReplicaPosition;
 import dev.millrace.engine.keyspace.UserData;
-import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.AofLifeCycle;
 import dev.millrace.engine.replication.Replication;
 import java.io.IOException;
 import java.util.List;
@@ -41,7 +41,7 @@ public final class LiveDataset {
   private final ReplicaPosition position;
   private final ReplicaCondition condition;
   private final KeyspaceSwap datasets;
-  private final LogKeeper keeper;
+  private final AofLifeCycle lifeCycle;
   private final BooleanSupplier isLogInUse;
 
   private final Replication replication;
@@ -58,7 +58,7 @@ public final class LiveDataset {
       MasterStreamQueue queue,
       ReplicaPosition position,
       KeyspaceSwap datasets,
-      LogKeeper keeper,
+      AofLifeCycle lifeCycle,
       BooleanSupplier isLogInUse,
       Replication replication,
       LongSupplier clock) {
@@ -68,7 +68,7 @@ public final class LiveDataset {
     this.position = position;
     this.condition = position.condition();
     this.datasets = datasets;
-    this.keeper = keeper;
+    this.lifeCycle = lifeCycle;
     this.isLogInUse = isLogInUse;
 
     this.replication = replication;
@@ -156,7 +156,7 @@ public final class LiveDataset {
     if (!link.is(from)) {
       return "this server no longer replicates from that master";
     }
-    if (!keeper.isCurrent(expectedLog)) {
+    if (!lifeCycle.isCurrent(expectedLog)) {
       return "an AOF was started in the meantime from a different dataset";
     }
     String refusal = datasets.checkLibraries(sources);
@@ -172,12 +172,12 @@ public final class LiveDataset {
   }
 
   /** Starts replacing the AOF; returns null while the current AOF is still in use. */
-  LogKeeper.@Nullable Change beginChange() {
-    return isLogInUse.getAsBoolean() ? null : keeper.beginSwitch();
+  AofLifeCycle.@Nullable Change beginChange() {
+    return isLogInUse.getAsBoolean() ? null : lifeCycle.beginSwitch();
   }
 
   /** Whether all threads have stopped using the old AOF. */
-  boolean isOldLogIdle(LogKeeper.Change change) {
+  boolean isOldLogIdle(AofLifeCycle.Change change) {
     return !isLogInUse.getAsBoolean() && change.hasJournalEnded();
   }
 
@@ -208,7 +208,7 @@ public final class LiveDataset {
   }
 
   /** Installs the new dataset with its offset and history, after the AOF has been replaced. */
-  Exchange switchTo(MasterLink from, LogKeeper.Change change, DatasetSwitch.Next next) {
+  Exchange switchTo(MasterLink from, AofLifeCycle.Change change, DatasetSwitch.Next next) {
     if (!link.is(from)) {
 
       return Exchange.GIVEN_UP;

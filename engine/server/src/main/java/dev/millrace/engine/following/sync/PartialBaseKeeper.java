@@ -9,7 +9,7 @@ import dev.millrace.aof.resync.BasePart;
 import dev.millrace.aof.resync.BaseTrailer;
 import dev.millrace.engine.admin.BackgroundThread;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.concurrent.Semaphore;
@@ -39,7 +39,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
    */
   private record Retained(PartialBase partial, @Nullable SegmentedLog log) {}
 
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final Supplier<Path> directory;
   private final BackgroundThread thread;
   private final Semaphore fileLock = new Semaphore(1);
@@ -52,8 +52,8 @@ public final class PartialBaseKeeper implements AutoCloseable {
    *
    * @param directory where an anonymous file is created if there is no AOF
    */
-  public PartialBaseKeeper(DiskLog disk, Supplier<Path> directory, BackgroundThread thread) {
-    this.disk = disk;
+  public PartialBaseKeeper(CurrentAof aof, Supplier<Path> directory, BackgroundThread thread) {
+    this.aof = aof;
     this.directory = directory;
     this.thread = thread;
   }
@@ -63,7 +63,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
    * master link starts.
    */
   public void restore() {
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     try {
       PartialBase found = log == null ? null : PartialBase.findIn(log);
       retained = found == null ? null : new Retained(found, log);
@@ -200,7 +200,7 @@ public final class PartialBaseKeeper implements AutoCloseable {
       return;
     }
     boolean isUnwanted =
-        !isReplica || held.log != disk.log() || disk.state() == JournalState.DISK_FULL;
+        !isReplica || held.log != aof.log() || aof.state() == JournalState.DISK_FULL;
     if (isUnwanted && fileLock.tryAcquire()) {
       thread.run(
           () -> {

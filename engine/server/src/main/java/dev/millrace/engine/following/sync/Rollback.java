@@ -11,7 +11,7 @@ import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.KeyLoadDelay;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.recovery.LoadProgress;
 import dev.millrace.engine.recovery.PastDataset;
@@ -56,7 +56,7 @@ public final class Rollback {
   private final RollbackStart start;
   private final LiveDataset liveDataset;
   private final DatasetSwitch datasetSwitch;
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final RollbackProgress progress;
   private final SecondDatasetRoom room;
 
@@ -67,7 +67,7 @@ public final class Rollback {
       RollbackStart start,
       LiveDataset liveDataset,
       DatasetSwitch datasetSwitch,
-      DiskLog disk,
+      CurrentAof aof,
       RollbackProgress progress,
       SecondDatasetRoom room) {
     this.environment = executor.environment();
@@ -77,7 +77,7 @@ public final class Rollback {
     this.start = start;
     this.liveDataset = liveDataset;
     this.datasetSwitch = datasetSwitch;
-    this.disk = disk;
+    this.aof = aof;
     this.progress = progress;
     this.room = room;
   }
@@ -114,7 +114,7 @@ public final class Rollback {
       throws IOException, InterruptedException {
     requireCurrentLink(executor.call(() -> start.begin(link)));
     while (!executor.call(start::isLogFree) || log.writtenOffset() < state.end()) {
-      if (link.isClosed() || !disk.isWriting()) {
+      if (link.isClosed() || !aof.isWriting()) {
         throw new IOException("the replication stream could not be written to the AOF completely");
       }
       environment.sleep(TimeUnit.MILLISECONDS.toNanos(1));
@@ -213,7 +213,7 @@ public final class Rollback {
 
   /** Replaces the AOF during a rollback, by truncating it at the divergence point. */
   private record TruncatedLog(SegmentedLog oldLog, LogCut cut, @Nullable BaseInfo base)
-      implements DatasetSwitch.NextLog {
+      implements DatasetSwitch.ReplacementAof {
     @Override
     public boolean canReplace(boolean isOldLogComplete) {
       return isOldLogComplete

@@ -9,8 +9,8 @@ import dev.millrace.engine.core.ReplicaCondition;
 import dev.millrace.engine.following.link.MasterLink;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.keyspace.Keyspace;
-import dev.millrace.engine.persistence.DiskLog;
-import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.AofLifeCycle;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.replication.Replication;
 import org.jspecify.annotations.Nullable;
 
@@ -41,8 +41,8 @@ public final class RollbackStart {
       EvictionPolicy policy) {}
 
   private final Config config;
-  private final LogKeeper keeper;
-  private final DiskLog disk;
+  private final AofLifeCycle lifeCycle;
+  private final CurrentAof aof;
   private final Replication replication;
   private final ReplicaCondition condition;
   private final Keyspace keyspace;
@@ -50,15 +50,15 @@ public final class RollbackStart {
 
   public RollbackStart(
       Config config,
-      LogKeeper keeper,
-      DiskLog disk,
+      AofLifeCycle lifeCycle,
+      CurrentAof aof,
       Replication replication,
       ReplicaCondition condition,
       Keyspace keyspace,
       LiveDataset liveDataset) {
     this.config = config;
-    this.keeper = keeper;
-    this.disk = disk;
+    this.lifeCycle = lifeCycle;
+    this.aof = aof;
     this.replication = replication;
     this.condition = condition;
     this.keyspace = keyspace;
@@ -68,7 +68,7 @@ public final class RollbackStart {
   State captureState() {
     String refusal = refusal();
     return new State(
-        refusal.isEmpty() ? disk.log() : null,
+        refusal.isEmpty() ? aof.log() : null,
         refusal,
         replication.history(),
         replication.offset(),
@@ -78,7 +78,7 @@ public final class RollbackStart {
   }
 
   private String refusal() {
-    if (!keeper.mayRollBack()) {
+    if (!lifeCycle.mayRollBack()) {
       // A rollback must keep a copy of the writes that it discards, and stores it with the AOF.
       // With "appendonly no", that copy would be lost. The server then has at most a temporary AOF
       // for its replicas, which the next startup deletes.
@@ -98,7 +98,7 @@ public final class RollbackStart {
   boolean begin(MasterLink from) {
     boolean mayReadOld =
         config.replication.replDisklessLoad.value() == DisklessLoad.SWAPDB
-            || !Loading.isVisibleToClients(config, disk.bytesToRead(replication.offset()));
+            || !Loading.isVisibleToClients(config, aof.bytesToRead(replication.offset()));
     return liveDataset.beginRollback(
         from, mayReadOld ? Loading.Kind.BESIDE : Loading.Kind.BLOCKING);
   }

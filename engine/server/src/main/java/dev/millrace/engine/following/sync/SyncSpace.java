@@ -2,7 +2,7 @@ package dev.millrace.engine.following.sync;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.DiskLog;
+import dev.millrace.engine.persistence.CurrentAof;
 import dev.millrace.engine.persistence.ReplacedFiles;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -23,19 +23,18 @@ public final class SyncSpace {
 
   private record Shortage(MasterLink link, long neededBytes, long sinceNanos) {}
 
-  private final DiskLog disk;
+  private final CurrentAof aof;
   private final ReplacedFiles saved;
   private volatile @Nullable Shortage shortage;
 
-  public SyncSpace(DiskLog disk, ReplacedFiles saved) {
-    this.disk = disk;
+  public SyncSpace(CurrentAof aof, ReplacedFiles saved) {
+    this.aof = aof;
     this.saved = saved;
   }
 
   /** Records that a full sync has run out of space, and returns the error to report. */
   IOException ranOut(MasterLink link, IOException cause) {
-    shortage =
-        new Shortage(link, link.rdbBytesRead() + MARGIN_BYTES, disk.environment().nanoTime());
+    shortage = new Shortage(link, link.rdbBytesRead() + MARGIN_BYTES, aof.environment().nanoTime());
     if (aofOnDisk() == null) {
       saved.deleteOne();
     }
@@ -49,7 +48,7 @@ public final class SyncSpace {
     if (last != null
         && last.link == link
         && log != null
-        && disk.environment().nanoTime() - last.sinceNanos < RETRY_NANOS
+        && aof.environment().nanoTime() - last.sinceNanos < RETRY_NANOS
         && !log.retention().makeRoom(last.neededBytes)) {
       throw new IOException(
           "not enough disk space for a full sync, which needs at least "
@@ -69,13 +68,13 @@ public final class SyncSpace {
     } else {
       // The size of the file is unknown, so ask for more after each failure.
       log.retention()
-          .makeRoom(log.retention().freeBytes() + Math.max(MARGIN_BYTES, disk.baseBytes() / 4));
+          .makeRoom(log.retention().freeBytes() + Math.max(MARGIN_BYTES, aof.baseBytes() / 4));
     }
     return saved.advice();
   }
 
   private @Nullable SegmentedLog aofOnDisk() {
-    SegmentedLog log = disk.log();
+    SegmentedLog log = aof.log();
     return log == null || log.isInMemory() ? null : log;
   }
 }

@@ -69,7 +69,7 @@ class FullSyncTest extends SwitchFixture {
     assertThat(copy).isCompleted();
     assertThat(history().id()).isEqualTo(MASTER_ID);
     assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTER_OFFSET);
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(loading.isInProgress()).isFalse();
 
     replicate("after");
@@ -83,7 +83,7 @@ class FullSyncTest extends SwitchFixture {
     isLogInUse = true;
     CompletableFuture<Void> copy = receive();
     roundsUntil(() -> inUseChecks > 2);
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(parts.store.log().state()).isEqualTo(JournalState.RUNNING);
     assertThat(log.bases()).isEmpty();
 
@@ -103,7 +103,7 @@ class FullSyncTest extends SwitchFixture {
     link.close();
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(parts.condition.isDiverged()).isFalse();
 
     replicate("after");
@@ -119,7 +119,7 @@ class FullSyncTest extends SwitchFixture {
     isLogInUse = false;
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
 
     replicate("after");
     await().until(() -> log.writtenOffset() == parts.stream.offset());
@@ -139,7 +139,7 @@ class FullSyncTest extends SwitchFixture {
     reader.close();
     finish(copy);
     assertThat(copy).isCompletedExceptionally();
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(parts.stream.offset()).isEqualTo(offset);
     assertThat(history()).isEqualTo(StreamOnDisk.HISTORY);
     // After the aborted sync, the server treats its dataset as diverged. If it stays a replica, it
@@ -153,7 +153,7 @@ class FullSyncTest extends SwitchFixture {
     finish(copy);
     assertThat(copy).isCompleted();
     assertThat(parts.stream.offset()).isEqualTo(MASTER_OFFSET);
-    assertThat(keeper.isCurrent(null)).isTrue();
+    assertThat(lifeCycle.isCurrent(null)).isTrue();
     assertThat(directory).isEmptyDirectory();
   }
 
@@ -172,7 +172,7 @@ class FullSyncTest extends SwitchFixture {
     isLogInUse = false;
     finish(copy);
     assertThat(copy).isCompleted();
-    assertThat(keeper.isFailing()).isFalse();
+    assertThat(lifeCycle.isFailing()).isFalse();
     assertThat(log.bases()).extracting(BaseInfo::offset).containsExactly(MASTER_OFFSET);
     assertThat(history().id()).isEqualTo(MASTER_ID);
   }

@@ -17,10 +17,10 @@ import dev.millrace.engine.following.link.MasterLink.Position;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
-import dev.millrace.engine.part.SharedParts;
 import dev.millrace.engine.persistence.StreamOnDisk;
+import dev.millrace.engine.plugin.DatasetContext;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.Plugins;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.util.List;
@@ -53,9 +53,9 @@ class RollbackTest extends SwitchFixture {
    * A plugin that defines the test command {@code NOTE word}. The test's AOF contains this command,
    * so a rollback needs the plugin to replay the AOF.
    */
-  private final class Notes implements ServerPart {
+  private final class Notes implements Plugin {
     @Override
-    public List<CommandGroup> commandsOn(SharedParts shared) {
+    public List<CommandGroup> commandsOn(DatasetContext shared) {
       return List.of(table ->
           table.add(Command.named("note").arity(2).handledBy(call -> replayed.add(call.text(1)))));
     }
@@ -66,11 +66,11 @@ class RollbackTest extends SwitchFixture {
     rejoin = rejoinWith(new Notes());
   }
 
-  private Rejoin rejoinWith(ServerPart... plugins) {
+  private Rejoin rejoinWith(Plugin... plugins) {
     RollbackStart start =
         new RollbackStart(
             parts.config,
-            keeper,
+            lifeCycle,
             parts.store.log(),
             parts.replication,
             parts.condition,
@@ -79,7 +79,7 @@ class RollbackTest extends SwitchFixture {
     Rollback rollback =
         new Rollback(
             parts.config,
-            new ServerParts(List.of(plugins)),
+            new Plugins(List.of(plugins)),
             executor,
             start,
             liveDataset,
@@ -145,7 +145,7 @@ class RollbackTest extends SwitchFixture {
     assertThat(log.writtenOffset()).isEqualTo(divergenceOffset);
     assertThat(history().psyncId(divergenceOffset)).isEqualTo(SHARED);
     assertThat(parts.condition.isDiverged()).isFalse();
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(loading.isInProgress()).isFalse();
     assertThat(cutFiles()).isEqualTo(1);
 
@@ -188,7 +188,7 @@ class RollbackTest extends SwitchFixture {
     isLogInUse = false;
     finish(rejoined);
     assertThat(rejoined).isCompletedWithValue(position());
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(parts.condition.isDiverged()).isFalse();
     assertThat(cutFiles()).isZero();
     replicate("after");
@@ -217,7 +217,7 @@ class RollbackTest extends SwitchFixture {
       assertThat(rejoined).isCompletedWithValue(position());
     }
     assertThat(inUseChecks).as("the log was looked at once").isEqualTo(1);
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(loading.isInProgress()).isFalse();
     assertThat(parts.stream.offset()).isGreaterThan(divergenceOffset);
   }
@@ -232,7 +232,7 @@ class RollbackTest extends SwitchFixture {
         rejoinAsync(new MasterHistory(master.history(), master.offset(), master.offset(), false));
     finish(rejoined);
     assertThat(rejoined).isCompletedWithValue(position());
-    assertThat(keeper.isCurrent(log)).isTrue();
+    assertThat(lifeCycle.isCurrent(log)).isTrue();
     assertThat(cutFiles()).isZero();
   }
 

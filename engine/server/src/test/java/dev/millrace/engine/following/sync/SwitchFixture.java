@@ -10,8 +10,8 @@ import dev.millrace.engine.core.Loading;
 import dev.millrace.engine.core.Scripting;
 import dev.millrace.engine.following.FollowerParts;
 import dev.millrace.engine.following.link.MasterLink;
-import dev.millrace.engine.persistence.DiskLogSettings;
-import dev.millrace.engine.persistence.LogKeeper;
+import dev.millrace.engine.persistence.AofLifeCycle;
+import dev.millrace.engine.persistence.AofSettings;
 import dev.millrace.engine.persistence.StreamOnDisk;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pubsub.Messaging;
@@ -46,7 +46,7 @@ abstract class SwitchFixture {
           messaging.outbox(),
           () -> 0,
           new SplittableRandom(1));
-  final LogKeeper keeper = parts.storage.keeper();
+  final AofLifeCycle lifeCycle = parts.storage.lifeCycle();
   final MasterLink link = FollowerParts.newLink();
   boolean isLogInUse;
   int inUseChecks;
@@ -85,7 +85,7 @@ abstract class SwitchFixture {
             parts.queue,
             parts.position,
             datasets,
-            keeper,
+            lifeCycle,
             this::isLogInUse,
             parts.replication,
             () -> parts.nowMillis);
@@ -100,8 +100,8 @@ abstract class SwitchFixture {
   }
 
   final SegmentedLog openLog() throws IOException {
-    SegmentedLog log = DiskLogSettings.open(Environment.SYSTEM, parts.config);
-    keeper.resume(log);
+    SegmentedLog log = AofSettings.open(Environment.SYSTEM, parts.config);
+    lifeCycle.resume(log);
     return log;
   }
 

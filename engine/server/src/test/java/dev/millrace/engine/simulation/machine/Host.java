@@ -3,7 +3,7 @@ package dev.millrace.engine.simulation.machine;
 import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.config.Mode;
 import dev.millrace.engine.config.ServerArguments;
-import dev.millrace.engine.part.ServerPart;
+import dev.millrace.engine.plugin.Plugin;
 import dev.millrace.engine.server.Server;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
@@ -43,7 +43,7 @@ public final class Host {
   private StreamBounds bounds = new StreamBounds(16 << 10, 256L << 20, 4096, 1 << 20);
   private @Nullable Node node;
   private @Nullable SimulatedNetwork network;
-  private UnaryOperator<ServerPart> plugins = plugin -> plugin;
+  private UnaryOperator<Plugin> plugins = plugin -> plugin;
   private Consumer<Server> beforeStart = _ -> {};
   private Function<SimulatedSocket, Tap> taps = _ -> Tap.NONE;
   private Function<SimulatedSocket, Tap> openedTaps = _ -> Tap.NONE;
@@ -114,11 +114,11 @@ public final class Host {
   }
 
   /** Sets a function that may replace each plugin of the class path when a server starts. */
-  public void plugins(UnaryOperator<ServerPart> substitute) {
+  public void plugins(UnaryOperator<Plugin> substitute) {
     plugins = substitute;
   }
 
-  ServerPart substituteFor(ServerPart plugin) {
+  Plugin substituteFor(Plugin plugin) {
     return plugins.apply(plugin);
   }
 

@@ -9,9 +9,9 @@ import dev.millrace.engine.config.Release;
 import dev.millrace.engine.config.ServerArguments;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.ProcessMemory;
-import dev.millrace.engine.part.PartContext;
-import dev.millrace.engine.part.ServerPart;
-import dev.millrace.engine.part.ServerParts;
+import dev.millrace.engine.plugin.Plugin;
+import dev.millrace.engine.plugin.PluginContext;
+import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.server.Exit;
 import dev.millrace.engine.server.Server;
@@ -70,7 +70,7 @@ public final class Node {
   private final Environment environment;
   private final List<Runnable> whenEnded = new ArrayList<>();
   private @Nullable Server server;
-  private @Nullable PartContext context;
+  private @Nullable PluginContext context;
   private OptionalInt exitStatus = OptionalInt.empty();
 
   Node(World world, Host host, StreamBounds bounds, FileSystem files, ServerArguments arguments) {
@@ -105,7 +105,7 @@ public final class Node {
   }
 
   /** The server's plugin context. Empty whenever {@link #server} is empty. */
-  public Optional<PartContext> context() {
+  public Optional<PluginContext> context() {
     return server().map(_ -> context);
   }
 
@@ -157,28 +157,28 @@ public final class Node {
   }
 
   private void main(Host host, Machine machine, FileSystem files, ServerArguments arguments) {
-    ServerPart observer =
-        new ServerPart() {
+    Plugin observer =
+        new Plugin() {
           @Override
-          public void initialize(PartContext settled) {
+          public void initialize(PluginContext settled) {
             context = settled;
           }
         };
-    List<ServerPart> all = new ArrayList<>(List.of(observer));
-    for (ServerPart plugin : ServiceLoader.load(ServerPart.class, Node.class.getClassLoader())) {
+    List<Plugin> all = new ArrayList<>(List.of(observer));
+    for (Plugin plugin : ServiceLoader.load(Plugin.class, Node.class.getClassLoader())) {
       if (plugin.appliesTo(arguments.mode())) {
         all.add(host.substituteFor(plugin));
       }
     }
-    ServerParts parts = new ServerParts(machine, all);
-    Config config = new Config(arguments.mode(), parts::declare, files);
+    Plugins plugins = new Plugins(machine, all);
+    Config config = new Config(arguments.mode(), plugins::declare, files);
     try {
       new ConfigLoader(config, Release.PRODUCT).load(arguments, InputStream.nullInputStream());
       server =
           new Server(
               machine,
               config,
-              parts,
+              plugins,
               Supervision.NONE,
               () -> exit(1),
               () -> environment.newThread("shutdown", this::stop).start());

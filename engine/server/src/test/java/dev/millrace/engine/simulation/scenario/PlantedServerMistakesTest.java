@@ -81,11 +81,11 @@ class PlantedServerMistakesTest {
     REPLIES_DO_NOT_WAIT_FOR_THE_AOF(
         "under yes before the AOF",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.LogKeeper", "writtenOffset", NO_LIMIT)),
+        new Mutation("engine.persistence.AofLifeCycle", "writtenOffset", NO_LIMIT)),
     AUTO_WAITS_ONLY_FOR_REPLICAS(
         "under auto before the AOF",
         DEFAULT_SEEDS,
-        new Mutation("engine.persistence.LogKeeper", "sendableOffset", NO_LIMIT)),
+        new Mutation("engine.persistence.AofLifeCycle", "sendableOffset", NO_LIMIT)),
     REPLIES_DO_NOT_WAIT_FOR_REPLICAS(
         "before the replica's socket",
         DEFAULT_SEEDS,
@@ -104,10 +104,10 @@ class PlantedServerMistakesTest {
         "a part of a transaction|is stuck",
         DEFAULT_SEEDS,
         new Mutation("engine.recovery.StreamApplier", "mayEndTurn", TRUE)),
-    RECOVERY_IGNORES_PROOFS(
+    RECOVERY_IGNORES_CHECKSUMS(
         "has recovered .* other data than the model",
         DEFAULT_SEEDS,
-        new Mutation("aof.integrity.Proof", "checksumIn", NO_CHECKSUM)),
+        new Mutation("aof.integrity.CommandChecksum", "checksumIn", NO_CHECKSUM)),
     A_PROMOTION_IGNORES_LOCAL_WRITES(
         "other data than the model: 5/local",
         DEFAULT_SEEDS,

@@ -2,7 +2,7 @@ package dev.millrace.engine.simulation.scenario;
 
 import dev.millrace.engine.admin.debug.KeyDigests;
 import dev.millrace.engine.keyspace.ExpiryMode;
-import dev.millrace.engine.part.OwnDataset;
+import dev.millrace.engine.plugin.OwnDataset;
 import dev.millrace.engine.protocol.ReplyBuffer;
 import dev.millrace.engine.server.Insight;
 import dev.millrace.engine.snapshot.KeyspaceLoader;

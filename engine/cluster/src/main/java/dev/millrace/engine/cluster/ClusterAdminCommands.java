@@ -1,0 +1,143 @@
+package dev.millrace.engine.cluster;
+
+import dev.millrace.engine.admin.clients.Waiting;
+import dev.millrace.engine.cluster.state.Changes;
+import dev.millrace.engine.cluster.state.Changes.Failover;
+import dev.millrace.engine.cluster.state.Cluster;
+import dev.millrace.engine.cluster.state.SlotArguments;
+import dev.millrace.engine.cluster.wire.Address;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandHandler;
+import dev.millrace.engine.protocol.ReplyWriter;
+import io.netty.util.NetUtil;
+import java.util.Locale;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Parses and runs the CLUSTER subcommands that change the configuration.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class ClusterAdminCommands {
+  private final Cluster cluster;
+  private final Changes changes;
+  private final Supplier<Clients> clients;
+
+  ClusterAdminCommands(Cluster cluster, Supplier<Clients> clients) {
+    this.cluster = cluster;
+    this.changes = cluster.changes();
+    this.clients = clients;
+  }
+
+  /** Returns the handler of a mutating subcommand, or null for any other name. */
+  @Nullable CommandHandler handlerFor(String subcommand) {
+    return switch (subcommand) {
+      case "addslots" -> saveThenOk(call -> changes.slots().addSlots(slots(call)));
+      case "delslots" -> saveThenOk(call -> changes.slots().deleteSlots(slots(call)));
+      case "addslotsrange" ->
+          saveThenOk(call -> changes.slots().addSlots(SlotArguments.ranges(call, 2)));
+      case "delslotsrange" ->
+          saveThenOk(call -> changes.slots().deleteSlots(SlotArguments.ranges(call, 2)));
+      case "flushslots" -> saveThenOk(call -> changes.slots().flushSlots());
+      case "bumpepoch" -> this::bumpEpoch;
+      case "set-config-epoch" -> saveThenOk(call -> changes.slots().setEpoch(call.longArgument(2)));
+      case "meet" -> saveThenOk(this::meet);
+      case "forget" -> saveThenOk(call -> changes.forget(call.text(2)));
+      case "replicate" -> saveThenOk(call -> changes.replicate(call.text(2)));
+      case "failover" -> saveThenOk(this::failover);
+      case "reset" -> saveThenOk(this::reset);
+      case "saveconfig" -> saveThenOk(call -> {});
+      default -> null;
+    };
+  }
+
+  /**
+   * Wraps a handler that changes the cluster configuration. The wrapper replies OK once the change
+   * is on disk.
+   */
+  CommandHandler saveThenOk(CommandHandler change) {
+    return call -> {
+      change.run(call);
+      replyWhenSaved(call, ReplyWriter::ok);
+    };
+  }
+
+  /**
+   * Replies only after the cluster config file is saved. For example, a resharding tool assigns a
+   * slot to this node, waits for the reply, and then makes the old owner release the slot. If a
+   * crash could still undo the assignment, the slot could end up with no owner.
+   */
+  private void replyWhenSaved(Call call, Consumer<ReplyWriter> done) {
+    if (call.client().connection() == null) {
+      changes.save(failure -> {});
+      done.accept(call.reply());
+    } else {
+      Waiting waiting = Waiting.begin(clients.get(), call);
+      changes.save(failure ->
+          waiting.end(client -> {
+            if (failure == null) {
+              done.accept(client.reply());
+            } else {
+              client.reply().error("ERR error saving the cluster node config: " + failure);
+            }
+          }));
+    }
+    cluster.updateAndSave();
+  }
+
+  private static String lowerCaseArgument(Call call, int argument) {
+    return call.text(argument).toLowerCase(Locale.ROOT);
+  }
+
+  private static int[] slots(Call call) {
+    return IntStream.range(2, call.argc()).map(i -> SlotArguments.slot(call, i)).toArray();
+  }
+
+  private void bumpEpoch(Call call) {
+    boolean bumped = changes.slots().bumpEpoch();
+    long epoch = cluster.nodes().self().configEpoch();
+    replyWhenSaved(call, reply -> reply.simple((bumped ? "BUMPED " : "STILL ") + epoch));
+  }
+
+  private void meet(Call call) {
+    String host = call.text(2);
+    long port =
+        call.longArgument(
+            3, new CommandError("ERR Invalid TCP base port specified: " + call.text(3)));
+    long busPort =
+        call.argc() > 4
+            ? call.longArgument(
+                4, new CommandError("ERR Invalid TCP bus port specified: " + call.text(4)))
+            : port + Address.BUS_PORT_OFFSET;
+    byte[] address = NetUtil.createByteArrayFromIpAddressString(host);
+    String ip = address == null ? "" : NetUtil.bytesToIpAddress(address);
+    changes.meet(ip, port, busPort, host + ":" + call.text(3));
+  }
+
+  private void failover(Call call) {
+    changes.failover(
+        switch (call.argc() == 2
+            ? ""
+            : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
+          case "" -> Failover.AGREED;
+          case "force" -> Failover.FORCED;
+          case "takeover" -> Failover.TAKEN;
+          default -> throw CommandError.SYNTAX;
+        });
+  }
+
+  private void reset(Call call) {
+    switch (call.argc() == 2
+        ? "soft"
+        : lowerCaseArgument(call, 2) + (call.argc() > 3 ? " …" : "")) {
+      case "soft" -> changes.reset(false);
+      case "hard" -> changes.reset(true);
+      default -> throw CommandError.SYNTAX;
+    }
+  }
+}

@@ -1,0 +1,53 @@
+package dev.millrace.engine.plugin;
+
+import dev.millrace.engine.config.ReplicaOf;
+import java.util.Collection;
+import java.util.List;
+
+/**
+ * Lets the consensus plugin apply an election result to the cluster: the shard's leader becomes the
+ * master of the shard's slots, and the other nodes become replicas. A call does nothing if the
+ * change is already made or not yet possible, so the caller repeats it periodically.
+ *
+ * <p>Runs on: executor thread.
+ */
+public interface ShardRole {
+  /**
+   * Makes this node the master of its shard.
+   *
+   * @param members the addresses of the in-sync replicas, in the format of {@link ReplicaOf#text}
+   */
+  void lead(Collection<String> members);
+
+  /** Makes this node a replica of the leader with the given replication address. */
+  void follow(ReplicaOf leader);
+
+  /**
+   * Returns a string that identifies this node. On the leader, {@link #invite} and {@link
+   * #isReplica} take such a string to name a follower.
+   */
+  String describe();
+
+  /**
+   * Called on the leader to add a follower to the Redis Cluster. Does nothing if the follower
+   * already knows another cluster node.
+   *
+   * @param hosts the follower's host names or addresses, in order of preference
+   */
+  void invite(String follower, List<String> hosts);
+
+  /**
+   * Whether the given follower may take over this node's hash slots. Always true if this node has
+   * no slots. Called on the leader.
+   */
+  boolean isReplica(String follower);
+
+  /**
+   * Returns the hash slots that clients have read on this replica since the last call. They are
+   * encoded as one string, which can be sent as a command argument.
+   */
+  String takeSlotsRead();
+
+  /** Whether this node owns all of the given slots, encoded as by {@link #takeSlotsRead}. */
+  boolean owns(String slots);
+}
