@@ -95,7 +95,7 @@ enum PeakLoad {
 
   PLAIN("SETs of existing keys", new Overwrites(2, 200)),
 
-  UNPIPELINED("the same from 50 clients", new Overwrites(50, 1));
+  UNPIPELINED("SETs from 50 clients", new Overwrites(50, 1));
 
   private static final String SCRIPT =
       "local n = redis.call('INCR', KEYS[1])"
