@@ -18,10 +18,10 @@ import java.util.Arrays;
  * <p>Owned by: executor thread.
  */
 final class Eviction {
-  private static final int POOL_SIZE = 16;
+  private static final int POOL_SIZE = 32;
 
   /** The most evictions that share one round of sampling. */
-  private static final int SHARED_MAX = POOL_SIZE / 2;
+  private static final int SHARED_MAX = POOL_SIZE / 4;
 
   /** Evictions share a round only while each takes less than one in this many keys. */
   private static final int KEYS_PER_SHARED = 128;
