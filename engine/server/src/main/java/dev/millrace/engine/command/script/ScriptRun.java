@@ -79,7 +79,6 @@ final class ScriptRun {
     this.startNanos = environment.nanoTime();
     this.protocol = 2;
     this.propagates = true;
-    this.slot = -1;
     this.wrote = false;
     this.slow = false;
     this.killText = null;
