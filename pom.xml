@@ -56,7 +56,6 @@
     <chronicle-queue.version>2026.4</chronicle-queue.version>
     <netty.version>4.2.18.Final</netty.version>
     <prometheus.version>1.10.0</prometheus.version>
-    <compress-lzf.version>1.2.1</compress-lzf.version>
     <zstd-jni.version>1.6.0-1</zstd-jni.version>
     <datasketches.version>9.0.0</datasketches.version>
     <re2j.version>1.8</re2j.version>
@@ -244,11 +243,6 @@
         <groupId>com.google.re2j</groupId>
         <artifactId>re2j</artifactId>
         <version>${re2j.version}</version>
-      </dependency>
-      <dependency>
-        <groupId>com.ning</groupId>
-        <artifactId>compress-lzf</artifactId>
-        <version>${compress-lzf.version}</version>
       </dependency>
       <dependency>
         <!-- Only its native Lua 5.1 library is used, through FFM. -->

@@ -35,8 +35,8 @@ final class StringEncoder implements AutoCloseable {
   private final RdbOutput out;
   private boolean compress;
   private final @Nullable LzfAttempts attempts;
-  private final LzfBlocks lzf = new LzfBlocks();
-  private final byte[] block = new byte[LzfBlocks.BLOCK_BYTES];
+  private final LzfEncoder lzf = new LzfEncoder();
+  private final byte[] block = new byte[LzfEncoder.BLOCK_BYTES];
   private final GrowingBuffer packed = new GrowingBuffer(64 << 10);
   private final byte[] digits = new byte[20];
 
@@ -171,9 +171,9 @@ final class StringEncoder implements AutoCloseable {
       return;
     }
     int bytes = lzf.pack(block, blockFill);
-    if (bytes > 0 && bytes <= blockFill - SAVED_MIN_BYTES) {
+    if (bytes <= blockFill - SAVED_MIN_BYTES) {
       compressed(bytes);
-      out.putBytes(lzf.packed(), lzf.packedOffset(), bytes);
+      out.putBytes(lzf.packed(), 0, bytes);
     } else {
       out.putLength(blockFill);
       out.putBytes(block, 0, blockFill);
@@ -191,15 +191,12 @@ final class StringEncoder implements AutoCloseable {
 
   private void packBlock() throws IOException {
     int bytes = lzf.pack(block, blockFill);
-    if (packed.size() == 0 && (bytes < 0 || bytes > blockFill - blockFill / 16)) {
+    if (packed.size() == 0 && bytes > blockFill - blockFill / 16) {
       mode = Mode.PLAIN;
       out.putLength(total);
       out.putBytes(block, 0, blockFill);
     } else {
-      packed.append(
-          lzf.packed(),
-          lzf.packedOffset(),
-          bytes >= 0 ? bytes : lzf.packLiterally(block, blockFill));
+      packed.append(lzf.packed(), 0, bytes);
     }
     blockFill = 0;
   }
@@ -250,7 +247,6 @@ final class StringEncoder implements AutoCloseable {
 
   @Override
   public void close() {
-    lzf.release();
     packed.close();
   }
 }

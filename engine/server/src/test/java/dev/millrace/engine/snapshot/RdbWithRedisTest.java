@@ -38,8 +38,8 @@ class RdbWithRedisTest {
       keys.put(i % 7 == 0 ? Integer.toString(i) : "key:" + i, Bytes.randomValue(random, 300));
     }
     keys.put("key repeated ".repeat(20), Bytes.text(random, 1000));
-    keys.put("one block exactly", Bytes.text(random, LzfBlocks.BLOCK_BYTES));
-    keys.put("blocks", Bytes.text(random, 3 * LzfBlocks.BLOCK_BYTES + 5));
+    keys.put("one block exactly", Bytes.text(random, LzfEncoder.BLOCK_BYTES));
+    keys.put("blocks", Bytes.text(random, 3 * LzfEncoder.BLOCK_BYTES + 5));
     keys.put("noise in blocks", Bytes.noise(random, 200_000));
     byte[] mixed = Bytes.text(random, 400_000);
     System.arraycopy(Bytes.noise(random, 200_000), 0, mixed, 100_000, 200_000);
