@@ -3,11 +3,7 @@ package dev.millrace.engine.snapshot;
 import dev.millrace.engine.memory.Memory;
 
 /**
- * Decompresses an untrusted LZF string between off-heap buffers.
- *
- * <p>The LZF library's decoder is not used: it accepts only its own chunk format in Java arrays,
- * and relies on array bounds checks to catch some corruption. This decoder checks every read and
- * write explicitly.
+ * Decompresses an untrusted LZF string between off-heap buffers. Every read and write is checked.
  *
  * <p>Most runs are too short to justify calling {@link Memory#copy}, so they are copied in 8-byte
  * words. Such a copy may go past the end of the run if both buffers have room.
