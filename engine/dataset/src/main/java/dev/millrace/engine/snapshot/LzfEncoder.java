@@ -31,9 +31,6 @@ final class LzfEncoder {
   private static final int HASH_BITS = 13;
   private static final int HASH_MULTIPLIER = 0x9e3779b1;
 
-  /** The search skips one more byte for every 2^this bytes since the last repetition. */
-  private static final int SKIP_SHIFT = 6;
-
   private static final VarHandle INT =
       MethodHandles.byteArrayViewVarHandle(int[].class, ByteOrder.LITTLE_ENDIAN);
   private static final VarHandle LONG =
@@ -69,7 +66,7 @@ final class LzfEncoder {
       // One branch for both tests, because the CPU can predict neither.
       int tooFar = (DISTANCE_MAX - distance) >> 31;
       if ((tooFar | (word ^ (int) INT.get(block, (at - distance) & ~tooFar))) != 0) {
-        at += 1 + ((at - literalsFrom) >>> SKIP_SHIFT);
+        at++;
         continue;
       }
       int match = matchLength(block, at, distance, Math.min(MATCH_MAX, length - at));

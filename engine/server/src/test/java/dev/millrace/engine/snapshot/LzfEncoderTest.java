@@ -37,6 +37,14 @@ class LzfEncoderTest {
   }
 
   @Test
+  void aRepetitionShouldBeFoundAfterALongStretchOfNoise() {
+    byte[] block = Bytes.noise(new SplittableRandom(4), 30_000);
+    System.arraycopy(block, block.length - 400, block, block.length - 200, 200);
+
+    assertThat(requireRoundTrip(block).length).isLessThan(block.length * 33 / 32 - 180);
+  }
+
+  @Test
   void theResultShouldNotDependOnEarlierBlocksOrOnBytesAfterTheEnd() {
     SplittableRandom random = new SplittableRandom(3);
     byte[] buffer = repetitive(random, 400);
