@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ReplicaLink implements Tap {
   private static final Pattern ACK = Pattern.compile("\nACK\r\n\\$\\d+\r\n(\\d+)\r\n");
+  private static final Pattern PSYNC = Pattern.compile("\nPSYNC\r\n(?:.+\r\n){3}(\\d+)\r\n");
   private static final long LATE_NANOS = Duration.ofMillis(8).toNanos();
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -50,6 +51,8 @@ final class ReplicaLink implements Tap {
   private long caughtUpNanos = NEVER;
   private long lateNanos = Long.MIN_VALUE;
   private long sentOffset;
+  private long requestedOffset;
+  private long resumedOffset;
   private Format format = Format.UNKNOWN;
   private byte[] partialFrame = {};
   private String partialRequest = "";
@@ -103,6 +106,11 @@ final class ReplicaLink implements Tap {
     return lastAck == null ? 0 : lastAck.offset();
   }
 
+  /** What the replica says that it has: in an ACK, or in a PSYNC that the master has accepted. */
+  long reportedOffset() {
+    return Math.max(acknowledgedOffset(), resumedOffset);
+  }
+
   void executed(Write write) {
     if (caughtUpNanos != NEVER) {
       unsent.add(write);
@@ -137,6 +145,10 @@ final class ReplicaLink implements Tap {
     if (line.contains("fell behind the backlog") && line.contains(replica.address())) {
       caughtUpNanos = NEVER;
     }
+    String asked = replica.address() + ":" + socket.remote().getPort() + " asked for";
+    if (line.contains(asked) && line.contains("; partial resync")) {
+      resumedOffset = requestedOffset;
+    }
   }
 
   @Override
@@ -144,6 +156,11 @@ final class ReplicaLink implements Tap {
     String requests = partialRequest + StandardCharsets.ISO_8859_1.decode(bytes);
     hasAskedToSync |= requests.contains("\nPSYNC\r");
     partialRequest = requests;
+    Matcher psync = PSYNC.matcher(requests);
+    if (psync.find()) {
+      // PSYNC names the first byte that is missing, and counts from 1.
+      requestedOffset = Long.parseLong(psync.group(1)) - 1;
+    }
     Matcher ack = ACK.matcher(requests);
     while (ack.find()) {
       partialRequest = requests.substring(ack.end());
