@@ -22,7 +22,8 @@ record WaitRules(Deployment deployment, Member member, List<ReplicaLink> links, 
     if (replicas > 0) {
       tally.countRun(Check.WAIT);
       member.require(
-          links.stream().filter(link -> link.reportedOffset() >= write.offset()).count() >= replicas,
+          links.stream().filter(link -> link.reportedOffset() >= write.offset()).count()
+              >= replicas,
           "counts a replica for WAIT that has not acknowledged " + write);
     }
   }
