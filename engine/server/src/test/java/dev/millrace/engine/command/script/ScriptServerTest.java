@@ -204,13 +204,18 @@ class ScriptServerTest {
         RespClient binary = RespClient.connect(server.port())) {
       RespClient theirs = redis.client();
       binary.call("FUNCTION", "LOAD", library);
-      assertThat(binary.wire("FUNCTION", "DUMP"))
-          .isEqualTo(loaded(theirs, library).wire("FUNCTION", "DUMP"));
+      theirs.call("FUNCTION", "LOAD", library);
+      // LZF has many encodings of one string, so each server must read the other's.
       byte[] payload = bulk(binary.wire("FUNCTION", "DUMP"));
+      byte[] theirPayload = bulk(theirs.wire("FUNCTION", "DUMP"));
+      assertThat(payload).hasSizeLessThan(library.length() / 10);
       assertThat(text(theirs, "FUNCTION", "RESTORE", payload, "FLUSH")).isEqualTo("OK");
+      assertThat(text(binary, "FUNCTION", "RESTORE", theirPayload, "FLUSH")).isEqualTo("OK");
       assertThat(text(theirs, "FCALL", "f", 0, "a")).isEqualTo("a");
       for (Object[] command :
           new Object[][] {
+            {"CONFIG", "SET", "rdbcompression", "no"},
+            {"FUNCTION", "DUMP"},
             {"FUNCTION", "RESTORE", payload},
             {"FUNCTION", "RESTORE", payload, "REPLACE"},
             {"FUNCTION", "RESTORE", payload, "FLUSH"},
@@ -224,11 +229,6 @@ class ScriptServerTest {
         assertThat(binary.wire(command)).isEqualTo(theirs.wire(command));
       }
     }
-  }
-
-  private static RespClient loaded(RespClient client, String library) {
-    client.call("FUNCTION", "LOAD", library);
-    return client;
   }
 
   private static byte[] bulk(String wire) {
