@@ -148,9 +148,12 @@ class ProductionPageTest {
     return found.group(1);
   }
 
-  /** A file that the server deletes meanwhile counts as empty. */
+  /**
+   * Leaves out the ledger, whose 1.4 MB cannot be scaled down and would count as 700 MB. A file
+   * that the server deletes meanwhile counts as empty.
+   */
   private static long bytes(File file) {
-    File[] children = file.listFiles();
+    File[] children = file.listFiles((parent, name) -> !name.equals("ledger"));
     return children == null
         ? file.length()
         : Arrays.stream(children).mapToLong(ProductionPageTest::bytes).sum();
