@@ -1,5 +1,6 @@
 package dev.millrace.engine.simulation.scenario;
 
+import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.WholeFile;
 import dev.millrace.aof.format.BaseName;
@@ -55,7 +56,9 @@ public final class Restores {
     FROM_MASTER,
     FROM_REPLICA,
     SINGLE_KEY,
-    REFUSED
+    REFUSED,
+    /** Segment 0 is there, but the base that it continues has been removed. */
+    REFUSED_WITHOUT_BASE_AT_ZERO
   }
 
   private final Tool tool;
@@ -113,6 +116,7 @@ public final class Restores {
     private final Member member;
     private final Draw draw;
     private long dueNanos;
+    private long probedBase;
 
     Sampler(World world, Deployment deployment, Model model, Member member, Draw draw) {
       this.world = world;
@@ -123,26 +127,45 @@ public final class Restores {
     }
 
     void roundEnded(Insight server) {
-      if (world.nanos() < dueNanos
+      SegmentedLog log = server.storage().store().log().log();
+      if (log == null
+          || log.writtenOffset() == 0
           || member.events.isOngoing(Event.NO_AOF, Event.REPLACEMENT)
           || member.events.since(0, Event.CORRUPTION)) {
         return;
       }
-      SegmentedLog log = server.storage().store().log().log();
-      if (log == null || log.writtenOffset() == 0) {
+      restoreWithoutBaseAtZero(server, log);
+      if (world.nanos() >= dueNanos) {
+        dueNanos = world.nanos() + draw.millis(1000, 8000).toNanos();
+        restoreRandomOffset(server, log);
+      }
+    }
+
+    /** Random moments rarely fall between the first rewrite and the deletion of segment 0. */
+    private void restoreWithoutBaseAtZero(Insight server, SegmentedLog log) {
+      List<BaseInfo> bases = log.bases().reversed();
+      if (bases.size() < 2
+          || bases.getFirst().offset() != 0
+          || bases.get(1).offset() == probedBase) {
         return;
       }
-      dueNanos = world.nanos() + draw.millis(1000, 8000).toNanos();
+      probedBase = bases.get(1).offset();
+      SimulatedDisk copy = member.disk.snapshot();
+      copy.remove(Member.AOF_DIRECTORY, new BaseName(0).fileName());
+      restore(
+          server, copy, draw.random().nextLong(probedBase), Outcome.REFUSED_WITHOUT_BASE_AT_ZERO);
+    }
+
+    private void restoreRandomOffset(Insight server, SegmentedLog log) {
       // The server reports -1 until the ledger has the first base, which the manifest lists
       // earlier.
       long reported = log.oldestRestorableOffset();
       long oldest = reported == -1 ? log.held().start() : reported;
       long from = draw.of(List.of(0L, log.held().start(), oldest));
       long offset = draw.oneIn(6) ? from : draw.random().nextLong(from, log.writtenOffset() + 1);
-      AofFiles files = AofFiles.of(member);
       SimulatedDisk copy = member.disk.snapshot();
       boolean mayRefuse =
-          offset < Math.min(oldest, files.newestBase())
+          offset < Math.min(oldest, AofFiles.of(member).newestBase())
               || member.events.since(0, Event.REMOVAL)
               || mayLackRecordOfEmptyStart(log, offset);
       if (draw.oneIn(4) && !log.bases().isEmpty()) {
@@ -150,6 +173,12 @@ public final class Restores {
         copy.remove(Member.AOF_DIRECTORY, new BaseName(log.bases().getLast().offset()).fileName());
         mayRefuse = true;
       }
+      restore(server, copy, offset, mayRefuse ? Outcome.REFUSED : null);
+    }
+
+    /** A refusal counts as {@code refused}, and is a failure if that is null. */
+    private void restore(
+        Insight server, SimulatedDisk copy, long offset, @Nullable Outcome refused) {
       Outcome source =
           server.storage().store().stream().isFollowing()
               ? Outcome.FROM_REPLICA
@@ -157,10 +186,10 @@ public final class Restores {
       String id = member.aof.id();
       model.observe(
           Tally.Check.RESTORE,
-          "a restore to %d from %s with %s has".formatted(offset, member, files),
+          "a restore to %d from %s with %s has".formatted(offset, member, AofFiles.of(member)),
           id,
           model.lastBoundary(id, offset),
-          claim(copy.mount().getPath(Member.AOF_DIRECTORY), offset, source, mayRefuse));
+          claim(copy.mount().getPath(Member.AOF_DIRECTORY), offset, source, refused));
     }
 
     /** The ledger is not written while the disk is full or failing. */
@@ -169,7 +198,8 @@ public final class Restores {
           && member.events.since(0, Event.TIGHT_DISK, Event.FAILING_DISK);
     }
 
-    private Model.Claim claim(Path directory, long offset, Outcome source, boolean mayRefuse) {
+    private Model.Claim claim(
+        Path directory, long offset, Outcome source, @Nullable Outcome refused) {
       boolean ignoresLocal = deployment.since(0, Event.LOCAL_WRITE);
       return (expected, scratch) -> {
         try {
@@ -180,8 +210,11 @@ public final class Restores {
               ? checkSingleKeys(directory, offset, all, scratch)
               : difference;
         } catch (IOException refusal) {
-          outcomes.merge(Outcome.REFUSED, 1, Integer::sum);
-          return mayRefuse ? "" : "been refused within the reported period: " + refusal;
+          if (refused == null) {
+            return "been refused within the reported period: " + refusal;
+          }
+          outcomes.merge(refused, 1, Integer::sum);
+          return "";
         }
       };
     }
