@@ -1,7 +1,6 @@
 package dev.millrace.engine.persistence;
 
 import dev.millrace.backlog.Environment;
-import dev.millrace.engine.config.Config;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.Dataset;
 import dev.millrace.engine.core.Loading;
@@ -18,7 +17,7 @@ final class StorageParts {
   final RequestRing ring = new RequestRing(Environment.SYSTEM, 16);
   final Loading loading = new Loading();
   final ReplicaCondition condition = new ReplicaCondition(loading, new DataAge(() -> 0, () -> 10));
-  final ForeignDumps dumps = new ForeignDumps(Environment.SYSTEM, new Config());
+  final ForeignDumps dumps;
   final RdbHeaders headers;
   final DatasetPosition position;
   final Snapshots snapshots;
@@ -29,6 +28,7 @@ final class StorageParts {
     Environment system = Environment.SYSTEM;
     position = new DatasetPosition(system, store.stream, condition);
     position.history(StreamOnDisk.HISTORY);
+    dumps = new ForeignDumps(system, store.config);
     headers = new RdbHeaders(dataset.clock, dataset.keyspace, position, dumps);
     snapshots =
         new Snapshots(
