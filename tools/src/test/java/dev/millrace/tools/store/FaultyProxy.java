@@ -128,8 +128,7 @@ public final class FaultyProxy implements AutoCloseable {
     if (fault == Fault.STALL) {
       Thread.sleep(Long.MAX_VALUE);
     }
-    Matcher length = LENGTH.matcher(head);
-    byte[] body = in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
+    byte[] body = readBody(head, in);
     byte[] reply =
         fault == Fault.UNAVAILABLE
             ? "HTTP/1.1 503 Unavailable\r\nContent-Length: 0\r\nConnection: close\r\n\r\n"
@@ -157,8 +156,10 @@ public final class FaultyProxy implements AutoCloseable {
           .write(closing(EXPECT.matcher(head).replaceAll("")).getBytes(ISO_8859_1));
       store.getOutputStream().write(body);
       InputStream in = new BufferedInputStream(store.getInputStream());
-      return (closing(readHead(in)) + new String(in.readAllBytes(), ISO_8859_1))
-          .getBytes(ISO_8859_1);
+      // Do not wait for the end of the stream: SeaweedFS occasionally leaves the connection open.
+      String replyHead = readHead(in);
+      byte[] replyBody = head.startsWith("HEAD ") ? new byte[0] : readBody(replyHead, in);
+      return (closing(replyHead) + new String(replyBody, ISO_8859_1)).getBytes(ISO_8859_1);
     }
   }
 
@@ -177,5 +178,11 @@ public final class FaultyProxy implements AutoCloseable {
       head.append((char) character);
     }
     return head.toString();
+  }
+
+  /** Neither the S3 client nor SeaweedFS uses chunked encoding. */
+  private static byte[] readBody(String head, InputStream in) throws IOException {
+    Matcher length = LENGTH.matcher(head);
+    return in.readNBytes(length.find() ? Integer.parseInt(length.group(1)) : 0);
   }
 }
