@@ -16,6 +16,10 @@ import org.jspecify.annotations.Nullable;
  * provides a duplicate descriptor for {@code sendfile}, except with NIO or TLS. {@link #writeFile}
  * works with every transport.
  *
+ * <p>A write returns once the event loop has offered it to the socket, which never waits for the
+ * peer. The loop's share of the work, such as encryption, thus belongs to the transfer's turn, and
+ * the loop has work from only as many transfers as have a turn.
+ *
  * <p>Owned by: the transfer, on one thread at a time.
  */
 public final class TakenSocket implements AutoCloseable {
@@ -88,8 +92,9 @@ public final class TakenSocket implements AutoCloseable {
   private CompletableFuture<Long> write(ByteBuffer buffer) {
     CompletableFuture<Long> done = new CompletableFuture<>();
     long bytes = buffer.remaining();
+    CompletableFuture<Void> offered = new CompletableFuture<>();
     lastWrite = done;
-    connection.write(
+    connection.enqueue(
         buffer,
         () -> {
           if (connection.isOpen()) {
@@ -97,7 +102,11 @@ public final class TakenSocket implements AutoCloseable {
           } else {
             done.completeExceptionally(new ClosedChannelException());
           }
+          // An event loop that has stopped releases the buffer, but runs no other action.
+          offered.complete(null);
         });
+    connection.flush(() -> offered.complete(null));
+    offered.join();
     return done;
   }
 

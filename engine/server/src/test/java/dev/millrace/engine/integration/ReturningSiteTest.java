@@ -48,6 +48,12 @@ class ReturningSiteTest {
   private static final long SLOW_LINK_BYTES_PER_SECOND = MB;
   private static final long FAST = 1L << 30;
 
+  /**
+   * A hundred replicas share 1.4 GB evenly, so the first ends with the last. Test JVMs run without
+   * C2, where TLS manages about 25 MB/s on a core.
+   */
+  private static final Duration CATCH_UP_TIMEOUT = Duration.ofMinutes(6);
+
   /** Sixteen for transfers, one each for their waits and for lookups, and four compressors. */
   private static final int THREADS_MAX = 22;
 
@@ -175,7 +181,7 @@ class ReturningSiteTest {
   private void awaitWatchingNear(Peer master, Peer near, Peer replica, long offset) {
     Pattern line = Pattern.compile("port=" + near.port() + ",.*lag_seconds=(\\d+)");
     await()
-        .atMost(Followers.TIMEOUT)
+        .atMost(CATCH_UP_TIMEOUT)
         .pollDelay(Duration.ZERO)
         .until(() -> {
           Matcher lag = line.matcher(master.client().text("INFO", "replication"));

@@ -22,6 +22,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -362,6 +363,34 @@ class NetworkServerTest {
             .isInstanceOf(EOFException.class);
       }
       assertThat(client.send(PING).read(7)).isEqualTo("+PONG\r\n");
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(TransportChoice.class)
+  void aWriteToATakenSocketShouldWaitForTheEventLoopButNotForThePeer(TransportChoice transport)
+      throws Exception {
+    try (FakeExecutor server = FakeExecutor.on(transport);
+        RawClient _ = new RawClient(server.server.port());
+        TakenSocket taken = onlyConnection(server).takeSocket().get(10, TimeUnit.SECONDS)) {
+      ByteBuffer chunk = ByteBuffer.allocate(TakenSocket.COPY_BYTES);
+      CompletableFuture<Void> otherWork = new CompletableFuture<>();
+      CompletableFuture<Void> busy = new CompletableFuture<>();
+      taken
+          .connection()
+          .flush(() -> {
+            busy.complete(null);
+            otherWork.completeOnTimeout(null, 200, TimeUnit.MILLISECONDS).join();
+          });
+      busy.join();
+
+      CompletableFuture<Long> written = taken.writeBytes(chunk);
+      assertThat(otherWork).isDone();
+
+      // The peer reads nothing, so a write eventually returns with its bytes unsent.
+      while (written.copy().completeOnTimeout(0L, 200, TimeUnit.MILLISECONDS).get() > 0) {
+        written = taken.writeBytes(chunk.clear());
+      }
     }
   }
 
