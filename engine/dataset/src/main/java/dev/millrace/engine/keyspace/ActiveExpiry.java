@@ -23,6 +23,9 @@ final class ActiveExpiry {
   private static final double HIGH_STALE_FRACTION = 0.25;
   private static final int FIELDS_PER_STEP = 64;
 
+  /** A large hash in which so many steps find nothing gives way to the other hashes. */
+  private static final int EMPTY_STEPS_MAX = 16;
+
   private final Keyspace keyspace;
   private final EntryVisitor sample = this::sample;
   private final EntrySample keys = new EntrySample();
@@ -166,25 +169,23 @@ final class ActiveExpiry {
 
   /**
    * Deletes expired hash fields for about the given time. Visits each database at most once,
-   * scanning its hashes that have field TTLs.
+   * scanning its hashes that are due.
    */
   private void fieldSlice(long budgetNanos) {
     long deadline = keyspace.clock().nanos() + budgetNanos;
-    long expired = 0;
+    // Deleted fields, and hashes that are no longer due.
+    long progress = 0;
     long checked = 0;
     fieldsBehind = false;
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(nextFieldDatabase);
-      boolean more = database.tables().withExpiringFields().size() > 0;
-      while (more) {
-        more = database.tables().scanExpiringFields(candidates::add);
-        checked += candidates.size();
-        while (!candidates.isEmpty()) {
-          long entry = candidates.remove();
-          expired += database.tables().isCopy(entry) ? 0 : expireFields(database, entry, deadline);
-        }
+      ExpiringHashes due = database.tables().withExpiringFields();
+      long millis = keyspace.clock().millis();
+      for (long entry = due.nextDue(millis); entry != 0; entry = due.nextDue(millis)) {
+        checked++;
+        progress += database.tables().isCopy(entry) ? 0 : expireFields(database, entry, deadline);
         if (keyspace.clock().nanos() >= deadline) {
-          fieldsBehind = isAboveStaleLimit(expired, checked);
+          fieldsBehind = isAboveStaleLimit(progress, checked);
           return;
         }
       }
@@ -192,19 +193,19 @@ final class ActiveExpiry {
     }
   }
 
-  /** Deletes a hash's expired fields in batches, until a batch is empty or the deadline passes. */
+  /** Scans a hash in steps. Returns the number of deleted fields, plus 1 if the scan has ended. */
   private int expireFields(Database database, long entry, long deadline) {
     ValueType type = keyspace.store().typeOf(entry);
-    long hash = keyspace.hashOf(entry);
     int all = 0;
-    int found;
+    int emptySteps = 0;
     do {
-      found = type.expireSome(database, entry, FIELDS_PER_STEP);
+      int found = type.expireSome(database, entry, FIELDS_PER_STEP);
       all += found;
-      // Deleting the last field also deletes the hash.
-    } while (found > 0
-        && database.tables().withExpiringFields().contains(entry, hash)
-        && keyspace.clock().nanos() < deadline);
+      emptySteps += found == 0 ? 1 : 0;
+      if (!database.tables().withExpiringFields().isStillDue()) {
+        return all + 1;
+      }
+    } while (emptySteps < EMPTY_STEPS_MAX && keyspace.clock().nanos() < deadline);
     return all;
   }
 

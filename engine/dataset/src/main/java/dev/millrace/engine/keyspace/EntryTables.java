@@ -28,20 +28,19 @@ class EntryTables implements AutoCloseable {
   private final EntryStore store;
   private final Dict entries;
   private final Dict expiring;
-  private final Dict withExpiringFields;
+  private final ExpiringHashes withExpiringFields;
   private final Dict locallyExpiring;
   private final SecondaryIndexes indexes;
   private long expiryCursor;
-  private long fieldCursor;
   private double averageTtlMillis;
 
   EntryTables(EntryStore store, EntryKeys keys) {
     this.store = store;
     this.entries = new Dict(store.memory(), keys);
     this.expiring = new Dict(store.memory(), keys);
-    this.withExpiringFields = new Dict(store.memory(), keys);
     this.locallyExpiring = new Dict(store.memory(), keys);
     this.indexes = new SecondaryIndexes(store.memory());
+    this.withExpiringFields = new ExpiringHashes(store.memory(), indexes);
   }
 
   final SecondaryIndexes indexes() {
@@ -117,7 +116,7 @@ class EntryTables implements AutoCloseable {
       expiring.insert(entry, hash);
     }
     if (Entry.hasExpiringFields(entry)) {
-      withExpiringFields.insert(entry, hash);
+      withExpiringFields.add(entry, hash);
     }
   }
 
@@ -133,7 +132,7 @@ class EntryTables implements AutoCloseable {
       removeLocalExpiry(entry, hash);
     }
     if (Entry.hasExpiringFields(entry)) {
-      withExpiringFields.removeEntry(entry, hash);
+      withExpiringFields.remove(entry, hash);
     }
   }
 
@@ -148,27 +147,25 @@ class EntryTables implements AutoCloseable {
   final void replace(long old, long entry, long hash) {
     store.edits++;
     replaceEntry(old, entry, hash);
-    replace(expiring, old, Entry.hasExpiry(old), entry, Entry.hasExpiry(entry), hash);
-    replace(
-        withExpiringFields,
-        old,
-        Entry.hasExpiringFields(old),
-        entry,
-        Entry.hasExpiringFields(entry),
-        hash);
+    replaceExpiring(old, entry, hash);
+    if (Entry.hasExpiringFields(old)) {
+      withExpiringFields.remove(old, hash);
+    }
+    if (Entry.hasExpiringFields(entry)) {
+      withExpiringFields.add(entry, hash);
+    }
     if (removeLocalExpiry(old, hash) && Entry.hasExpiry(entry)) {
       locallyExpiring.insert(entry, hash);
     }
   }
 
-  private static void replace(
-      Dict in, long old, boolean wasIn, long entry, boolean belongsIn, long hash) {
-    if (wasIn && belongsIn) {
-      in.replace(old, entry, hash);
-    } else if (belongsIn) {
-      in.insert(entry, hash);
-    } else if (wasIn) {
-      in.removeEntry(old, hash);
+  private void replaceExpiring(long old, long entry, long hash) {
+    if (Entry.hasExpiry(old) && Entry.hasExpiry(entry)) {
+      expiring.replace(old, entry, hash);
+    } else if (Entry.hasExpiry(entry)) {
+      expiring.insert(entry, hash);
+    } else if (Entry.hasExpiry(old)) {
+      expiring.removeEntry(old, hash);
     }
   }
 
@@ -178,8 +175,10 @@ class EntryTables implements AutoCloseable {
    */
   void encodingChanged(long entry, long hash, boolean hadExpiringFields) {
     boolean has = Entry.hasExpiringFields(entry);
-    if (has != hadExpiringFields) {
-      replace(withExpiringFields, entry, hadExpiringFields, entry, has, hash);
+    if (has && !hadExpiringFields) {
+      withExpiringFields.add(entry, hash);
+    } else if (hadExpiringFields && !has) {
+      withExpiringFields.remove(entry, hash);
     }
   }
 
@@ -240,18 +239,8 @@ class EntryTables implements AutoCloseable {
   }
 
   /** The hashes that have field TTLs. */
-  Dict withExpiringFields() {
+  ExpiringHashes withExpiringFields() {
     return withExpiringFields;
-  }
-
-  /**
-   * Scans one more bucket of the table that lists the Redis hashes with field TTLs.
-   *
-   * @return false when the scan is complete
-   */
-  boolean scanExpiringFields(EntryVisitor visitor) {
-    fieldCursor = withExpiringFields.scan(fieldCursor, visitor);
-    return fieldCursor != 0;
   }
 
   void updateAverageTtl(long sampleMillis) {
@@ -322,7 +311,6 @@ class EntryTables implements AutoCloseable {
   boolean rehashStep(int buckets) {
     boolean more = entries.isRehashing() && entries.rehashStep(buckets);
     more |= expiring.rehashStep(buckets);
-    more |= withExpiringFields.rehashStep(buckets);
     return locallyExpiring.rehashStep(buckets) || more;
   }
 
@@ -338,10 +326,9 @@ class EntryTables implements AutoCloseable {
     switch (cursor.part()) {
       case 0 -> cursor.advance(compactEntries(at, mover, relocation));
       case 1 -> cursor.advance(expiring.compact(at, mover, Relocation.NONE));
-      case 2 -> cursor.advance(withExpiringFields.compact(at, mover, Relocation.NONE));
-      case 3 -> cursor.advance(locallyExpiring.compact(at, mover, Relocation.NONE));
+      case 2 -> cursor.advance(locallyExpiring.compact(at, mover, Relocation.NONE));
       default -> {
-        int type = cursor.part() - 4;
+        int type = cursor.part() - 3;
         if (indexes.next(type) < 0) {
           return false;
         }
@@ -386,12 +373,10 @@ class EntryTables implements AutoCloseable {
    */
   void clear(LazyFree lazyFree) {
     lazyFree.takeTables(expiring, false);
-    lazyFree.takeTables(withExpiringFields, false);
     lazyFree.takeTables(locallyExpiring, false);
     lazyFree.takeTables(entries, true);
     indexes.clear(lazyFree);
     expiryCursor = 0;
-    fieldCursor = 0;
     averageTtlMillis = 0;
   }
 
@@ -399,11 +384,9 @@ class EntryTables implements AutoCloseable {
   void exchange(EntryTables other) {
     entries.exchange(other.entries);
     expiring.exchange(other.expiring);
-    withExpiringFields.exchange(other.withExpiringFields);
     locallyExpiring.exchange(other.locallyExpiring);
     indexes.exchange(other.indexes);
     expiryCursor = 0;
-    fieldCursor = 0;
     averageTtlMillis = 0;
   }
 
@@ -412,7 +395,6 @@ class EntryTables implements AutoCloseable {
   public void close() {
     entries.close();
     expiring.close();
-    withExpiringFields.close();
     locallyExpiring.close();
   }
 }

@@ -62,6 +62,11 @@ public final class KeyExpiry {
     return true;
   }
 
+  /** Changes the {@linkplain ExpiringHashes due time} of a hash with field TTLs. */
+  public void rescheduleFields(long entry, long hash, long dueMillis) {
+    database.tables().withExpiringFields().reschedule(entry, hash, dueMillis);
+  }
+
   /** When the entry expires, or {@link Database#NO_EXPIRY}. */
   public long at(long entry) {
     return Entry.expireAt(entry);

@@ -22,11 +22,21 @@ final class SecondaryIndexes {
     this.tree = new Tree(memory, Long::compare);
   }
 
+  boolean has(int type) {
+    return states[type] != 0;
+  }
+
   long of(int type) {
     if (states[type] == 0) {
       states[type] = memory.allocateZeroed(Tree.STATE_BYTES);
     }
     return states[type];
+  }
+
+  /** Frees the state of an index, but not its nodes. */
+  void drop(int type) {
+    memory.free(states[type]);
+    states[type] = 0;
   }
 
   /** See {@link Tree#compact}. */
@@ -55,8 +65,7 @@ final class SecondaryIndexes {
       Tree flushed = new Tree(memory, Long::compare);
       flushed.load(states[type]);
       lazyFree.release(effort -> flushed.freeSome(effort, _ -> {}));
-      memory.free(states[type]);
-      states[type] = 0;
+      drop(type);
     }
   }
 

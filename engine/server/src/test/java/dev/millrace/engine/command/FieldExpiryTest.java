@@ -148,6 +148,44 @@ class FieldExpiryTest {
     }
   }
 
+  /** A slice without time visits one hash. */
+  @ParameterizedTest
+  @ValueSource(strings = {"HLEN h7", "RENAME h7 other", "MOVE h7 1", "EXPIRE h7 500"})
+  void activeExpiryShouldGoStraightToTheHashThatIsDue(String change) {
+    try (CommandRunner runner = new CommandRunner(1)) {
+      for (int i = 0; i < 2000; i++) {
+        wire(runner, "HSET h" + i + " token v code v");
+        wire(runner, "HEXPIRE h" + i + " 3600 FIELDS 1 token");
+      }
+      wire(runner, "HPEXPIRE h7 100 FIELDS 1 code");
+      assertThat(wire(runner, change)).doesNotStartWith("-");
+      runner.advanceMillis(101);
+
+      runner.keyspace().expireSlice(0);
+
+      assertThat(runner.keyspace().statistics().expiredFields()).isOne();
+    }
+  }
+
+  @Test
+  void aLargeHashThatStaysDueShouldNotHoldUpTheOthers() {
+    try (CommandRunner runner = new CommandRunner(1)) {
+      for (int i = 0; i < 5000; i++) {
+        wire(runner, "HSET large f" + i + " v");
+      }
+      wire(runner, "HPEXPIRE large 50 FIELDS 1 f0");
+      wire(runner, "HEXPIRE large 3600 FIELDS 1 f0");
+      wire(runner, "HSET small f v");
+      wire(runner, "HPEXPIRE small 100 FIELDS 1 f");
+      runner.advanceMillis(101);
+
+      runner.keyspace().expireSlice(0);
+      runner.keyspace().expireSlice(0);
+
+      assertThat(wire(runner, "DBSIZE")).isEqualTo(":1\r\n");
+    }
+  }
+
   @Test
   void shouldPropagateOnlyAbsoluteTimesAndDeletions() {
     try (CommandRunner runner = new CommandRunner(1)) {
