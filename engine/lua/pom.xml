@@ -13,10 +13,6 @@
   <artifactId>millrace-lua</artifactId>
   <name>Millrace: Lua 5.1</name>
 
-  <properties>
-    <millrace.previous.module>millrace-dataset</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

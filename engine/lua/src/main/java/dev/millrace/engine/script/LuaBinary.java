@@ -51,12 +51,17 @@ final class LuaBinary {
   }
 
   static byte[] read() throws IOException {
-    String name = resource();
+    return read(resource());
+  }
+
+  static byte[] read(String name) throws IOException {
     try (InputStream packed = LuaBinary.class.getResourceAsStream("/" + name)) {
       if (packed == null) {
         throw new FileNotFoundException(name + " is not on the class path");
       }
-      return packed.readAllBytes();
+      byte[] library = packed.readAllBytes();
+      StringHashPatch.apply(library);
+      return library;
     }
   }
 
