@@ -10,6 +10,8 @@ import java.util.List;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Tests the effective JVM settings that result from the server's flag files. */
 class ServerFlagsTest {
@@ -38,6 +40,11 @@ class ServerFlagsTest {
   }
 
   @Test
+  void theJvmShouldReturnTheMemoryThatScriptsHaveFreed() throws Exception {
+    assertThat(settings("-Xlog:trimnative")).contains("Periodic native trim enabled");
+  }
+
+  @Test
   void shouldLetTheUserEnlargeTheYoungGeneration() throws Exception {
     assertThat(settings("-Xmn16m")).containsPattern(" MaxNewSize += 16777216 ");
   }
@@ -47,11 +54,12 @@ class ServerFlagsTest {
     assertThat(settings("@../config/jvm.flags")).containsPattern(" UseBASE64Intrinsics += false ");
   }
 
-  @Test
-  void everyMethodExcludedFromJitInliningShouldExist() throws Exception {
+  @ParameterizedTest
+  @ValueSource(strings = {"program.flags", "server.flags"})
+  void everyMethodInACompileCommandShouldExist(String file) throws Exception {
     List<MatchResult> named =
-        Pattern.compile("dontinline,(\\S+)::(\\w+)")
-            .matcher(Files.readString(Path.of("../config/server.flags")))
+        Pattern.compile("CompileCommand=\\w+,(\\S+)::(\\w+)")
+            .matcher(Files.readString(Path.of("../config", file)))
             .results()
             .toList();
 
