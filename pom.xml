@@ -48,8 +48,6 @@
     <!-- Test JVMs per module, in the quick tier and for the slow tier's servers. Maven builds three modules at once (.mvn/maven.config). -->
     <millrace.quick.forks>1</millrace.quick.forks>
     <millrace.test.forks>2</millrace.test.forks>
-    <!-- The module that this one waits for in the long tier: see the profile "long". -->
-    <millrace.previous.module>millrace</millrace.previous.module>
 
     <disruptor.version>4.0.0</disruptor.version>
     <jctools.version>4.0.7</jctools.version>
@@ -660,7 +658,7 @@
       </build>
     </profile>
     <profile>
-      <!-- The long tier: the tests tagged "long" and no others, one at a time, because some assert on timing. -->
+      <!-- The long tier: the tests tagged "long" and no others. Run it with -T1, because some assert on timing. -->
       <id>long</id>
       <properties>
         <millrace.tags>long</millrace.tags>
@@ -677,22 +675,6 @@
                 <phase>none</phase>
               </execution>
             </executions>
-          </plugin>
-          <plugin>
-            <!--
-              A profile cannot cancel the -T3 of .mvn/maven.config, but it can leave Maven only one module to build at a time: each
-              module waits for the previous one. A dependency of a plugin that never runs orders modules and changes no class path.
-            -->
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-site-plugin</artifactId>
-            <version>3.3</version>
-            <dependencies>
-              <dependency>
-                <groupId>dev.millrace</groupId>
-                <artifactId>${millrace.previous.module}</artifactId>
-                <version>${project.version}</version>
-              </dependency>
-            </dependencies>
           </plugin>
         </plugins>
       </build>

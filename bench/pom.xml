@@ -13,10 +13,6 @@
   <artifactId>millrace-bench</artifactId>
   <name>Millrace: benchmarks</name>
 
-  <properties>
-    <millrace.previous.module>millrace-packages</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

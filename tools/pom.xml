@@ -14,7 +14,6 @@
   <name>Millrace: the millrace command line</name>
 
   <properties>
-    <millrace.previous.module>millrace-embedded</millrace.previous.module>
     <!-- This module builds last, and its tests often wait for servers. -->
     <millrace.test.forks>3</millrace.test.forks>
   </properties>

@@ -13,10 +13,6 @@
   <artifactId>millrace-changes</artifactId>
   <name>Millrace: change data capture</name>
 
-  <properties>
-    <millrace.previous.module>millrace-web</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

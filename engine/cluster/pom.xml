@@ -13,10 +13,6 @@
   <artifactId>millrace-cluster</artifactId>
   <name>Millrace: Redis Cluster</name>
 
-  <properties>
-    <millrace.previous.module>millrace-sentinel</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

@@ -13,10 +13,6 @@
   <artifactId>millrace-consensus</artifactId>
   <name>Millrace: Raft elections and synchronous replication</name>
 
-  <properties>
-    <millrace.previous.module>millrace-changes</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

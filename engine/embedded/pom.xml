@@ -13,10 +13,6 @@
   <artifactId>millrace-embedded</artifactId>
   <name>Millrace: embedded server</name>
 
-  <properties>
-    <millrace.previous.module>millrace-consensus</millrace.previous.module>
-  </properties>
-
   <dependencyManagement>
     <dependencies>
       <dependency>

@@ -13,10 +13,6 @@
   <artifactId>millrace-json</artifactId>
   <name>Millrace: JSON documents</name>
 
-  <properties>
-    <millrace.previous.module>millrace-bloom</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

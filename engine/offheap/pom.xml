@@ -21,7 +21,6 @@
     <maven.compiler.release/>
     <maven.compiler.source>25</maven.compiler.source>
     <maven.compiler.target>25</maven.compiler.target>
-    <millrace.previous.module>millrace-aof-replication</millrace.previous.module>
   </properties>
 
   <dependencies>

@@ -14,6 +14,5 @@
   <name>Millrace: server process control</name>
 
   <properties>
-    <millrace.previous.module>millrace-lua</millrace.previous.module>
   </properties>
 </project>

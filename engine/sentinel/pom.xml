@@ -13,10 +13,6 @@
   <artifactId>millrace-sentinel</artifactId>
   <name>Millrace: Sentinel</name>
 
-  <properties>
-    <millrace.previous.module>millrace-timeseries</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

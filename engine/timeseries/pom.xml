@@ -13,10 +13,6 @@
   <artifactId>millrace-timeseries</artifactId>
   <name>Millrace: time series</name>
 
-  <properties>
-    <millrace.previous.module>millrace-json</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

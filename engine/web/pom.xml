@@ -13,10 +13,6 @@
   <artifactId>millrace-web</artifactId>
   <name>Millrace: metrics, health checks and status page</name>
 
-  <properties>
-    <millrace.previous.module>millrace-cluster</millrace.previous.module>
-  </properties>
-
   <dependencies>
     <dependency>
       <groupId>dev.millrace</groupId>

@@ -18,7 +18,6 @@
   <properties>
     <maven.install.skip>true</maven.install.skip>
     <maven.deploy.skip>true</maven.deploy.skip>
-    <millrace.previous.module>millrace-bench</millrace.previous.module>
     <spotless.check.skip>false</spotless.check.skip>
   </properties>
 
