@@ -34,11 +34,12 @@ public final class Categories {
           "scripting");
 
   /**
-   * The ACL categories of Redis 8's modules. Most have no commands in Millrace, but are accepted
-   * because existing ACL files use them.
+   * The ACL categories of Redis 8's modules and Valkey's Path Hashes. Most have no commands in
+   * Millrace, but are accepted because existing ACL files use them.
    */
   private static final List<String> MODULE_CATEGORIES =
-      List.of("bloom", "cms", "cuckoo", "json", "search", "tdigest", "timeseries", "topk");
+      List.of(
+          "bloom", "cms", "cuckoo", "json", "pathhash", "search", "tdigest", "timeseries", "topk");
 
   private Categories() {}
 

@@ -2,8 +2,6 @@ package dev.millrace.engine.acl;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
-import dev.millrace.engine.keyspace.LaterType;
-import dev.millrace.engine.pipeline.AbsentFeatures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -309,11 +307,7 @@ final class Rules {
    * are ignored, so that ACL files from those servers still load.
    */
   private boolean isUnsupportedCommand(String name) {
-    String command = name.replaceFirst("[|].*", "");
-    return !commands.version().isRedis70()
-        && commands.find(command) == null
-        && (AbsentFeatures.of(command) != null
-            || LaterType.ofCommand(command.toLowerCase(Locale.ROOT)) != null);
+    return !commands.version().isRedis70() && AbsentCommands.contains(name, commands);
   }
 
   private Command lookUp(String name) throws RuleException {

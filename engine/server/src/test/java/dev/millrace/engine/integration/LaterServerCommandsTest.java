@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.InProcessServer;
+import dev.millrace.engine.testing.LaterPeers;
+import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.RespClient;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -18,6 +20,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * Tests features added after Redis 7.0: directives, INFO fields, and the commands for clients,
@@ -219,6 +223,21 @@ class LaterServerCommandsTest {
   void aclRulesShouldAcceptUnimplementedCommandsButRejectTypos() {
     assertThat(run("ACL SETUSER app +ft.config|get -vadd -ts.add")).isEqualTo("OK");
     assertThat(run("ACL SETUSER app -flushal")).contains("Unknown command");
+    assertThat(run("ACL SETUSER app -BACKUP +bless|get -sexpire -phset -@pathhash +config|info"))
+        .isEqualTo("OK");
+    assertThat(run("ACL SETUSER app -config|inf")).contains("Unknown command");
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void aclRulesShouldAcceptEveryCommandOfAStockServer(LaterPeers peer) {
+    try (RealRedis stock = peer.start()) {
+      assertThat((List<?>) stock.client().call("COMMAND", "LIST"))
+          .map(RespClient::render)
+          .contains("config|get")
+          .filteredOn(name -> !run("ACL SETUSER app +" + name + " -" + name).equals("OK"))
+          .isEmpty();
+    }
   }
 
   @Test
