@@ -31,6 +31,9 @@ final class Comparison implements AutoCloseable {
           | ^(sort.*BY.*ALPHA | sort\\S*\\s\\S*}set.*BY | z.*(lex|LEX)) .*=>\\s[*:].*<>\\s[*:]
           # Valkey's options.
           | ^geosearch.*BYPOLYGON | ^hsetex.*\\s[NX]X | ^zscan.*NOSCORES | ^bitcount.*<>.*syntax
+          | ^increx.*\\s[NX]X.*<>.*syntax | ^move(\\s\\S*){3,}\\s=>.*<>.*([Ww]rong\\snumber|EXECABORT)
+          # Options of Redis 8.10.
+          | ^xread.*MAX(COUNT|SIZE).*<>.*syntax
           # Calls that only Redis 7.0 accepts.
           | <>.*invalid\\scursor | ^bit(count|pos).*=>\\s(\\*1..)?:.*<>.*-ERR
           # A value that has expired is not parsed.

@@ -105,6 +105,9 @@ final class WriteExamples {
       LMOVE list list2 LEFT RIGHT
       LMOVE list list LEFT RIGHT
       BLMOVE list list2 RIGHT LEFT 0
+      LMOVEM list list2 LEFT RIGHT COUNT 1000 BULK
+      LMOVEM list list LEFT LEFT COUNT 1000 OBO
+      BLMOVEM list list2 RIGHT LEFT 0 EXACTLY 2 OBO
       RPOPLPUSH list list2
       BRPOPLPUSH list list2 0
       LSET list -2 d
@@ -165,6 +168,8 @@ final class WriteExamples {
       BZPOPMIN zset 0
       BZPOPMAX zset 0
       ZMPOP 1 zset MIN
+      ZMOVE zset geo BYSCORE 2 3
+      BZMOVE zset geo MIN 0
       BZMPOP 0 1 zset MAX
       ZREMRANGEBYRANK zset 0 1
       ZREMRANGEBYSCORE zset 2 3
@@ -213,6 +218,7 @@ final class WriteExamples {
       RENAMENX zset new
       COPY set stream REPLACE
       MOVE hash 1
+      COPY list hash DB 1 ; MOVE hash 1 REPLACE
       EXPIRE list 1000
       EXPIRE volatile 1000
       PEXPIRE hash 1000000

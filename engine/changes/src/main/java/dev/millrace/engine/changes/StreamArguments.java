@@ -24,18 +24,25 @@ record StreamArguments(
 
   private static final long NON_BLOCKING = -1;
 
+  /** No entry of a reply is shorter, so MAXSIZE also limits the changes to load. */
+  private static final int ENTRY_BYTES_MIN = 16;
+
   /** Parses the options of XREAD and XREADGROUP, and the COUNT option of other commands. */
   static StreamArguments of(List<byte[]> all) {
     String name = at(all, 0);
     int streams = 0;
     int group = 0;
     long count = 0;
+    long entriesMax = 0;
+    long bytesMax = 0;
     long block = NON_BLOCKING;
     boolean claims = false;
     boolean isRead = name.equals("xread") || name.equals("xreadgroup");
     for (int i = isRead ? 1 : all.size(); i < all.size() && streams == 0; i++) {
       switch (at(all, i)) {
         case "count" -> count = Math.max(0, number(all, ++i, 0));
+        case "maxcount" -> entriesMax = number(all, ++i, 0);
+        case "maxsize" -> bytesMax = number(all, ++i, 0);
         case "block" -> block = number(all, ++i, NON_BLOCKING);
         case "group" -> {
           group = i + 1;
@@ -54,7 +61,12 @@ record StreamArguments(
         count = Math.max(0, number(all, i + 1, 0));
       }
     }
+    count = lowerLimit(lowerLimit(count, entriesMax), Math.ceilDiv(bytesMax, ENTRY_BYTES_MIN));
     return new StreamArguments(name, streams, group, count, block, claims);
+  }
+
+  private static long lowerLimit(long limit, long other) {
+    return other > 0 && (limit == 0 || other < limit) ? other : limit;
   }
 
   /** Whether a request is XGROUP CREATE or XGROUP SETID. */

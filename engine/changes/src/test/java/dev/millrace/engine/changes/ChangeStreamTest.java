@@ -115,6 +115,32 @@ class ChangeStreamTest {
   }
 
   @Test
+  void maxcountAndMaxsizeShouldLimitAReadWithoutLosingChanges() {
+    server.close();
+    server = InProcessServer.start("--change-stream-key", KEY, "--redis-version", "8.8");
+    client = server.client();
+    client.text("XGROUP", "CREATE", KEY, "g", "$");
+    client.text("EVAL", "for i = 1, 10010 do redis.call('SET', 'k', i) end", 0);
+    awaitVisible();
+
+    assertThat(readValues("MAXCOUNT", 2, ">")).containsExactly("1", "2");
+    assertThat(readValues("MAXSIZE", 100, ">")).containsExactly("3");
+    assertThat(readValues("COUNT", Layout.ENTRIES_MAX, ">")).startsWith("4");
+    assertThat(readValues("MAXCOUNT", 2, "0")).containsExactly("1", "2");
+  }
+
+  private List<String> readValues(String option, long limit, String id) {
+    Object entries =
+        changes("XREADGROUP", "GROUP", "g", "c", option, limit, "STREAMS", KEY, id)
+            .getFirst()
+            .getLast();
+    return ((List<?>) entries)
+        .stream()
+            .map(entry -> RespClient.render(((List<?>) ((List<?>) entry).getLast()).getLast()))
+            .toList();
+  }
+
+  @Test
   void shouldSupportBlockingReads() {
     RespClient reader = server.connect();
     reader.send("XREAD", "BLOCK", 0, "STREAMS", KEY, "$");

@@ -64,8 +64,8 @@ public final class CommandError extends RuntimeException {
     return new CommandError(Kind.DATA, reply);
   }
 
-  /** An error that a setting of this server caused. */
-  static CommandError ofConfiguration(String reply) {
+  /** An error that a setting of this server, or the selected database, caused. */
+  public static CommandError ofConfiguration(String reply) {
     return new CommandError(Kind.CONFIGURATION, reply);
   }
 

@@ -54,6 +54,11 @@ public enum Trait {
    */
   OPTION_IN_ARGUMENT,
   /**
+   * The write has a fixed arity in Redis 7.0 and gained options later, as MOVE did. A master or an
+   * AOF may use them with any {@code redis-version}.
+   */
+  LATER_OPTIONS,
+  /**
    * One argument, such as a large BITFIELD offset, can make the command allocate a lot of memory
    * even on an empty dataset. {@code CommandTrial}, which dry-runs commands to detect unsupported
    * features, therefore skips this command.

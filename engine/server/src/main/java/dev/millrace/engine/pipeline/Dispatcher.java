@@ -268,7 +268,8 @@ public final class Dispatcher implements AutoCloseable {
       }
       command = child;
     }
-    if (!command.accepts(request.argc())) {
+    if (!command.accepts(request.argc())
+        && !(client.isMasterOrInternal() && Unsupported.hasValidArity(command, request))) {
       errors.refuse(
           client,
           request,

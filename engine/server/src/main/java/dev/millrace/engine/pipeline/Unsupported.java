@@ -2,6 +2,7 @@ package dev.millrace.engine.pipeline;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.keyspace.UserData;
 import dev.millrace.engine.protocol.Request;
@@ -44,9 +45,15 @@ public final class Unsupported {
         return unknown(request.text(0, NAME_BYTES_MAX) + " " + request.text(1, NAME_BYTES_MAX));
       }
     }
-    return command.accepts(request.argc()) || !(queued || canDiverge(command))
+    return hasValidArity(command, request) || !(queued || canDiverge(command))
         ? null
         : unsupportedArguments(command, "ERR wrong number of arguments");
+  }
+
+  /** Like {@link Command#accepts}, for a request from a master or an AOF. */
+  static boolean hasValidArity(Command command, Request request) {
+    return command.accepts(request.argc())
+        || (command.has(Trait.LATER_OPTIONS) && request.argc() > Math.abs(command.arity()));
   }
 
   /**

@@ -71,6 +71,11 @@ public abstract sealed class ReplyChain permits ReplyWriter {
     return tail == null ? 0 : sealedBytes + (at - tail.address());
   }
 
+  /** Like {@link #bytesPending}, without the room for headers of unfinished collections. */
+  public long bytesFilled() {
+    return bytesPending() - (long) openCount * HEADER_BYTES;
+  }
+
   /**
    * Discards all output after {@code mark}, including unfinished collections. The mark is a value
    * of {@link #bytesPending} taken between commands. Used for {@code CLIENT REPLY OFF}, other

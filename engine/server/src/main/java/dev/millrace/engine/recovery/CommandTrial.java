@@ -80,6 +80,9 @@ public final class CommandTrial implements AutoCloseable {
     if (command.has(Trait.OPTION_IN_ARGUMENT)) {
       return When.ALWAYS;
     }
+    if (command.has(Trait.LATER_OPTIONS)) {
+      return When.WITH_OPTIONAL_ARGUMENTS;
+    }
     boolean needsDryRun =
         command.isWrite()
             && !command.keySpecs().isEmpty()

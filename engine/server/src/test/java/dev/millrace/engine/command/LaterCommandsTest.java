@@ -15,7 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests commands and options added after Redis 7.0, without needing a newer server. Expected
- * replies were recorded from Redis 8.8.0 and Valkey 9.1.0.
+ * replies were recorded from Redis 8.8.0 and Valkey 9.1.0, or follow the source of later releases.
  */
 class LaterCommandsTest {
   private final CommandRunner runner = new CommandRunner(RedisVersion.DEFAULT, 1);
@@ -86,6 +86,83 @@ class LaterCommandsTest {
         DELIFEQ b 2 | :1 | DEL b
         DELEX l IFEQ x | -ERR Key should be of string type if conditions are specified
         DELEX l | :1 | DEL l
+        """);
+  }
+
+  @Test
+  void shouldPropagateLmovemAsAPopAndAPushThatKeepTheExpiry() {
+    check(
+        """
+        RPUSH l a b c d | :4
+        LMOVEM l m LEFT LEFT COUNT 2 OBO | *2 b a | MULTI; LPOP l 2; LPUSH m a b; EXEC
+        EXPIRE l 9 | :1
+        BLMOVEM l l LEFT LEFT 0 COUNT 9 OBO | *2 d c | MULTI; LPUSH l c d; RPOP l 2; EXEC
+        LMOVEM l m LEFT LEFT EXACTLY 3 BULK | *-1 |
+        TTL l | :9
+        SET text v | +OK
+        LMOVEM l text LEFT LEFT | -WRONGTYPE Operation against a key holding the wrong kind of value |
+        LMOVEM none text LEFT LEFT | *-1 |
+        LMOVEM l m LEFT LEFT COUNT 2 | -ERR syntax error
+        LMOVEM l m LEFT LEFT COUNT 2 ANY | -ERR syntax error
+        LMOVEM l m LEFT LEFT EXACTLY 0 ANY | -ERR count should be greater than 0
+        BLMOVEM l m LEFT UP -1 | -ERR syntax error
+        BLMOVEM l m LEFT LEFT -1 COUNT | -ERR timeout is negative
+        """);
+  }
+
+  @Test
+  void shouldPropagateZmoveAsAnAdditionAndARemoval() {
+    check(
+        """
+        ZADD z 1 a 2 b 3.5 7 | :3
+        ZADD y 1 a | :1
+        ZMOVE z y MIN | *1 *2 a 1 | ZREMRANGEBYRANK z 0 0
+        BZMOVE z y MAX 0 | *1 *2 7 3.5 | MULTI; ZADD y 3.5 7; ZREMRANGEBYRANK z 1 1; EXEC
+        BZMOVE none none MIN 0 | *-1 |
+        ZMOVE z y MIN COUNT 0 | -ERR count should be greater than 0
+        ZMOVE z y MIN LIMIT 1 | -ERR syntax error
+        ZMOVE z y BYSCORE 1 | -ERR wrong number of arguments for 'zmove' command
+        ZMOVE z y BYSCORE 1 nan | -ERR min or max is not a float
+        BZMOVE z y BYSCORE 1 2 | -ERR syntax error
+        """);
+    runner.client().protocol(3);
+    check(
+        """
+        ZMOVE z y MIN | *1 *2 b ,2
+        ZMOVE z y MIN | _
+        """);
+  }
+
+  @Test
+  void shouldValidateTheOptionsOfRedis810AndValkey92() {
+    check(
+        """
+        SUNIONCARD 2 a | -ERR Number of keys can't be greater than number of args
+        SUNIONCARD 1 a APPROX LIMIT -1 | -ERR LIMIT can't be negative
+        SDIFFCARD 1 a APPROX | -ERR syntax error
+        XREAD MAXCOUNT 0 STREAMS s 0 | -ERR MAXCOUNT must be a positive integer
+        XREAD MAXSIZE -1 STREAMS s 0 | -ERR MAXSIZE must be a positive integer
+        XREAD MAXCOUNT 1 COUNT 2 STREAMS s 0 | -ERR MAXCOUNT must be greater than or equal to COUNT
+        MOVE k 1 KEEP | -ERR syntax error
+        MOVE k 1 REPLACE REPLACE | -ERR syntax error
+        INCREX k NX XX | -ERR syntax error
+        INCREX k XX BYFLOAT 0.5 | *2 0 0 |
+        INCREX k NX BYFLOAT 0.5 | *2 0.5 0.5 | SET k 0.5 KEEPTTL
+        INCREX k NX BYFLOAT 0.5 EXAT 1 | *2 0.5 0 |
+        """);
+  }
+
+  @Test
+  void maxsizeShouldAlsoLimitTheEntriesThatAReadClaims() {
+    check(
+        """
+        XGROUP CREATE s g 0 MKSTREAM | +OK
+        XADD s 1 f v | 1-0
+        XADD s 2 f v | 2-0
+        XCLAIM s g old 0 1 2 FORCE RETRYCOUNT 1 JUSTID | *2 1-0 2-0
+        XADD s 3 f v | 3-0
+        XREADGROUP GROUP g new CLAIM 0 MAXSIZE 50 STREAMS s > | *1 *2 s *1 *4 1-0 *2 f v :0 :1
+        XPENDING s g | *4 :2 1-0 2-0 *2 *2 new 1 *2 old 1
         """);
   }
 

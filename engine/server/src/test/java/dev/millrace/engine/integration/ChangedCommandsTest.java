@@ -297,6 +297,49 @@ class ChangedCommandsTest {
   }
 
   @Test
+  void aBlockedMoveShouldWaitUntilItsSourceHasEnough() throws IOException {
+    shouldBehaveAsRedis8(
+        """
+        1 BLMOVEM a b LEFT LEFT 0 EXACTLY 3 OBO => blocks
+        2 BLMOVEM a c LEFT RIGHT 0 COUNT 5 BULK => blocks
+        0 RPUSH a 1 2
+        2 => [1, 2]
+        2 BLPOP b 0 => blocks
+        0 RPUSH a 3 5
+        0 LINSERT a AFTER 3 4 => 3
+        1 => [5, 4, 3]
+        2 => [b, 5]
+        1 BZMOVE x b MIN 0 => blocks
+        2 BZMOVE x y MAX 0 COUNT 5 => blocks
+        3 BZPOPMIN y 0 => blocks
+        0 ZADD x 1 m 2 n
+        1 => ~^-WRONGTYPE
+        2 => [[n, 2], [m, 1]]
+        3 => [y, m, 1]
+        1 BLMOVEM b c LEFT LEFT 0.01 EXACTLY 3 OBO => (nil)
+        1 BZMOVE x y MIN 0.01 => (nil)
+        """);
+  }
+
+  @Test
+  void aWokenReaderOfStreamsShouldKeepItsLimits() throws IOException {
+    shouldBehaveAsRedis8(
+        """
+        0 XGROUP CREATE a g $ MKSTREAM
+        0 XGROUP CREATE b g $ MKSTREAM
+        1 XREAD MAXCOUNT 1 BLOCK 0 STREAMS a b $ $ => blocks
+        2 XREADGROUP GROUP g x MAXSIZE 1 BLOCK 0 STREAMS a b > > => blocks
+        0 MULTI
+        0 XADD b 1 f v
+        0 XADD a 2 f v
+        0 XADD a 3 f v
+        0 EXEC
+        1 => [[a, [[2-0, [f, v]]]]]
+        2 => [[a, [[2-0, [f, v]]]]]
+        """);
+  }
+
+  @Test
   void shouldAcceptModuleAclCategoriesAndLegacyArguments() throws IOException {
     shouldBehaveAsRedis8(
         """

@@ -118,6 +118,31 @@ class UnsupportedCommandTest {
   }
 
   @Simulated
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "ZMOVEMEMBER a b MEMBERS 1 m",
+        "BLESS SET k NO-EVICT",
+        "BITCONVERT k",
+        "BITROAROP NOT a k",
+        "SPEXPIREAT a 4000000000000 MEMBERS 1 m",
+        "PHSET a path FIELDS 1 f v",
+        "MOVE k 0 REPLACE"
+      })
+  void l5_aSkippingReplicaShouldStopAtAndNameALaterWriteThatItCannotApply(String command) {
+    // Database 1 lacks the key that MOVE takes, as if it had been skipped.
+    String applied = GOOD + ";SELECT 1";
+    try (ScriptedMaster master = sending(applied + ";" + command);
+        SimulatedServer replica = SimulatedServer.start("skip-unsupported-types yes")) {
+      replicateUntilStuck(replica, master);
+
+      assertThat(replica.infoField("replication", "repl_stuck_reason"))
+          .contains("'" + command.substring(0, command.indexOf(' ')) + "'");
+      assertThat(replica.offset()).isEqualTo(START + bytes(applied).length);
+    }
+  }
+
+  @Simulated
   @Test
   void anUnsupportedTypeShouldAbortAFullSync() {
     ByteArrayOutputStream rdb = new ByteArrayOutputStream();

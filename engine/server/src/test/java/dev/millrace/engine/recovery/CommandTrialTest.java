@@ -86,6 +86,7 @@ class CommandTrialTest {
         "XADD x FUTURE producer id 1-1 a 1",
         "XADD x MAXLEN = 5 FUTURE 1-1 a 1",
         "XTRIM x MAXLEN 1 FUTURE",
+        "MOVE a 1 FUTURE",
         "BITOP NAND d a b",
         "ZUNIONSTORE u 1 z AGGREGATE MEAN",
         "HSETEX h FIELDS 1 f v UNTIL 5",
@@ -107,6 +108,8 @@ class CommandTrialTest {
         "XSETID s 1-1 ENTRIESADDED 1 MAXDELETEDID 0-0",
         "HSETEX h KEEPTTL FIELDS 1 f v",
         "COPY a b DB 99",
+        "COPY a a DB 0",
+        "MOVE a 0 REPLACE",
         "RENAME a b",
         "REPLCONF GETACK *"
       })

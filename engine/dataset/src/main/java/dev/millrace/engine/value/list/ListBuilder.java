@@ -7,6 +7,7 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.struct.Quicklist;
+import dev.millrace.engine.struct.QuicklistCursor;
 import dev.millrace.engine.value.EncodingLimits;
 
 /**
@@ -36,6 +37,16 @@ public final class ListBuilder {
     } else {
       list.push(false, value.address(), value.length());
     }
+  }
+
+  /** Positions a cursor on the first element. */
+  public void rewind(QuicklistCursor cursor) {
+    cursor.open(list, 0);
+  }
+
+  /** Frees the list instead of storing it. */
+  public void discard() {
+    list.freeSome(Integer.MAX_VALUE);
   }
 
   /** Replaces the key's value with the list, which must not be empty. */

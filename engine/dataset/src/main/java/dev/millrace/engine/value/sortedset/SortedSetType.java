@@ -291,6 +291,26 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
+   * Adds a member that was read from another sorted set, or updates its score.
+   *
+   * @param exists whether this sorted set has the member
+   * @return the entry
+   */
+  public long set(
+      Database database, long entry, long hash, double newScore, Element member, boolean exists) {
+    long text = member.isInteger() ? memory.allocate(Decimal.MAX_LENGTH) : member.address();
+    int length = member.isInteger() ? member.copyTo(text) : member.length();
+    long changed =
+        exists
+            ? changeScore(database, entry, hash, newScore, text, length)
+            : add(database, entry, hash, newScore, text, length);
+    if (member.isInteger()) {
+      memory.free(text);
+    }
+    return changed;
+  }
+
+  /**
    * Removes an existing member. The caller must delete the key if the set becomes empty.
    *
    * @return the entry

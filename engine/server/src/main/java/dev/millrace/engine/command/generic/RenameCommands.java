@@ -12,6 +12,7 @@ import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.command.SkippedKeys;
+import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
@@ -32,9 +33,12 @@ import java.util.function.BooleanSupplier;
 final class RenameCommands implements CommandGroup {
   private static final byte[] DB = "db".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] REPLACE = "replace".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] DEL = "DEL".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] MOVE = "MOVE".getBytes(StandardCharsets.US_ASCII);
 
+  /** Depends on the selected database, which a dry run of a master's command does not know. */
   private static final CommandError SAME_OBJECT =
-      new CommandError("ERR source and destination objects are the same");
+      CommandError.ofConfiguration("ERR source and destination objects are the same");
 
   private static final CommandError NOT_AN_INT =
       new CommandError("ERR value is out of range, value must between -2147483648 and 2147483647");
@@ -81,13 +85,15 @@ final class RenameCommands implements CommandGroup {
         Command.named("move")
             .group("generic")
             .since("1.0.0")
-            .arity(3)
+            .arity(table.version().isRedis70() ? 3 : -3)
+            .traits(Trait.LATER_OPTIONS)
             .flags(WRITE, FAST)
             .categories("keyspace")
             .keys(1, 1, 1, "RW", "access", "update")
             .summary("Moves a key to another database.")
             .complexity("O(1)")
             .arguments(Argument.key("key"), Argument.of("db", "integer"))
+            .arguments(table.laterArguments(Argument.token("replace", "REPLACE").optional()))
             .handledBy(this::move));
   }
 
@@ -217,6 +223,10 @@ final class RenameCommands implements CommandGroup {
   }
 
   private void move(Call call) {
+    boolean replaces = call.argc() > 3;
+    if (replaces && (call.argc() > 4 || !call.is(3, REPLACE))) {
+      throw CommandError.SYNTAX;
+    }
     Database source = call.database();
     Database target = databaseArgument(call, 2);
     if (target == source) {
@@ -224,16 +234,33 @@ final class RenameCommands implements CommandGroup {
     }
     long hash = call.keyHash(1);
     long entry = source.findForWrite(call.address(1), call.length(1), hash);
-    if (entry == 0 || target.findForWrite(call.address(1), call.length(1), hash) != 0) {
+    if (entry == 0) {
+      if (replaces) {
+        SkippedKeys.refuseOverwrite(call, target, 1);
+      }
       call.reply().integer(0);
       return;
     }
+    int before = Overwrites.before(call, target, 1);
+    long replaced = target.findForWrite(call.address(1), call.length(1), hash);
+    if (replaced != 0) {
+      if (!replaces) {
+        call.reply().integer(0);
+        return;
+      }
+      target.delete(replaced, hash);
+      call.effect(target, 2).argument(DEL).argument(call.address(1), call.length(1));
+    }
     source.moves().move(entry, hash, target);
+    if (replaces) {
+      call.effect(3).argument(MOVE).arguments(call.request(), 1, 3);
+    }
     call.changed();
     call.keyChanged(1);
     call.keyChanged(target, call.address(1), call.length(1), hash);
     call.notify(KeyspaceEvents.GENERIC, "move_from", 1);
     call.notify(KeyspaceEvents.GENERIC, "move_to", target, call.address(1), call.length(1));
+    Overwrites.after(call, target, 1, before);
     call.reply().integer(1);
   }
 

@@ -24,6 +24,7 @@ public final class ListCommands implements CommandGroup {
         new PopCommands(ends),
         new SeveralPopCommands(ends),
         new MoveCommands(lists, ends),
+        new SeveralMoveCommands(lists),
         new ReadCommands(lists),
         new EditCommands(lists));
   }

@@ -29,6 +29,11 @@ import dev.millrace.engine.value.list.ListType;
  * <p>Owned by: executor thread.
  */
 final class MoveCommands implements CommandGroup {
+  static final Argument FROM =
+      Argument.oneOf("wherefrom", Argument.token("left", "LEFT"), Argument.token("right", "RIGHT"));
+  static final Argument TO =
+      Argument.oneOf("whereto", Argument.token("left", "LEFT"), Argument.token("right", "RIGHT"));
+
   private static final byte[] LMOVE = Ends.ascii("LMOVE");
   private static final byte[] RPOPLPUSH = Ends.ascii("RPOPLPUSH");
 
@@ -44,16 +49,11 @@ final class MoveCommands implements CommandGroup {
 
   @Override
   public void declare(CommandTable table) {
-    Argument from =
-        Argument.oneOf(
-            "wherefrom", Argument.token("left", "LEFT"), Argument.token("right", "RIGHT"));
-    Argument to =
-        Argument.oneOf("whereto", Argument.token("left", "LEFT"), Argument.token("right", "RIGHT"));
     Argument timeout = Argument.of("timeout", "double");
     table.add(
         move("lmove", "6.2.0", "Moves an element from an end of a list to an end of another.")
             .arity(5)
-            .arguments(from, to)
+            .arguments(FROM, TO)
             .handledBy(this::move));
     table.add(
         move("rpoplpush", "1.2.0", "Moves the last element of a list to the head of another.")
@@ -63,7 +63,7 @@ final class MoveCommands implements CommandGroup {
         move("blmove", "6.2.0", "Moves an element between lists; blocks until one is available.")
             .flags(NOSCRIPT, BLOCKING)
             .arity(6)
-            .arguments(from, to, timeout)
+            .arguments(FROM, TO, timeout)
             .handledBy(this::moveOrWait));
     table.add(
         move(
@@ -77,7 +77,7 @@ final class MoveCommands implements CommandGroup {
             .handledBy(this::popPushOrWait));
   }
 
-  private static Command.Builder move(String name, String since, String summary) {
+  static Command.Builder move(String name, String since, String summary) {
     return Command.named(name)
         .group("list")
         .since(since)

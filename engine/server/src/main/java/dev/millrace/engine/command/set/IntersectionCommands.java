@@ -1,24 +1,19 @@
 package dev.millrace.engine.command.set;
 
 import static dev.millrace.engine.command.CommandFlag.DENYOOM;
-import static dev.millrace.engine.command.CommandFlag.MOVABLEKEYS;
 import static dev.millrace.engine.command.CommandFlag.READONLY;
 import static dev.millrace.engine.command.CommandFlag.WRITE;
 
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
-import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Elements;
-import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.set.MemberSet;
 import dev.millrace.engine.value.set.MemberVisitor;
 import dev.millrace.engine.value.set.SetType;
-import java.nio.charset.StandardCharsets;
-import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -29,14 +24,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class IntersectionCommands implements CommandGroup {
-  private static final byte[] LIMIT = "limit".getBytes(StandardCharsets.US_ASCII);
-  private static final CommandError NO_KEYS =
-      new CommandError("ERR numkeys should be greater than 0");
-  private static final CommandError TOO_MANY_KEYS =
-      new CommandError("ERR Number of keys can't be greater than number of args");
-  private static final CommandError NEGATIVE_LIMIT =
-      new CommandError("ERR LIMIT can't be negative");
-
   private final SetType sets;
   private final SourceSets sources;
   private long found;
@@ -78,16 +65,9 @@ final class IntersectionCommands implements CommandGroup {
             .arguments(Argument.key("destination"), SetCommands.secondKey("key").multiple())
             .handledBy(this::store));
     table.add(
-        SetCommands.onSet("sintercard", "Counts the members of the intersection of sets.")
+        SetCommands.counting("sintercard", "Counts the members of the intersection of sets.")
             .since("7.0.0")
-            .arity(-3)
-            .flags(READONLY, MOVABLEKEYS)
-            .keys(new KeySpec(1, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of("RO", "access"), ""))
             .complexity(complexity)
-            .arguments(
-                Argument.of("numkeys", "integer"),
-                Argument.key("key").multiple(),
-                Argument.of("limit", "integer").after("LIMIT").optional())
             .handledBy(this::count));
   }
 
@@ -124,25 +104,7 @@ final class IntersectionCommands implements CommandGroup {
   }
 
   private void count(Call call) {
-    long keys = call.longArgument(1, NO_KEYS);
-    if (keys < 1) {
-      throw NO_KEYS;
-    }
-    if (keys > call.argc() - 2) {
-      throw TOO_MANY_KEYS;
-    }
-    int options = 2 + (int) keys;
-    limit = 0;
-    for (int i = options; i < call.argc(); i += 2) {
-      if (i + 1 == call.argc() || !call.is(i, LIMIT)) {
-        throw CommandError.SYNTAX;
-      }
-      limit = call.longArgument(i + 1, NEGATIVE_LIMIT);
-      if (limit < 0) {
-        throw NEGATIVE_LIMIT;
-      }
-    }
-    sources.find(call, 2, options);
+    limit = sources.findCounted(call, false);
     found = 0;
     if (!sources.hasMissing()) {
       sources.sort(0, true);

@@ -4,8 +4,10 @@ import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.command.CommandFlag;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.KeySpec;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.value.set.SetType;
 import java.util.List;
@@ -34,6 +36,17 @@ public final class SetCommands implements CommandGroup {
 
   static Command.Builder onSet(String name, String summary) {
     return Command.named(name).group("set").categories("set").summary(summary);
+  }
+
+  /** Declares a command of the form {@code numkeys key… options [LIMIT limit]}. */
+  static Command.Builder counting(String name, String summary, Argument... options) {
+    return onSet(name, summary)
+        .arity(-3)
+        .flags(CommandFlag.READONLY, CommandFlag.MOVABLEKEYS)
+        .keys(new KeySpec(1, "", 0, KeySpec.Find.KEYNUM, 0, 1, 0, List.of("RO", "access"), ""))
+        .arguments(Argument.of("numkeys", "integer"), Argument.key("key").multiple())
+        .arguments(options)
+        .arguments(Argument.of("limit", "integer").after("LIMIT").optional());
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.value.set.MemberSet;
 import dev.millrace.engine.value.set.SetType;
+import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 
 /**
@@ -17,6 +18,14 @@ import java.util.Arrays;
  */
 final class SourceSets {
   private static final int RETAINED_CAPACITY = 64;
+  private static final byte[] APPROX = "approx".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] LIMIT = "limit".getBytes(StandardCharsets.US_ASCII);
+  private static final CommandError NO_KEYS =
+      new CommandError("ERR numkeys should be greater than 0");
+  private static final CommandError TOO_MANY_KEYS =
+      new CommandError("ERR Number of keys can't be greater than number of args");
+  private static final CommandError NEGATIVE_LIMIT =
+      new CommandError("ERR LIMIT can't be negative");
 
   private final SetType sets;
   private long[] entries = new long[8];
@@ -41,6 +50,31 @@ final class SourceSets {
     for (int i = from; i < to; i++) {
       add(SetCommands.find(call, i));
     }
+  }
+
+  /** Looks up the keys of a {@link SetCommands#counting} command; returns its limit, or 0. */
+  long findCounted(Call call, boolean allowsApprox) {
+    long keys = call.longArgument(1, NO_KEYS);
+    if (keys < 1) {
+      throw NO_KEYS;
+    }
+    if (keys > call.argc() - 2) {
+      throw TOO_MANY_KEYS;
+    }
+    int options = 2 + (int) keys;
+    long limit = 0;
+    for (int i = options; i < call.argc(); i++) {
+      if (i + 1 < call.argc() && call.is(i, LIMIT)) {
+        limit = call.longArgument(++i, NEGATIVE_LIMIT);
+        if (limit < 0) {
+          throw NEGATIVE_LIMIT;
+        }
+      } else if (!allowsApprox || !call.is(i, APPROX)) {
+        throw CommandError.SYNTAX;
+      }
+    }
+    find(call, 2, options);
+    return limit;
   }
 
   private void add(long entry) {

@@ -19,7 +19,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Set union and difference: SUNION, SUNIONSTORE, SDIFF, SDIFFSTORE.
+ * Set union and difference: SUNION, SDIFF, and their STORE and CARD forms. SUNIONCARD counts
+ * exactly even with APPROX.
  *
  * <p>A difference either looks up each member of the first set in the others, or copies the first
  * set and removes the members of the others. The algorithm is chosen as in Redis, because it
@@ -28,6 +29,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: executor thread.
  */
 final class UnionCommands implements CommandGroup {
+  private static final long UNLIMITED = Long.MAX_VALUE;
+
   private final SetType sets;
   private final SourceSets sources;
   private @Nullable ReplyWriter reply;
@@ -59,6 +62,21 @@ final class UnionCommands implements CommandGroup {
                 "sdiffstore",
                 "Stores the difference between the first set and the others in a key.")
             .handledBy(call -> store(call, true)));
+    table.addLater(
+        counting(
+                "sunioncard",
+                "Counts the members of the union of sets.",
+                Argument.token("approx", "APPROX").optional())
+            .handledBy(call -> count(call, false)));
+    table.addLater(
+        counting("sdiffcard", "Counts the members of the first set that are in no other.")
+            .handledBy(call -> count(call, true)));
+  }
+
+  private static Command.Builder counting(String name, String summary, Argument... options) {
+    return SetCommands.counting(name, summary, options)
+        .since("8.10.0")
+        .complexity("O(N) in the number of members of all sets.");
   }
 
   private static Command.Builder replying(String name, String summary) {
@@ -86,7 +104,7 @@ final class UnionCommands implements CommandGroup {
   private void reply(Call call, boolean difference) {
     sources.find(call, 1, call.argc());
     try (MemberSet result = sets.collect()) {
-      combine(result, difference);
+      combine(result, difference, UNLIMITED);
       call.reply().set(result.size());
       reply = call.reply();
       result.forEach(replyMember);
@@ -98,20 +116,30 @@ final class UnionCommands implements CommandGroup {
   private void store(Call call, boolean difference) {
     sources.find(call, 2, call.argc());
     try (MemberSet result = sets.collect()) {
-      combine(result, difference);
+      combine(result, difference, UNLIMITED);
       sources.store(call, result, difference ? "sdiffstore" : "sunionstore");
     }
   }
 
-  private void combine(MemberSet result, boolean difference) {
+  private void count(Call call, boolean difference) {
+    long given = sources.findCounted(call, !difference);
+    long limit = given == 0 ? UNLIMITED : given;
+    try (MemberSet result = sets.collect()) {
+      combine(result, difference, limit);
+      call.reply().integer(Math.min(result.size(), limit));
+    }
+  }
+
+  /** Collects the whole result, or at least {@code limit} of its members. */
+  private void combine(MemberSet result, boolean difference, long limit) {
     collected = result;
     try {
       if (difference) {
-        subtract(result);
+        subtract(result, limit);
       } else {
-        for (int i = 0; i < sources.count(); i++) {
-          result.presize(sources.get(i) == 0 ? 0 : sets.size(sources.get(i)));
-          forEach(sources.get(i), collect);
+        for (int i = 0; i < sources.count() && result.size() < limit; i++) {
+          result.presize(Math.min(sources.size(sources.get(i)), limit));
+          collectUpTo(limit, sources.get(i), collect);
         }
       }
     } finally {
@@ -119,7 +147,7 @@ final class UnionCommands implements CommandGroup {
     }
   }
 
-  private void subtract(MemberSet result) {
+  private void subtract(MemberSet result, long limit) {
     long first = sources.get(0);
     if (first == 0 || sources.isFirstRepeated()) {
       return;
@@ -135,13 +163,24 @@ final class UnionCommands implements CommandGroup {
     if (lookUps / 2 <= members) {
       // Check the largest sets first, because they are the most likely to contain a member.
       sources.sort(1, false);
-      sets.forEach(first, collectIfInNoOther);
+      collectUpTo(limit, first, collectIfInNoOther);
       return;
     }
     sets.forEach(first, collect);
     for (int i = 1; i < sources.count() && result.size() > 0; i++) {
       forEach(sources.get(i), removeMember);
     }
+  }
+
+  private void collectUpTo(long limit, long entry, MemberVisitor collector) {
+    if (sources.size(entry) <= limit) {
+      forEach(entry, collector);
+      return;
+    }
+    long cursor = 0;
+    do {
+      cursor = sets.scan(entry, cursor, collector);
+    } while (cursor != 0 && Objects.requireNonNull(collected).size() < limit);
   }
 
   private void forEach(long entry, MemberVisitor visitor) {

@@ -31,6 +31,7 @@ public final class SortedSetCommands implements CommandGroup {
         new MemberCommands(keys),
         new SampleCommands(keys, random),
         new PopCommands(keys),
+        new MoveCommands(keys),
         new RangeCommands(keys),
         new CombinationCommands(keys, types));
   }

@@ -3,16 +3,17 @@ package dev.millrace.engine.command.sortedset;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.Effects;
+import dev.millrace.engine.command.Elements;
 import dev.millrace.engine.command.Overwrites;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
 import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.RealParser;
-import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.value.sortedset.SortedSetBuilder;
 import dev.millrace.engine.value.sortedset.SortedSetCursor;
 import dev.millrace.engine.value.sortedset.SortedSetType;
+import java.nio.charset.StandardCharsets;
 
 /**
  * Key lookup, argument parsing and result storage shared by the sorted set commands.
@@ -21,6 +22,8 @@ import dev.millrace.engine.value.sortedset.SortedSetType;
  */
 public final class SortedSetKeys {
   private static final int MEMBERS_PER_EFFECT = 512;
+  private static final byte[] ZADD = "ZADD".getBytes(StandardCharsets.US_ASCII);
+
   final SortedSetType type;
   private final RealParser parser = new RealParser();
 
@@ -175,16 +178,27 @@ public final class SortedSetKeys {
     for (boolean on = members.at(0, cursor); on; on = cursor.next()) {
       longest = Math.max(longest, cursor.member().length());
     }
+    members.at(0, cursor);
+    propagateMembers(call, argument, cursor, false, members.size(), longest);
+  }
+
+  /**
+   * Propagates ZADD for members from the cursor on.
+   *
+   * @param longest the length of the longest of them
+   */
+  static void propagateMembers(
+      Call call, int argument, SortedSetCursor cursor, boolean back, long members, int longest) {
     int step = Effects.elementsPerCommand(longest, MEMBERS_PER_EFFECT);
-    long left = members.size();
-    for (boolean on = members.at(0, cursor); on; ) {
+    for (long left = members; left > 0; left -= step) {
       int count = (int) Math.min(left, step);
-      Effects effect = call.effect(2 + 2 * count).argument("ZADD").argument(key, length);
-      for (int i = 0; i < count; i++, on = cursor.next()) {
-        Element member = cursor.member();
-        effect.argumentScore(cursor.score()).argument(member.address(), member.length());
+      Effects effect =
+          call.effect(2 + 2 * count)
+              .argument(ZADD)
+              .argument(call.address(argument), call.length(argument));
+      for (int i = 0; i < count; i++, cursor.step(back)) {
+        Elements.argument(effect.argumentScore(cursor.score()), cursor.member());
       }
-      left -= count;
     }
   }
 }

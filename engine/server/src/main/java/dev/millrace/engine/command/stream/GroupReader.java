@@ -74,7 +74,7 @@ final class GroupReader {
     // entries counts as a change only if it creates the consumer.
     call.changed(history && !call.repliesAsRedis70() ? StreamGroup.consumers(group) - before : 1);
     if (history) {
-      history(call, stream, group, consumer, from, count);
+      history(call, options.budget(), stream, group, consumer, from, count);
     } else {
       deliver(call, options, key, stream, group, consumer, from, count);
     }
@@ -114,9 +114,14 @@ final class GroupReader {
 
   /** Claims idle entries, writes them to the reply, and returns their number. */
   private long claim(
-      Call call, ReadOptions options, int key, long stream, long group, long consumer, long count) {
-    IdList claimed = idle.select(stream, group, options.claimIdleMillis(), call.nowMillis(), count);
+      Call call, ReadOptions options, int key, long stream, long group, long consumer) {
+    IdList claimed =
+        idle.select(
+            stream, group, options.claimIdleMillis(), call.nowMillis(), options.countBound());
     for (int i = 0; i < claimed.size(); i++) {
+      if (!options.budget().take(call.reply())) {
+        return i;
+      }
       long pending = groups.findPending(stream, group, claimed.millis(i), claimed.sequence(i));
       replies
           .cursor()
@@ -166,11 +171,11 @@ final class GroupReader {
     ReplyWriter reply = call.reply();
     StreamCursor cursor = replies.cursor();
     reply.begin();
-    long written = options.claims() ? claim(call, options, key, stream, group, consumer, count) : 0;
+    long written = options.claims() ? claim(call, options, key, stream, group, consumer) : 0;
     cursor.forward(stream, from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
     boolean advanced = false;
     boolean countsTrimmed = !call.repliesAsRedis70();
-    while ((count == 0 || written < count) && cursor.next()) {
+    while ((count == 0 || written < count) && cursor.next() && options.budget().take(reply)) {
       long millis = cursor.millis();
       long sequence = cursor.sequence();
       int toLast =
@@ -217,7 +222,13 @@ final class GroupReader {
   }
 
   private void history(
-      Call call, long stream, long group, long consumer, StreamId from, long count) {
+      Call call,
+      ReadBudget budget,
+      long stream,
+      long group,
+      long consumer,
+      StreamId from,
+      long count) {
     ReplyWriter reply = call.reply();
     long written = 0;
     reply.begin();
@@ -226,6 +237,9 @@ final class GroupReader {
         pending = groups.nextPending()) {
       if (ReleasedEntries.isHidden(call, pending)) {
         continue;
+      }
+      if (!budget.take(reply)) {
+        break;
       }
       long millis = StreamPending.millis(pending);
       long sequence = StreamPending.sequence(pending);

@@ -45,10 +45,11 @@ final class GroupWait implements KeyAttempt {
       reader.requireGroup(call, options, later, ReadWait.stream(call, later));
     }
     call.withoutPropagation();
+    ReadBudget budget = options.beginReply(call);
     call.reply().begin();
     deliver(call, key);
     int served = 1;
-    for (int later = key + 1; later < end; later++) {
+    for (int later = key + 1; later < end && !budget.isSpent(call.reply()); later++) {
       if (hasEntries(call, later)) {
         deliver(call, later);
         served++;

@@ -61,9 +61,9 @@ final class IdleEntries {
     return oldest + Math.min(idleMillis, Long.MAX_VALUE - oldest);
   }
 
-  /** Selects up to {@code count} entries to claim, in order. A count of 0 selects the maximum. */
+  /** Selects up to {@code count} entries to claim, in order. */
   IdList select(long stream, long group, long idleMillis, long nowMillis, long count) {
-    long limit = count == 0 ? CLAIMED_MAX : Math.min(count, CLAIMED_MAX);
+    long limit = Math.min(count, CLAIMED_MAX);
     selected.clear();
     position = 0;
     while (selected.size() < limit) {

@@ -22,6 +22,7 @@ import dev.millrace.engine.value.stream.StreamId;
 import dev.millrace.engine.value.stream.StreamType;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 
 /**
  * XREAD and XREADGROUP: read the entries after given IDs, or after a consumer group's last
@@ -79,7 +80,9 @@ final class ReadCommands implements CommandGroup {
             .keys(keys(1))
             .summary("Reads the entries of streams after given IDs, optionally blocking.")
             .complexity("O(N) in the number of entries returned, for each stream.")
-            .arguments(count(), block(), streams())
+            .arguments(
+                StreamArguments.forVersion(
+                    table, count(), total("MAXCOUNT"), total("MAXSIZE"), block(), streams()))
             .handledBy(call -> read(call, false)));
     table.add(
         Command.named("xreadgroup")
@@ -100,6 +103,8 @@ final class ReadCommands implements CommandGroup {
                             Argument.of("consumer", "string"))
                         .after("GROUP"),
                     count(),
+                    total("MAXCOUNT"),
+                    total("MAXSIZE"),
                     block(),
                     Argument.of("min-idle-time", "integer")
                         .after("CLAIM")
@@ -117,6 +122,13 @@ final class ReadCommands implements CommandGroup {
 
   private static Argument count() {
     return Argument.of("count", "integer").after("COUNT").optional();
+  }
+
+  private static Argument total(String keyword) {
+    return Argument.of(keyword.toLowerCase(Locale.ROOT), "integer")
+        .after(keyword)
+        .since("8.10.0")
+        .optional();
   }
 
   private static Argument block() {
@@ -213,7 +225,8 @@ final class ReadCommands implements CommandGroup {
       // XREADGROUP is propagated as the equivalent XCLAIM commands.
       call.withoutPropagation();
     }
-    for (int i = 0; i < options.streams(); i++) {
+    ReadBudget budget = options.beginReply(call);
+    for (int i = 0; i < options.streams() && !budget.isSpent(reply); i++) {
       int key = options.firstKey() + i;
       long entry = StreamArguments.find(call, key);
       if (entry == 0) {
@@ -243,7 +256,7 @@ final class ReadCommands implements CommandGroup {
         reader.read(call, options, key, stream, group[i], id, options.count(), history);
       } else {
         replies.cursor().forward(stream, id.millis, id.sequence, StreamId.MAX, StreamId.MAX);
-        replies.entries(reply, options.count());
+        replies.entries(reply, options.count(), budget);
       }
     }
     if (served > 0) {

@@ -11,6 +11,9 @@ import dev.millrace.engine.command.blocking.BlockTimeout;
  */
 final class ReadOptions {
   private static final long NO_CLAIM = -1;
+  private static final int ENTRY_BYTES_MIN = 16;
+  private static final byte[] MAXCOUNT = StreamArguments.word("maxcount");
+  private static final byte[] MAXSIZE = StreamArguments.word("maxsize");
   private static final byte[] CLAIM = StreamArguments.word("claim");
   private static final byte[] BLOCK = StreamArguments.word("block");
   private static final byte[] STREAMS = StreamArguments.word("streams");
@@ -34,10 +37,20 @@ final class ReadOptions {
   private static final CommandError NEGATIVE_IDLE =
       new CommandError("ERR min-idle-time must be a positive integer");
 
+  private static final CommandError BAD_MAXCOUNT =
+      new CommandError("ERR MAXCOUNT must be a positive integer");
+  private static final CommandError BAD_MAXSIZE =
+      new CommandError("ERR MAXSIZE must be a positive integer");
+  private static final CommandError COUNT_ABOVE_MAXCOUNT =
+      new CommandError("ERR MAXCOUNT must be greater than or equal to COUNT");
+
+  private final ReadBudget budget = new ReadBudget();
   private boolean inGroup;
   private boolean blocks;
   private long untilMillis;
   private long count;
+  private long entriesMax;
+  private long bytesMax;
   private int firstKey;
   private int streams;
   private int groupArgument;
@@ -52,6 +65,8 @@ final class ReadOptions {
     blocks = other.blocks;
     untilMillis = other.untilMillis;
     count = other.count;
+    entriesMax = other.entriesMax;
+    bytesMax = other.bytesMax;
     firstKey = other.firstKey;
     streams = other.streams;
     groupArgument = other.groupArgument;
@@ -64,6 +79,8 @@ final class ReadOptions {
     blocks = false;
     untilMillis = 0;
     count = 0;
+    entriesMax = ReadBudget.UNLIMITED;
+    bytesMax = ReadBudget.UNLIMITED;
     firstKey = 0;
     streams = 0;
     groupArgument = 0;
@@ -100,6 +117,10 @@ final class ReadOptions {
           throw NOACK_WITHOUT_GROUP;
         }
         noAck = true;
+      } else if (call.is(i, MAXCOUNT) && i < last && call.acceptsLaterOptions()) {
+        entriesMax = positive(call, ++i, BAD_MAXCOUNT);
+      } else if (call.is(i, MAXSIZE) && i < last && call.acceptsLaterOptions()) {
+        bytesMax = positive(call, ++i, BAD_MAXSIZE);
       } else {
         throw CommandError.SYNTAX;
       }
@@ -110,6 +131,17 @@ final class ReadOptions {
     if (inGroup && groupArgument == 0) {
       throw MISSING_GROUP;
     }
+    if (count > entriesMax) {
+      throw COUNT_ABOVE_MAXCOUNT;
+    }
+  }
+
+  private static long positive(Call call, int argument, CommandError error) {
+    long value = call.longArgument(argument);
+    if (value < 1) {
+      throw error;
+    }
+    return value;
   }
 
   private void parseStreams(Call call, int first) {
@@ -148,6 +180,21 @@ final class ReadOptions {
   /** Maximum number of entries per stream, or 0 for no limit. */
   long count() {
     return count;
+  }
+
+  /** An upper bound on the entries of one stream that COUNT, MAXCOUNT and MAXSIZE allow. */
+  long countBound() {
+    return Math.min(count == 0 ? entriesMax : count, Math.ceilDiv(bytesMax, ENTRY_BYTES_MIN));
+  }
+
+  /** Resets the {@link #budget} for a reply that begins now. */
+  ReadBudget beginReply(Call call) {
+    budget.begin(call.reply(), entriesMax, bytesMax);
+    return budget;
+  }
+
+  ReadBudget budget() {
+    return budget;
   }
 
   int firstKey() {

@@ -43,9 +43,10 @@ final class ReadWait implements KeyAttempt {
       stream(call, later); // raise any error before the reply starts
     }
     ReplyWriter reply = call.reply();
+    ReadBudget budget = options.beginReply(call);
     reply.begin();
     int served = 0;
-    for (int next = key; next < end; next++) {
+    for (int next = key; next < end && !budget.isSpent(reply); next++) {
       if (hasEntries(call, next)) {
         served++;
         StreamReplies.beginStream(call, next);
@@ -59,7 +60,7 @@ final class ReadWait implements KeyAttempt {
         replies
             .cursor()
             .forward(stream(call, next), from.millis, from.sequence, StreamId.MAX, StreamId.MAX);
-        replies.entries(reply, count(call, options));
+        replies.entries(reply, count(call, options), budget);
       }
     }
     StreamReplies.endStreams(reply, served);

@@ -12,6 +12,7 @@ import dev.millrace.engine.value.stream.StreamCursor;
  */
 final class StreamReplies {
   private final StreamCursor cursor;
+  private final ReadBudget unlimited = new ReadBudget();
   private final Element name = new Element();
   private final Element value = new Element();
 
@@ -61,9 +62,13 @@ final class StreamReplies {
 
   /** Writes an array of up to {@code count} entries from the cursor; 0 means all. */
   void entries(ReplyWriter reply, long count) {
+    entries(reply, count, unlimited);
+  }
+
+  void entries(ReplyWriter reply, long count, ReadBudget budget) {
     reply.begin();
     long written = 0;
-    while ((count == 0 || written < count) && cursor.next()) {
+    while ((count == 0 || written < count) && cursor.next() && budget.take(reply)) {
       entry(reply);
       written++;
     }

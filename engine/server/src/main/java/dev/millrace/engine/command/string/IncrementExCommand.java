@@ -18,8 +18,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 
 /**
- * INCREX of Redis 8.8: an increment with bounds and an expiry. It is propagated as a SET of the
- * result.
+ * INCREX of Redis 8.8, with NX and XX of Valkey 9.2: an increment with bounds and an expiry. It is
+ * propagated as a SET of the result.
  *
  * <p>Owned by: executor thread.
  */
@@ -59,6 +59,8 @@ final class IncrementExCommand implements CommandGroup {
             .complexity("O(1)")
             .arguments(
                 Argument.key("key"),
+                Argument.oneOf("condition", Argument.token("nx", "NX"), Argument.token("xx", "XX"))
+                    .optional(),
                 Argument.oneOf(
                         "increment",
                         Argument.of("float", "double").after("BYFLOAT"),
@@ -92,6 +94,10 @@ final class IncrementExCommand implements CommandGroup {
     long entry = StringValue.findForWrite(call, 1);
     StringValue.require(entry);
     long before = entry == 0 ? 0 : CounterCommands.number(entry);
+    if (options.skips(entry)) {
+      reply(call, before, 0);
+      return;
+    }
     long after = before + increment;
     boolean overflows = ((before ^ after) & (increment ^ after)) < 0;
     if (overflows || after < lower || after > upper) {
@@ -132,6 +138,10 @@ final class IncrementExCommand implements CommandGroup {
     LongDouble before = entry == 0 ? LongDouble.of(0) : CounterCommands.real(entry);
     if (before.isInfinite()) {
       throw INFINITE_VALUE;
+    }
+    if (options.skips(entry)) {
+      reply(call, before, LongDouble.of(0));
+      return;
     }
     LongDouble after = Objects.requireNonNull(before.plus(increment));
     if (after.isInfinite() || after.isAbove(upper) || lower.isAbove(after)) {

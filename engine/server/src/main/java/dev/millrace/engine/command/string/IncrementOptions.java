@@ -18,6 +18,8 @@ final class IncrementOptions {
   private static final byte[] SATURATE = word("saturate");
   private static final byte[] PERSIST = word("persist");
   private static final byte[] ENX = word("enx");
+  private static final byte[] NX = word("nx");
+  private static final byte[] XX = word("xx");
   private static final CommandError NO_EXPIRATION =
       new CommandError("ERR ENX flag requires an expiration");
 
@@ -30,6 +32,8 @@ final class IncrementOptions {
   boolean saturates;
   boolean persists;
   boolean onlyWithoutExpiry;
+  private boolean onlyIfAbsent;
+  private boolean onlyIfPresent;
 
   private static byte[] word(String text) {
     return text.getBytes(StandardCharsets.US_ASCII);
@@ -45,6 +49,8 @@ final class IncrementOptions {
     saturates = false;
     persists = false;
     onlyWithoutExpiry = false;
+    onlyIfAbsent = false;
+    onlyIfPresent = false;
     for (int i = 2; i < call.argc(); i++) {
       if (i + 1 < call.argc() && readPair(call, i)) {
         i++;
@@ -54,6 +60,10 @@ final class IncrementOptions {
         persists = true;
       } else if (!persists && !onlyWithoutExpiry && call.is(i, ENX)) {
         onlyWithoutExpiry = true;
+      } else if (!onlyIfPresent && call.is(i, NX)) {
+        onlyIfAbsent = true;
+      } else if (!onlyIfAbsent && call.is(i, XX)) {
+        onlyIfPresent = true;
       } else {
         throw CommandError.SYNTAX;
       }
@@ -61,6 +71,11 @@ final class IncrementOptions {
     if (onlyWithoutExpiry && expiryArgument == 0) {
       throw NO_EXPIRATION;
     }
+  }
+
+  /** Whether NX or XX rules out this entry, which is 0 for a missing key. */
+  boolean skips(long entry) {
+    return entry == 0 ? onlyIfPresent : onlyIfAbsent;
   }
 
   private boolean readPair(Call call, int i) {
