@@ -44,6 +44,7 @@ final class Comparison implements AutoCloseable {
           | ^(increx|msetex).*=>.*-ERR.*<>.*-[A-Z]{3}
           # Bugs of Redis: a second reply, and an index that overflows.
           | ^set.*IFD.*GET.*=>.*hexadecimal | ^l(set|index).*922337203685477580
+          | ^lset\\s\\S*\\s4294967296\\s.*=>.*out\\sof\\srange.*<>.*OK
           """,
           Pattern.DOTALL | Pattern.COMMENTS);
 
