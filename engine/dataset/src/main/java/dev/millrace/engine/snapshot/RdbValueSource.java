@@ -2,6 +2,8 @@ package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.memory.Region;
+import dev.millrace.engine.struct.ShortBackLengths;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
@@ -45,6 +47,7 @@ final class RdbValueSource implements ValueSource {
   private long templateBytes;
   private long address;
   private long bytes;
+  private boolean hasWidened;
 
   /**
    * Creates a source that reads from the given RDB input.
@@ -79,6 +82,25 @@ final class RdbValueSource implements ValueSource {
       address = in.stringAddress();
       bytes = in.stringLength();
     }
+  }
+
+  @Override
+  public void widenBackLengths() {
+    // The string may be in the holder, which moves when it grows.
+    try (Region copy = new Region(1 + ShortBackLengths.widenedBytesMax(bytes))) {
+      bytes = ShortBackLengths.widen(address, bytes, copy.address());
+      holder.clear();
+      holder.append(copy.address(), bytes);
+      address = holder.address();
+      hasWidened = true;
+    }
+  }
+
+  /** Whether a listpack was converted since the last call. */
+  boolean takeWidened() {
+    boolean result = hasWidened;
+    hasWidened = false;
+    return result;
   }
 
   @Override

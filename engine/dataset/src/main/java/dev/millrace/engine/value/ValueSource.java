@@ -1,5 +1,7 @@
 package dev.millrace.engine.value;
 
+import dev.millrace.engine.struct.ListpackValidation;
+import dev.millrace.engine.struct.ShortBackLengths;
 import java.io.IOException;
 
 /**
@@ -10,6 +12,12 @@ import java.io.IOException;
  * <p>Owned by: the thread that owns the keyspace.
  */
 public interface ValueSource {
+  /** Tells whether bytes are a listpack that can be traversed safely. */
+  @FunctionalInterface
+  interface Framing {
+    boolean isIntact(long address, long bytes);
+  }
+
   /**
    * Reads a non-negative number in RDB length encoding, such as an element count. The number may be
    * corrupt, so do not use it to preallocate memory. Allocate as the elements are read instead.
@@ -26,6 +34,25 @@ public interface ValueSource {
    * until the next read.
    */
   void string() throws IOException;
+
+  /** Like {@link #string}, for a listpack. Throws if its framing is broken. */
+  default void listpack() throws IOException {
+    listpack(ListpackValidation::isValid);
+  }
+
+  /** Like {@link #listpack()}, with a check that includes {@link ListpackValidation}. */
+  default void listpack(Framing framing) throws IOException {
+    string();
+    if (!framing.isIntact(address(), bytes())) {
+      widenBackLengths();
+      if (!framing.isIntact(address(), bytes())) {
+        throw new ValueFormatException("a corrupt listpack");
+      }
+    }
+  }
+
+  /** Replaces the last {@link #string} by the result of {@link ShortBackLengths#widen}. */
+  default void widenBackLengths() {}
 
   /** The address of the last {@link #string}. */
   long address();
@@ -49,7 +76,7 @@ public interface ValueSource {
     return false;
   }
 
-  /** Whether the payload came from a client, so that every listpack must be fully validated. */
+  /** Whether this is a RESTORE payload, whose content is validated as well as its framing. */
   boolean isUntrusted();
 
   /**

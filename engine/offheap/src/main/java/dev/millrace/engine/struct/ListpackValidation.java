@@ -15,10 +15,7 @@ public final class ListpackValidation {
    * reads out of bounds.
    */
   public static boolean isValid(long lp, long bytes) {
-    if (bytes < Listpack.EMPTY_BYTES
-        || (Memory.getInt(lp) & 0xFFFFFFFFL) != bytes
-        || bytes > Integer.MAX_VALUE
-        || (Memory.getByte(lp + bytes - 1) & 0xFF) != Listpack.END) {
+    if (!hasBounds(lp, bytes)) {
       return false;
     }
     int end = (int) bytes - 1;
@@ -32,6 +29,18 @@ public final class ListpackValidation {
       pos += length;
       count++;
     }
+    return hasCount(lp, count);
+  }
+
+  /** Whether the header has this total length, and the last byte is the end marker. */
+  public static boolean hasBounds(long lp, long bytes) {
+    return bytes >= Listpack.EMPTY_BYTES
+        && Memory.getInt(lp) == bytes
+        && (Memory.getByte(lp + bytes - 1) & 0xFF) == Listpack.END;
+  }
+
+  /** Whether the header agrees with the number of elements that were found. */
+  public static boolean hasCount(long lp, long count) {
     int claimed = Memory.getShort(lp + Listpack.COUNT) & 0xFFFF;
     return claimed == Listpack.UNKNOWN_COUNT || claimed == count;
   }
@@ -40,10 +49,23 @@ public final class ListpackValidation {
    * Returns the element's size, or 0 if the element overruns the listpack or has a wrong backlen
    * field.
    */
-  private static int validElementBytes(long lp, int pos, int end) {
+  public static int validElementBytes(long lp, int pos, int end) {
+    // Small integers and short strings are most of what a start has to check.
+    int head = Memory.getByte(lp + pos) & 0xFF;
+    if (head < 0x80) {
+      return Memory.getByte(lp + pos + 1) == 1 ? 2 : 0;
+    }
+    if (head < 0xE0) {
+      int bytes = head < 0xC0 ? 1 + (head & 0x3F) : 2;
+      return bytes < end - pos && Memory.getByte(lp + pos + bytes) == bytes ? bytes + 1 : 0;
+    }
+    return validLongElementBytes(lp, pos, end);
+  }
+
+  private static int validLongElementBytes(long lp, int pos, int end) {
     int head = Memory.getByte(lp + pos) & 0xFF;
     int headBytes = head == Listpack.STRING_32 ? 5 : 2;
-    if (head > Listpack.INT_64 || (head >= 0xE0 && end - pos < headBytes)) {
+    if (head > Listpack.INT_64 || end - pos < headBytes) {
       return 0;
     }
     if (head == Listpack.STRING_32

@@ -7,7 +7,6 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.ListpackValidation;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.Packed;
 import dev.millrace.engine.value.ValueFormatException;
@@ -133,7 +132,7 @@ final class HashRdb {
       long expireAt)
       throws IOException {
     if (rdbType == LISTPACK) {
-      from.string();
+      from.listpack();
       requireValid(from);
       long lp = from.address();
       return Listpack.count(lp) == 0
@@ -163,8 +162,7 @@ final class HashRdb {
   }
 
   private void requireValid(ValueSource from) throws ValueFormatException {
-    if (!ListpackValidation.isValid(from.address(), from.bytes())
-        || Listpack.count(from.address()) % 2 != 0
+    if (Listpack.count(from.address()) % 2 != 0
         || (from.isUntrusted() && hasDuplicateField(from.address()))) {
       throw corrupt();
     }
@@ -234,9 +232,9 @@ final class HashRdb {
   }
 
   private void listpackWithExpiries(ValueSource from, HashLoading loading) throws IOException {
-    from.string();
+    from.listpack();
     long lp = from.address();
-    if (!ListpackValidation.isValid(lp, from.bytes()) || Listpack.count(lp) % 3 != 0) {
+    if (Listpack.count(lp) % 3 != 0) {
       throw corrupt();
     }
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {

@@ -3,8 +3,6 @@ package dev.millrace.engine.value.hash;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.ListpackValidation;
-import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -60,9 +58,8 @@ final class HashTemplateRdb {
 
   private void packed(byte @Nullable [][] inlineNames, ValueSource from, HashLoading loading)
       throws IOException {
-    from.string();
+    from.listpack();
     long lp = from.address();
-    requireValid(from);
     int pos = Listpack.first(lp);
     if (pos == 0) {
       throw HashRdb.corrupt();
@@ -87,8 +84,7 @@ final class HashTemplateRdb {
     List<byte[]> names = new ArrayList<>();
     long form = from.length();
     if (form == NAMES_PACKED) {
-      from.string();
-      requireValid(from);
+      from.listpack();
       long lp = from.address();
       for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
         Listpack.read(lp, pos, element);
@@ -103,11 +99,5 @@ final class HashTemplateRdb {
       throw HashRdb.corrupt();
     }
     return names.toArray(byte[][]::new);
-  }
-
-  private static void requireValid(ValueSource from) throws ValueFormatException {
-    if (!ListpackValidation.isValid(from.address(), from.bytes())) {
-      throw HashRdb.corrupt();
-    }
   }
 }

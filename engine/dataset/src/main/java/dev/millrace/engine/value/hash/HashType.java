@@ -493,7 +493,14 @@ public final class HashType extends PackedOrTable {
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
       pos = readPair(lp, pos);
       long item = FieldItem.create(memory, currentField, currentValue, FieldItem.NO_EXPIRY);
-      table.insert(item, FieldItem.KEYS.hash(item));
+      long itemHash = FieldItem.KEYS.hash(item);
+      // The listpacks of a file are not checked for duplicates.
+      if (table.dict.find(FieldItem.fieldAddress(item), FieldItem.fieldLength(item), itemHash)
+          == 0) {
+        table.insert(item, itemHash);
+      } else {
+        memory.free(item);
+      }
     }
     long converted = packed.releaseForTable(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
     table.store(converted);

@@ -3,7 +3,6 @@ package dev.millrace.engine.value.list;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.ListpackValidation;
 import dev.millrace.engine.struct.Quicklist;
 import dev.millrace.engine.struct.QuicklistCursor;
 import dev.millrace.engine.struct.QuicklistWalks;
@@ -141,13 +140,14 @@ final class ListLoader {
   private void nodes(ValueSource from) throws IOException {
     for (long left = from.length(); left > 0; left--) {
       long container = from.length();
-      from.string();
-      if (from.bytes() == 0) {
-        throw new ValueFormatException("a list node is empty");
-      }
       if (container == PLAIN) {
+        from.string();
+        if (from.bytes() == 0) {
+          throw new ValueFormatException("a list node is empty");
+        }
         list.push(false, from.address(), length(from));
       } else if (container == PACKED) {
+        from.listpack();
         listpack(from.address(), from.bytes());
       } else {
         throw new ValueFormatException("unknown list node container: " + container);
@@ -156,10 +156,7 @@ final class ListLoader {
   }
 
   /** Appends a listpack as one node if it is within the limits, otherwise element by element. */
-  private void listpack(long listpack, long bytes) throws ValueFormatException {
-    if (!ListpackValidation.isValid(listpack, bytes)) {
-      throw new ValueFormatException("a list's listpack is corrupt");
-    }
+  private void listpack(long listpack, long bytes) {
     int count = Listpack.count(listpack);
     if (count == 0) {
       return;

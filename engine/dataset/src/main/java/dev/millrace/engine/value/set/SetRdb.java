@@ -6,7 +6,6 @@ import dev.millrace.engine.memory.Decimal;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Intset;
 import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.ListpackValidation;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.Packed;
 import dev.millrace.engine.value.ValueFormatException;
@@ -110,11 +109,8 @@ final class SetRdb {
   }
 
   private void listpack(ValueSource from, Loading loading) throws IOException {
-    from.string();
+    from.listpack();
     long lp = from.address();
-    if (!ListpackValidation.isValid(lp, from.bytes())) {
-      throw corrupt();
-    }
     int count = Listpack.count(lp);
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
       Listpack.read(lp, pos, element);

@@ -7,7 +7,6 @@ import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.DictWalks;
 import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.ListpackValidation;
 import dev.millrace.engine.struct.TreeCursor;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.ItemTable;
@@ -210,11 +209,8 @@ final class SortedSetRdb {
   private long loadListpack(
       ValueSource from, Database database, long keyAddress, int keyLength, long hash, long expireAt)
       throws IOException {
-    from.string();
+    from.listpack();
     long lp = from.address();
-    if (!ListpackValidation.isValid(lp, from.bytes())) {
-      throw new ValueFormatException("the listpack is corrupt");
-    }
     int members = ScoredPack.size(lp);
     if ((Listpack.count(lp) & 1) != 0) {
       throw new ValueFormatException("a member has no score");
@@ -231,6 +227,7 @@ final class SortedSetRdb {
     }
     ScoredTable table = new ScoredTable(memory, walks);
     if (!type.fill(table, lp)) {
+      table.discard();
       throw duplicateMember();
     }
     if (small) {

@@ -359,7 +359,8 @@ public final class SortedSetType extends PackedOrTable {
   }
 
   /**
-   * Builds a table from a listpack. On a duplicate member, discards the table and returns false.
+   * Builds a table from a listpack. Returns false if it has left out a duplicate member, for which
+   * the listpacks of a file are not checked.
    */
   boolean fill(ScoredTable into, long lp) {
     into.create(ScoredPack.size(lp));
@@ -370,12 +371,11 @@ public final class SortedSetType extends PackedOrTable {
       long itemHash = ScoredItem.KEYS.hash(item);
       if (into.dict.find(ScoredItem.address(item), ScoredItem.length(item), itemHash) != 0) {
         memory.free(item);
-        into.discard();
-        return false;
+      } else {
+        into.insert(item, itemHash);
       }
-      into.insert(item, itemHash);
     }
-    return true;
+    return into.dict.size() == ScoredPack.size(lp);
   }
 
   public SortedSetBuilder builder() {

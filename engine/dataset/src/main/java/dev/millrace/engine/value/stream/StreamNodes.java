@@ -39,7 +39,7 @@ final class StreamNodes {
    */
   static final long TEXT_BYTES_MAX = 1L << 30;
 
-  private static final int ENTRY_HEAD = 3;
+  static final int ENTRY_HEAD = 3;
 
   /**
    * Deleted entries are removed from their listpacks ({@link #purge}) only if the stream has at

@@ -2,8 +2,6 @@ package dev.millrace.engine.value.stream;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
-import dev.millrace.engine.struct.Listpack;
-import dev.millrace.engine.struct.ListpackValidation;
 import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
@@ -28,7 +26,8 @@ final class StreamRdb {
   private final StreamGroups groups;
   private final StreamProducersRdb producers;
   private final StreamCursor cursor;
-  private final StreamNodeCheck check = new StreamNodeCheck();
+  private final StreamNodeFraming framing = new StreamNodeFraming();
+  private final StreamIdOrder order = new StreamIdOrder();
 
   StreamRdb(
       SlabAllocator memory, StreamNodes nodes, StreamGroups groups, StreamProducersRdb producers) {
@@ -51,7 +50,7 @@ final class StreamRdb {
     StreamHead.length(stream, length);
     long lastMillis = from.number();
     long lastSequence = from.number();
-    if (from.isUntrusted() && !check.isValidLastId(lastMillis, lastSequence)) {
+    if (from.isUntrusted() && !order.isValidLastId(lastMillis, lastSequence)) {
       throw new ValueFormatException("a stream has entries beyond its last ID");
     }
     StreamHead.last(stream, lastMillis, lastSequence);
@@ -79,7 +78,7 @@ final class StreamRdb {
 
   private long loadNodes(ValueSource from, long stream) throws IOException {
     long live = 0;
-    check.begin();
+    order.begin();
     for (long left = from.length(); left > 0; left--) {
       from.string();
       if (from.bytes() != StreamNodes.ID_BYTES) {
@@ -87,15 +86,10 @@ final class StreamRdb {
       }
       long millis = Long.reverseBytes(Memory.getLong(from.address()));
       long sequence = Long.reverseBytes(Memory.getLong(from.address() + 8));
-      from.string();
+      from.listpack(framing);
       long bytes = from.bytes();
-      boolean valid =
-          bytes > Listpack.EMPTY_BYTES
-              && bytes <= Integer.MAX_VALUE
-              && Memory.getInt(from.address()) == bytes
-              && (!from.isUntrusted() || ListpackValidation.isValid(from.address(), bytes));
-      if (!valid || (from.isUntrusted() && !check.isValidNode(from.address(), millis, sequence))) {
-        throw new ValueFormatException("a stream node is corrupt");
+      if (from.isUntrusted() && !order.continuesWith(from.address(), millis, sequence)) {
+        throw new ValueFormatException("the IDs of a stream are out of order");
       }
       long node = memory.allocate(StreamNodes.ID_BYTES + bytes);
       Memory.putLong(node, millis);

@@ -117,6 +117,7 @@ final class ValueDigest {
         mix(digest, from);
         continue;
       }
+      from.listpack();
       try (Region listpack = copy(from)) {
         long lp = listpack.address();
         for (int at = Listpack.first(lp); at != 0; at = Listpack.next(lp, at)) {
@@ -154,6 +155,7 @@ final class ValueDigest {
   }
 
   private void intset(byte[] digest, ValueSource from) throws IOException {
+    from.string();
     try (Region intset = copy(from)) {
       for (int i = 0; i < Intset.count(intset.address()); i++) {
         sha1.xor(digest, Decimal.bytes(Intset.get(intset.address(), i)));
@@ -190,6 +192,7 @@ final class ValueDigest {
   }
 
   private void listpackPairs(byte[] digest, ValueSource from, boolean scores) throws IOException {
+    from.listpack();
     try (Region listpack = copy(from)) {
       long lp = listpack.address();
       for (int at = Listpack.first(lp); at != 0; at = Listpack.next(lp, at)) {
@@ -202,6 +205,7 @@ final class ValueDigest {
   }
 
   private void listpackTriples(byte[] digest, ValueSource from) throws IOException {
+    from.listpack();
     try (Region listpack = copy(from)) {
       long lp = listpack.address();
       for (int at = Listpack.first(lp); at != 0; at = Listpack.next(lp, at)) {
@@ -248,6 +252,7 @@ final class ValueDigest {
       from.string();
       long ms = Long.reverseBytes(Memory.getLong(from.address()));
       long seq = Long.reverseBytes(Memory.getLong(from.address() + Long.BYTES));
+      from.listpack();
       try (Region listpack = copy(from)) {
         streamNode(digest, listpack.address(), ms, seq);
       }
@@ -389,8 +394,7 @@ final class ValueDigest {
     sha1.mix(digest, from.address(), from.bytes());
   }
 
-  private static Region copy(ValueSource from) throws IOException {
-    from.string();
+  private static Region copy(ValueSource from) {
     Region region = new Region(Math.max(1, from.bytes()));
     Memory.copy(from.address(), region.address(), from.bytes());
     return region;
