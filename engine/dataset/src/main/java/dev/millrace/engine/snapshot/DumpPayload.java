@@ -1,7 +1,6 @@
 package dev.millrace.engine.snapshot;
 
 import dev.millrace.engine.keyspace.Entry;
-import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.value.StoredType;
 import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
@@ -32,8 +31,6 @@ public final class DumpPayload implements AutoCloseable {
     BAD_FORMAT
   }
 
-  private static final int VERSION_BYTES = 2;
-  private static final int FOOTER_BYTES = VERSION_BYTES + Long.BYTES;
   private static final int BUFFER_BYTES = 16 << 10;
 
   private final RdbOutput out = new RdbOutput(null, BUFFER_BYTES, true);
@@ -46,6 +43,7 @@ public final class DumpPayload implements AutoCloseable {
 
   private int type;
   private boolean newerVersion;
+  private boolean hasChecksum;
   private boolean isInteger;
   private boolean ignoresChecksum;
 
@@ -60,7 +58,7 @@ public final class DumpPayload implements AutoCloseable {
       out.putByte(RdbFormat.TYPE_STRING);
       strings.compress(compress);
       strings.put(address, bytes);
-      footer();
+      PayloadFooter.write(out);
     } catch (IOException e) {
       throw new IllegalArgumentException("a value of " + bytes + " bytes is too large for DUMP", e);
     }
@@ -72,7 +70,7 @@ public final class DumpPayload implements AutoCloseable {
     try {
       out.putByte(RdbFormat.TYPE_STRING);
       strings.integer(number);
-      footer();
+      PayloadFooter.write(out);
     } catch (IOException e) {
       throw new IllegalStateException("a number always fits", e);
     }
@@ -112,7 +110,7 @@ public final class DumpPayload implements AutoCloseable {
     form.save(types.of(entry), entry, sink);
     try {
       sink.rethrow();
-      footer();
+      PayloadFooter.write(out);
       return true;
     } catch (IOException e) {
       out.restart();
@@ -137,16 +135,23 @@ public final class DumpPayload implements AutoCloseable {
 
   /** Decodes a payload, whose memory must stay valid while the value is in use. */
   public Verdict decode(long address, long bytes) {
+    return decode(address, bytes, true);
+  }
+
+  /** Like {@link #decode(long, long)}, but can insist on a checksum, as Redis 7.0 does. */
+  public Verdict decode(long address, long bytes, boolean mayLackChecksum) {
     value.clear();
     type = -1;
     newerVersion = false;
     isInteger = false;
-    if (bytes < FOOTER_BYTES || !isFooterValid(address, bytes)) {
+    boolean _ = source.takeWidened();
+    if (bytes < PayloadFooter.BYTES
+        || !(ignoresChecksum || PayloadFooter.isValid(address, bytes, mayLackChecksum))) {
       return Verdict.WRONG_VERSION_OR_CHECKSUM;
     }
-    in.wrap(address, bytes - FOOTER_BYTES);
+    in.wrap(address, bytes - PayloadFooter.BYTES);
     try {
-      int version = versionOf(address, bytes);
+      int version = PayloadFooter.version(address, bytes);
       int octet = in.readByte("a value type");
       if (octet == RdbFormat.OPCODE_KEY_METADATA && !RdbFormat.isValkey(version)) {
         ModuleData.skipKeyMetadata(in);
@@ -154,6 +159,7 @@ public final class DumpPayload implements AutoCloseable {
       }
       type = RdbFormat.type(octet, version);
       newerVersion = version > RdbFormat.VERSION_WRITTEN;
+      hasChecksum = PayloadFooter.checksum(address, bytes) != 0;
       if (type != RdbFormat.TYPE_STRING) {
         return RdbFormat.typeName(type).equals("unknown") ? Verdict.BAD_FORMAT : Verdict.SOUND;
       }
@@ -172,6 +178,16 @@ public final class DumpPayload implements AutoCloseable {
   /** Whether the decoded payload's RDB version is too new for Redis 7.0. */
   public boolean isNewerVersion() {
     return newerVersion;
+  }
+
+  /**
+   * Whether a replica might refuse or misread the payload whose value was just loaded, but not its
+   * {@link #encode}d form.
+   */
+  public boolean needsReencoding(long entry) {
+    // Valkey reads expiring fields only in its own format.
+    boolean isForValkey = type >= RdbFormat.VALKEY_TYPE_OFFSET && Entry.hasExpiringFields(entry);
+    return source.takeWidened() || !hasChecksum || (newerVersion && !isForValkey);
   }
 
   /** Whether the decoded value is a string. Other types must be read from {@link #source}. */
@@ -205,22 +221,6 @@ public final class DumpPayload implements AutoCloseable {
   /** Number of bytes of the decoded string, when not {@link #isInteger}. */
   public long valueLength() {
     return in.stringLength();
-  }
-
-  private void footer() throws IOException {
-    out.putShort(RdbFormat.VERSION_WRITTEN);
-    out.putLong(out.crc());
-  }
-
-  private static int versionOf(long address, long bytes) {
-    return Memory.getShort(address + bytes - FOOTER_BYTES) & 0xffff;
-  }
-
-  private boolean isFooterValid(long address, long bytes) {
-    long summed = bytes - Long.BYTES;
-    return RdbFormat.acceptsPayloadVersion(versionOf(address, bytes))
-        && (ignoresChecksum
-            || Crc64.update(Crc64.EMPTY, address, summed) == Memory.getLong(address + summed));
   }
 
   /** Frees the buffers. */

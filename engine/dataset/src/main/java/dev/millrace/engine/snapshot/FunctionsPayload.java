@@ -20,8 +20,6 @@ import java.util.List;
  * <p>Stateless and thread-safe.
  */
 public final class FunctionsPayload {
-  private static final int VERSION_BYTES = 2;
-  private static final int FOOTER_BYTES = VERSION_BYTES + Long.BYTES;
   private static final int BUFFER_BYTES = 16 << 10;
 
   private FunctionsPayload() {}
@@ -59,8 +57,7 @@ public final class FunctionsPayload {
           strings.put(copy.address(), source.length);
         }
       }
-      out.putShort(RdbFormat.VERSION_WRITTEN);
-      out.putLong(out.crc());
+      PayloadFooter.write(out);
       consumer.accept(out.address(), out.bytes());
     } catch (IOException e) {
       throw new IllegalStateException("memory is no channel", e);
@@ -73,15 +70,16 @@ public final class FunctionsPayload {
    * @throws BadPayloadException if it is corrupt or contains other data
    * @throws MemoryRefusedError if the sources are too large for the heap
    */
-  public static List<byte[]> decode(long address, long bytes) throws BadPayloadException {
-    if (bytes < FOOTER_BYTES || !isFooterValid(address, bytes)) {
+  public static List<byte[]> decode(long address, long bytes, boolean mayLackChecksum)
+      throws BadPayloadException {
+    if (!PayloadFooter.isValid(address, bytes, mayLackChecksum)) {
       throw new BadPayloadException("DUMP payload version or checksum are wrong");
     }
     List<byte[]> sources = new ArrayList<>();
     long sourceBytes = 0;
     try (RdbInput in = new RdbInput();
         GrowingBuffer text = new GrowingBuffer(BUFFER_BYTES)) {
-      in.wrap(address, bytes - FOOTER_BYTES);
+      in.wrap(address, bytes - PayloadFooter.BYTES);
       while (in.buffered() > 0) {
         int type = in.readByte("a type");
         if (type == RdbFormat.OPCODE_FUNCTION_PRE_RELEASE) {
@@ -100,12 +98,5 @@ public final class FunctionsPayload {
       throw new BadPayloadException("failed loading the given functions payload");
     }
     return sources;
-  }
-
-  private static boolean isFooterValid(long address, long bytes) {
-    long summed = bytes - Long.BYTES;
-    int version = Memory.getShort(address + summed - VERSION_BYTES) & 0xffff;
-    return RdbFormat.acceptsPayloadVersion(version)
-        && Crc64.update(Crc64.EMPTY, address, summed) == Memory.getLong(address + summed);
   }
 }

@@ -130,11 +130,6 @@ public final class RdbFormat {
     return version >= VERSION_VALKEY;
   }
 
-  /** Whether DUMP payloads of this RDB version are accepted. */
-  static boolean acceptsPayloadVersion(int version) {
-    return version <= VERSION_NEWEST || version == VERSION_VALKEY;
-  }
-
   /** Converts a type byte to a value type code, taking the RDB version into account. */
   static int type(int octet, int version) {
     return isValkey(version) && octet >= TYPE_VALKEY_FIRST ? VALKEY_TYPE_OFFSET + octet : octet;

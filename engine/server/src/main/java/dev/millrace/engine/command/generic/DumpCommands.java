@@ -18,7 +18,6 @@ import dev.millrace.engine.command.SkippedKeys;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.KeyspaceEvents;
 import dev.millrace.engine.keyspace.Database;
-import dev.millrace.engine.keyspace.Entry;
 import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.KeyListener;
 import dev.millrace.engine.keyspace.SkippedData;
@@ -198,15 +197,13 @@ final class DumpCommands implements CommandGroup {
 
   /**
    * Converts a RESTORE payload to the RDB format of Redis 7.0 before it is propagated, because a
-   * replica might reject a newer format. A hash with field TTLs is not converted, because Redis 7.0
-   * cannot represent it.
+   * replica might reject a newer format.
    *
    * @return whether {@link #payload} now holds the converted value
    */
   private boolean downgradePayload(Call call, long entry) {
-    return payload.isNewerVersion()
+    return payload.needsReencoding(entry)
         && !call.client().isMasterOrInternal()
-        && !Entry.hasExpiringFields(entry)
         && payload.encode(entry, types(call), compresses.getAsBoolean());
   }
 
@@ -251,7 +248,7 @@ final class DumpCommands implements CommandGroup {
   }
 
   private void decode(Call call) {
-    switch (payload.decode(call.address(3), call.length(3))) {
+    switch (payload.decode(call.address(3), call.length(3), call.acceptsLaterOptions())) {
       case SOUND -> {}
       case WRONG_VERSION_OR_CHECKSUM -> throw BAD_CHECKSUM;
       case BAD_FORMAT -> throw BAD_FORMAT;

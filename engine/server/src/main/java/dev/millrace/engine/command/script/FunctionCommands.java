@@ -5,11 +5,13 @@ import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.command.Effects;
 import dev.millrace.engine.glob.GlobPattern;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.protocol.ReplyWriter;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.snapshot.FunctionsPayload;
+import dev.millrace.engine.snapshot.PayloadFooter;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
@@ -196,13 +198,26 @@ public final class FunctionCommands implements CommandGroup {
     }
     List<byte[]> sources;
     try {
-      sources = FunctionsPayload.decode(call.address(2), call.length(2));
+      sources =
+          FunctionsPayload.decode(call.address(2), call.length(2), call.acceptsLaterOptions());
     } catch (FunctionsPayload.BadPayloadException bad) {
       throw new CommandError("ERR " + bad.text());
     }
     libraries.restore(sources, policy, Libraries.Origin.of(call));
     call.changed();
     call.reply().ok();
+    if (!PayloadFooter.suitsRedis70(call.address(2), call.length(2))) {
+      FunctionsPayload.encode(sources, true, (address, bytes) -> propagate(call, address, bytes));
+    }
+  }
+
+  /** Propagates FUNCTION RESTORE with another payload. */
+  private static void propagate(Call call, long payload, long bytes) {
+    Effects effect = call.effect(call.argc());
+    for (int i = 0; i < call.argc(); i++) {
+      effect.argument(
+          i == 2 ? payload : call.address(i), i == 2 ? Math.toIntExact(bytes) : call.length(i));
+    }
   }
 
   private void list(Call call) {
