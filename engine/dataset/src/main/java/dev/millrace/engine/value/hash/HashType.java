@@ -47,7 +47,6 @@ public final class HashType extends PackedOrTable {
   private static final int FIELDS_EXAMINED_MAX = 1024;
   private static final int RANDOM_TRIES = 100;
 
-  private final SlabAllocator memory;
   private final EncodingLimits settings;
   private final RandomGenerator random;
   private final ItemTable table;
@@ -72,7 +71,6 @@ public final class HashType extends PackedOrTable {
       Region scratch,
       DictWalks walks) {
     super(memory);
-    this.memory = memory;
     this.settings = settings;
     this.random = keyspace.random();
     this.table = new ItemTable(memory, FieldItem.KEYS, walks);
@@ -492,15 +490,7 @@ public final class HashType extends PackedOrTable {
     table.create(Listpack.count(lp) / 2);
     for (int pos = Listpack.first(lp); pos != 0; pos = Listpack.next(lp, pos)) {
       pos = readPair(lp, pos);
-      long item = FieldItem.create(memory, currentField, currentValue, FieldItem.NO_EXPIRY);
-      long itemHash = FieldItem.KEYS.hash(item);
-      // The listpacks of a file are not checked for duplicates.
-      if (table.dict.find(FieldItem.fieldAddress(item), FieldItem.fieldLength(item), itemHash)
-          == 0) {
-        table.insert(item, itemHash);
-      } else {
-        memory.free(item);
-      }
+      large.addPacked(currentField, currentValue);
     }
     long converted = packed.releaseForTable(database, entry, hash, TABLE, ItemTable.STATE_BYTES);
     table.store(converted);

@@ -113,8 +113,16 @@ final class ScoredTable {
    * tree later.
    */
   void insertUnordered(double score, Element member) {
-    last = ScoredItem.create(memory, score, member);
-    items.insert(last, ScoredItem.KEYS.hash(last));
+    long item = ScoredItem.create(memory, score, member);
+    long itemHash = ScoredItem.KEYS.hash(item);
+    // The other collection may be a file's listpack, which is not checked for duplicates.
+    last = dict.find(ScoredItem.address(item), ScoredItem.length(item), itemHash);
+    if (last == 0) {
+      last = item;
+      items.insert(item, itemHash);
+    } else {
+      memory.free(item);
+    }
   }
 
   /** The item created by the last {@link #insertUnordered}. */

@@ -226,7 +226,7 @@ final class SortedSetRdb {
       return type.put(database, keyAddress, keyLength, hash, lp, expireAt);
     }
     ScoredTable table = new ScoredTable(memory, walks);
-    if (!type.fill(table, lp)) {
+    if (!type.fill(table, lp) && from.isUntrusted()) {
       table.discard();
       throw duplicateMember();
     }

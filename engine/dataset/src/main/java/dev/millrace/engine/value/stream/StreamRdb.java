@@ -43,10 +43,12 @@ final class StreamRdb {
    */
   void load(int rdbType, ValueSource from, long stream) throws IOException {
     long live = loadNodes(from, stream);
-    long length = from.length();
-    if (from.isUntrusted() ? length != live : length > 0 && StreamHead.nodes(stream) == 0) {
-      throw new ValueFormatException("a stream declares " + length + " entries but has " + live);
+    long declared = from.length();
+    if (from.isUntrusted() && declared != live) {
+      throw new ValueFormatException("a stream declares " + declared + " entries but has " + live);
     }
+    // Old dumps count deleted entries, and a master trims by that length. It must not go negative.
+    long length = live == 0 ? 0 : Math.max(declared, live);
     StreamHead.length(stream, length);
     long lastMillis = from.number();
     long lastSequence = from.number();

@@ -134,6 +134,10 @@ public final class StreamType implements StoredType, ValueLoader {
       return 0;
     }
     last.set(trim.lastOf(cursor.node()));
+    if (last.compareTo(cursor.millis(), cursor.sequence()) < 0) {
+      // The IDs of a file are not checked for order, and the caller must advance.
+      last.set(cursor.millis(), cursor.sequence());
+    }
     return nodes.entries(cursor.node());
   }
 
