@@ -1,13 +1,19 @@
 package dev.millrace.engine.command.generic;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.millrace.engine.command.CommandRunner;
 import dev.millrace.engine.config.RedisVersion;
+import dev.millrace.engine.snapshot.Crc64;
+import java.nio.ByteBuffer;
+import java.nio.ByteOrder;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests how the server propagates a RESTORE whose payload comes from Redis 8.8. The server must
@@ -34,6 +40,48 @@ class LaterPayloadTest {
     assertThat(runner.wire("DUMP", "s"))
         .isEqualTo("$" + payload.length() + "\r\n" + payload + "\r\n");
     assertThat(runner.wire("XINFO", "STREAM", "s")).contains("idmp-maxsize\r\n:7\r\n");
+  }
+
+  private byte[] bulk(Object... command) {
+    String reply = runner.wire(command);
+    return reply.substring(reply.indexOf('\n') + 1, reply.length() - 2).getBytes(ISO_8859_1);
+  }
+
+  private static byte[] withFooter(byte[] payload, int version, boolean hasChecksum) {
+    int end = payload.length - Long.BYTES;
+    ByteBuffer copy = ByteBuffer.wrap(payload.clone()).order(ByteOrder.LITTLE_ENDIAN);
+    copy.putShort(end - Short.BYTES, (short) version);
+    return copy.putLong(end, hasChecksum ? Crc64.update(Crc64.EMPTY, copy.array(), 0, end) : 0)
+        .array();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"10,false", "14,false", "16,true", "17,true", "79,true", "81,true", "300,true"})
+  void anyFooterShouldBeAcceptedAndReplacedForReplicas(int version, boolean hasChecksum) {
+    runner.wire("HSET", "h", "a", 1);
+    runner.wire("FUNCTION", "LOAD", "#!lua name=a\nredis.register_function('f', function() end)");
+    byte[] hash = bulk("DUMP", "h");
+    byte[] functions = bulk("FUNCTION", "DUMP");
+
+    runner.wire("RESTORE", "k", 0, withFooter(hash, version, hasChecksum));
+    runner.wire("FUNCTION", "RESTORE", withFooter(functions, version, hasChecksum), "FLUSH");
+
+    assertThat(runner.takeStreamArguments())
+        .endsWith(
+            List.of("0", "RESTORE", "k", "0", new String(hash, ISO_8859_1)),
+            List.of("0", "FUNCTION", "RESTORE", new String(functions, ISO_8859_1), "FLUSH"));
+  }
+
+  @Test
+  void asRedis70APayloadWithoutAChecksumShouldBeTakenOnlyFromAMaster() {
+    byte[] payload = withFooter(STREAM, 14, false);
+    try (CommandRunner old = new CommandRunner(RedisVersion.V7_0, 1)) {
+      assertThat(old.wire("RESTORE", "s", 0, payload)).contains("checksum are wrong");
+      old.client().masterOrInternal(true);
+      assertThat(old.wire("RESTORE", "s", 0, payload)).isEqualTo("+OK\r\n");
+      payload[1 + STREAM.length / 2]++;
+      assertThat(old.wire("RESTORE", "t", 0, payload)).startsWith("-ERR Bad data format");
+    }
   }
 
   @Test
