@@ -114,7 +114,7 @@ final class BloomType extends FilterType {
   }
 
   @Override
-  void read(ValueSource from, Draft into) throws IOException {
+  void read(int version, ValueSource from, Draft into) throws IOException {
     long items = ModuleRdb.readUnsigned(from);
     long filters = ModuleRdb.readUnsigned(from);
     long options = ModuleRdb.readUnsigned(from);

@@ -143,8 +143,14 @@ final class CountMinCommands implements CommandGroup {
       Parser.within(call.longArgument(i, BAD_NUMBER), 0, Long.MAX_VALUE, NEGATIVE);
     }
     call.reply().array(call.argc() / 2 - 1L);
+    boolean refusesOverflow = Defaults.refusesOverflow(call);
     for (int i = 2; i < call.argc(); i += 2) {
-      long estimate = sketches.add(head, call.address(i), call.length(i), call.longArgument(i + 1));
+      long increment = call.longArgument(i + 1);
+      long estimate =
+          refusesOverflow
+                  && CountMinType.overflows(head, call.address(i), call.length(i), increment)
+              ? CountMinType.COUNT_MAX
+              : sketches.add(head, call.address(i), call.length(i), increment);
       // The write has succeeded, so a replica must not count it as an error.
       if (estimate == CountMinType.COUNT_MAX && !call.client().isMasterOrInternal()) {
         call.reply().error("CMS: INCRBY overflow");

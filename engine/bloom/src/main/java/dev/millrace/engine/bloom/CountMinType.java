@@ -6,6 +6,7 @@ import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
 import dev.millrace.engine.struct.MurmurHash;
 import dev.millrace.engine.value.ModuleRdb;
+import dev.millrace.engine.value.ValueFormatException;
 import dev.millrace.engine.value.ValueSink;
 import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
@@ -25,6 +26,9 @@ final class CountMinType extends SketchType {
 
   /** Bounds the time per item. A useful depth has two digits. */
   private static final int DEPTH_MAX = 1 << 20;
+
+  /** The encoding of Redis 8.12, which also reads the earlier one that Millrace writes. */
+  private static final int WITH_CELL_SIZE = 1;
 
   private static final int WIDTH = Layout.HEAD_FIELDS;
   private static final int DEPTH = WIDTH + 8;
@@ -97,6 +101,17 @@ final class CountMinType extends SketchType {
     return estimate;
   }
 
+  /** Whether {@link #add} would leave a counter or the total short of the true sum. */
+  static boolean overflows(long head, long item, int bytes, long increment) {
+    long counters = LAYOUT.array(head, 0);
+    boolean overflows = total(head) + increment < 0;
+    for (long row = depth(head) - 1; row >= 0; row--) {
+      long offset = cell(item, bytes, row, width(head)) * Integer.BYTES;
+      overflows |= increment > COUNT_MAX - Layout.getUnsignedInt(counters + offset);
+    }
+    return overflows;
+  }
+
   static long estimate(long head, long item, int bytes) {
     long counters = LAYOUT.array(head, 0);
     long width = width(head);
@@ -159,11 +174,21 @@ final class CountMinType extends SketchType {
   }
 
   @Override
-  void read(ValueSource from, Draft into) throws IOException {
+  public boolean readsVersion(int stored) {
+    return stored <= WITH_CELL_SIZE;
+  }
+
+  @Override
+  void read(int version, ValueSource from, Draft into) throws IOException {
     long head = into.head();
     Memory.putLong(head + WIDTH, ModuleRdb.readUnsigned(from));
     Memory.putLong(head + DEPTH, ModuleRdb.readUnsigned(from));
     Memory.putLong(head + TOTAL, ModuleRdb.readUnsigned(from));
+    long cellBytes = version == WITH_CELL_SIZE ? ModuleRdb.readUnsigned(from) : Integer.BYTES;
+    if (cellBytes != Integer.BYTES) {
+      throw ValueFormatException.skippableType(
+          "unsupported count-min sketch with CELL_SIZE " + cellBytes, name());
+    }
     long bytes = tableBytes(width(head), depth(head), Integer.BYTES);
     require(bytes > 0, "dimensions");
     into.append(from, bytes);

@@ -197,7 +197,7 @@ final class CuckooType extends FilterType {
   }
 
   @Override
-  void read(ValueSource from, Draft into) throws IOException {
+  void read(int version, ValueSource from, Draft into) throws IOException {
     long filters = ModuleRdb.readUnsigned(from);
     long buckets = ModuleRdb.readUnsigned(from);
     long items = ModuleRdb.readUnsigned(from);

@@ -36,6 +36,7 @@ final class Defaults {
   private static final double STANDARD_RATE = 0.01;
   private static final double RATE_MAX = 0.25;
   private static final long FIRST_VERSION_WITH_RATE_MAX = 80000;
+  private static final long FIRST_VERSION_WITHOUT_SATURATION = 81100;
 
   /** The integer directives. A base records their values in this order. */
   enum Setting {
@@ -100,6 +101,19 @@ final class Defaults {
             ? Double.toString(RATE_MAX)
             : "";
       }
+    },
+    /** Present if the source refuses an increment of a count-min sketch that would overflow. */
+    CMS_OVERFLOW {
+      @Override
+      public @Nullable String of(StockSource source) {
+        return null;
+      }
+
+      @Override
+      public String assumed(StockSource source) {
+        long version = source.moduleVersion(BloomPlugin.MODULE.name());
+        return version >= FIRST_VERSION_WITHOUT_SATURATION ? "refused" : "";
+      }
     };
 
     private final String auxField = "millrace-" + name().toLowerCase(Locale.ROOT).replace('_', '-');
@@ -139,6 +153,14 @@ final class Defaults {
           "Value for `bf-error-rate` must be in the range (0.000000, 1.000000)");
     }
     return rate > RATE_MAX ? Double.toString(RATE_MAX) : text;
+  }
+
+  /**
+   * Whether count-min sketches behave as in Redis 8.12. This holds for clients too, because their
+   * commands are propagated as they came.
+   */
+  static boolean refusesOverflow(Call call) {
+    return !Fact.CMS_OVERFLOW.in(call).isEmpty();
   }
 
   /** This server's value of a directive. */

@@ -64,8 +64,8 @@ abstract class SketchType implements ModuleType {
   /** Writes a value's RDB fields, through the end marker. */
   abstract void write(long head, ValueSink to, ArraySink arrays);
 
-  /** Reads and validates what {@link #write} wrote. */
-  abstract void read(ValueSource from, Draft into) throws IOException;
+  /** Reads and validates what {@link #write} wrote, or another encoding version that it reads. */
+  abstract void read(int version, ValueSource from, Draft into) throws IOException;
 
   /** A value under construction. Closing it frees the value unless that was stored. */
   final class Draft implements AutoCloseable {
@@ -284,7 +284,7 @@ abstract class SketchType implements ModuleType {
   }
 
   @Override
-  public final boolean readsVersion(int stored) {
+  public boolean readsVersion(int stored) {
     return stored == version;
   }
 
@@ -299,7 +299,7 @@ abstract class SketchType implements ModuleType {
       long expireAtMillis)
       throws IOException {
     try (Draft loaded = draft()) {
-      read(from, loaded);
+      read(stored, from, loaded);
       return loaded.store(database, keyAddress, keyLength, hash, expireAtMillis);
     }
   }

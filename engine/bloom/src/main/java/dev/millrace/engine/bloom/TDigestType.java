@@ -269,7 +269,7 @@ final class TDigestType extends SketchType {
   }
 
   @Override
-  void read(ValueSource from, Draft into) throws IOException {
+  void read(int version, ValueSource from, Draft into) throws IOException {
     double compression = ModuleRdb.readDouble(from);
     require(compression >= 1 && compression <= COMPRESSION_MAX, "compression");
     long head = initialize(into, (long) compression);

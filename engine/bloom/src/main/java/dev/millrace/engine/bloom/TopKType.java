@@ -280,7 +280,7 @@ final class TopKType extends SketchType {
   }
 
   @Override
-  void read(ValueSource from, Draft into) throws IOException {
+  void read(int version, ValueSource from, Draft into) throws IOException {
     long k = ModuleRdb.readUnsigned(from);
     long width = ModuleRdb.readUnsigned(from);
     long depth = ModuleRdb.readUnsigned(from);
