@@ -2,6 +2,7 @@ package dev.millrace.engine.acl;
 
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
+import dev.millrace.engine.config.OtherVersions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -214,10 +215,15 @@ final class Rules {
           selector.commands.record(rule);
         }
       }
-      default ->
-          throw new RuleException(
-              rule.regionMatches(true, 0, "db=", 0, 3) ? NO_DATABASE_RULES : RuleException.SYNTAX);
+      default -> throw new RuleException(whyUnknown(rule.toLowerCase(Locale.ROOT)));
     }
+  }
+
+  private static String whyUnknown(String rule) {
+    if (rule.startsWith("role=")) {
+      return OtherVersions.NO_ROLES;
+    }
+    return rule.startsWith("db=") ? NO_DATABASE_RULES : RuleException.SYNTAX;
   }
 
   private void addKeys(Selector selector, String rule) throws RuleException {

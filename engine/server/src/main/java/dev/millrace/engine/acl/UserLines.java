@@ -1,5 +1,6 @@
 package dev.millrace.engine.acl;
 
+import dev.millrace.engine.config.OtherVersions;
 import dev.millrace.engine.config.RedisVersion;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -112,6 +113,10 @@ final class UserLines {
       String line, int number, String file, Map<String, AclUser> into, StringBuilder errors) {
     List<String> tokens = List.of(line.split("[ \t]+"));
     String where = file + ":" + number;
+    if (tokens.get(0).equals("role")) {
+      errors.append(where).append(": ").append(OtherVersions.NO_ROLES).append(". ");
+      return;
+    }
     if (!tokens.get(0).equals("user") || tokens.size() < 2) {
       errors.append(where).append(" should start with user keyword followed by the username. ");
       return;

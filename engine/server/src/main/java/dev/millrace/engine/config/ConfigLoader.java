@@ -180,7 +180,7 @@ public final class ConfigLoader {
     Directive directive = config.find(name);
     if (directive != null) {
       if (arguments.size() == 1) {
-        arguments = List.of(translateValue(name, arguments.getFirst()));
+        arguments = List.of(translateValue(directive.name(), arguments.getFirst()));
       }
       boolean singleString = directive.takesManyArguments() && arguments.size() == 1;
       if (singleString && !arguments.get(0).isEmpty()) {
@@ -207,6 +207,7 @@ public final class ConfigLoader {
         StockModule.load(config, arguments.getFirst(), arguments.subList(1, arguments.size()));
       }
       case "sentinel" -> throw new ConfigException("sentinel directive while not in sentinel mode");
+      case "role" -> throw new ConfigException(OtherVersions.NO_ROLES);
       case "user" -> {
         if (words.size() < 2) {
           throw badLine();

@@ -2,6 +2,7 @@ package dev.millrace.engine.config;
 
 import java.util.Arrays;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
@@ -16,6 +17,10 @@ import java.util.stream.Collectors;
  * <p>Immutable and thread-safe.
  */
 public final class OtherVersions {
+  /** The error for the ACL roles of Valkey 9.2. */
+  public static final String NO_ROLES =
+      "Millrace does not support ACL roles; give each user the rules of its roles";
+
   private static final Map<String, String> EQUIVALENT_NAMES =
       Map.ofEntries(
           Map.entry("primaryauth", "masterauth"),
@@ -32,26 +37,30 @@ public final class OtherVersions {
           Map.entry("bf.bloom-expansion", "bf-expansion-factor"),
           Map.entry("bf.bloom-fp-rate", "bf-error-rate"));
 
-  /** Maps "directive value" pairs that Millrace does not support to the closest supported value. */
-  private static final Map<String, String> VALUES =
+  /** Maps patterns of "directive value" that Millrace lacks to the closest supported value. */
+  private static final Map<Pattern, String> VALUES =
       Map.of(
-          "repl-diskless-load flush-before-load", "disabled",
-          "repl-diskless-load flushdb", "disabled",
-          "replica-full-sync-buffer-limit 0", "1gb");
+          Pattern.compile("cluster-replica-no-failover if-empty"), "no",
+          Pattern.compile("rdbcompression (lzf|lz4|zstd)"), "yes",
+          Pattern.compile("repl-compression 0"), "no",
+          Pattern.compile("repl-compression (lz4|[1-9]|1\\d|2[0-2])"), "zstd",
+          Pattern.compile("repl-diskless-load (flush-before-load|flushdb)"), "disabled",
+          Pattern.compile("replica-full-sync-buffer-limit 0"), "1gb");
 
   /**
    * Maps each unsupported directive to its only accepted value, the one that turns the feature off.
    */
   private static final Map<String, String> ONLY_OFF =
       Map.of(
-          "import-mode",
-          "no",
-          "preload-file",
-          "",
-          "tls-auth-clients-user",
-          "off",
-          "tls-expected-peer-name",
-          "");
+          "import-mode", "no",
+          "json-auto-create-deep-paths", "no",
+          "preload-file", "",
+          "tls-alt-cert-file", "",
+          "tls-alt-key-file", "",
+          "tls-alt-key-file-pass", "",
+          "tls-auth-clients-user", "off",
+          "tls-expected-peer-name", "",
+          "tls-groups", "");
 
   /** Removed directives, which Redis also ignores regardless of their value. */
   private static final Set<String> REMOVED =
@@ -83,6 +92,12 @@ public final class OtherVersions {
               prefetch-batch-max-size rdb-version-check rdma-bind rdma-completion-vector rdma-port
               rdma-rx-size repl-mptcp req-res-logfile slot-migration-max-failover-repl-bytes
               ts-topology-events vset-force-single-threaded-execution
+
+              bitmap-default-roaring cluster-replica-priority forkless-infrastructure-enabled
+              forkless-policy hotkeys-sampling-percentage hotkeys-top-k hotkeys-window-seconds
+              json-legacy-rdb-depth-limit maxclients-reserved maxmemory-scripts
+              priority-preemptive-poll-interval-us priority-subnets repl-compression-max-latency
+              repl-throttling-enabled stream-stats
               """
                   .strip()
                   .split("\\s+"))
@@ -105,8 +120,14 @@ public final class OtherVersions {
   }
 
   /** Maps an unsupported value to the closest supported one; returns other values unchanged. */
-  static String translateValue(String name, String value) {
-    return VALUES.getOrDefault(name + " " + value.toLowerCase(java.util.Locale.ROOT), value);
+  public static String translateValue(String name, String value) {
+    String line = name + " " + value.toLowerCase(Locale.ROOT);
+    for (Map.Entry<Pattern, String> each : VALUES.entrySet()) {
+      if (each.getKey().matcher(line).matches()) {
+        return each.getValue();
+      }
+    }
+    return value;
   }
 
   /**

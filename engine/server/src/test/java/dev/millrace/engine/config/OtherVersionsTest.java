@@ -8,6 +8,8 @@ import java.nio.file.Path;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests configuration files written for other Redis versions or for Valkey. */
 class OtherVersionsTest {
@@ -65,6 +67,32 @@ class OtherVersionsTest {
     assertThat(config.replication.masterauth.value()).isEqualTo("secret");
     assertThat(config.notices())
         .containsExactly("repl-diskless-load flushdb is treated as disabled");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "repl-compression, 0, no",
+    "repl-compression, 1, zstd",
+    "repl-compression, 22, zstd",
+    "repl-compression, LZ4, zstd",
+    "rdbcompression, lzf, yes",
+    "rdbcompression, zstd, yes",
+    "cluster-slave-no-failover, if-empty, no"
+  })
+  void theValuesOfTheLatestReleasesShouldBeMapped(String name, String value, String nearest)
+      throws Exception {
+    loader.load("repl-throttling-enabled no\ntls-groups \"\"\n" + name + " " + value);
+
+    assertThat(config.get(List.of(name))).containsEntry(name, nearest);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "repl-compression 23, must be one of", "repl-throtling-enabled no, Bad directive",
+    "json-auto-create-deep-paths yes, does not support", "role reader +get, ACL roles"
+  })
+  void aTypoOrAMissingFeatureShouldStopAStart(String line, String error) {
+    assertThatThrownBy(() -> loader.load(line)).hasMessageContaining(error);
   }
 
   @Test

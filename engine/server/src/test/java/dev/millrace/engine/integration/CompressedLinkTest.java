@@ -179,7 +179,7 @@ class CompressedLinkTest {
 
       assertThat(replica.info("replication")).containsKey("master_link_compression");
       assertThat(master.info("replication")).doesNotContainKey("master_link_compression");
-      assertThat(master.client().wire("CONFIG", "SET", "repl-compression", "lz4"))
+      assertThat(master.client().wire("CONFIG", "SET", "repl-compression", "gzip"))
           .contains("must be one of the following: no, yes, zstd");
     }
   }
