@@ -12,6 +12,7 @@ import dev.millrace.engine.offline.RdbFile;
 import dev.millrace.engine.offline.ToolConfig;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.recovery.PastDataset;
+import dev.millrace.engine.snapshot.AbsentType;
 import dev.millrace.engine.snapshot.KeyspaceLoader;
 import dev.millrace.engine.snapshot.RdbEntry;
 import java.io.IOException;
@@ -60,6 +61,7 @@ final class RdbCheck {
     keyspace.expiryMode(ExpiryMode.IGNORE);
     KeyspaceLoader loader =
         new KeyspaceLoader(keyspace, KeyspaceLoader.KEEP_EXPIRED)
+            .forSurvey()
             .only(entry -> {
               current = entry;
               return true;
@@ -74,11 +76,8 @@ final class RdbCheck {
     report.figure("keys", loader.keysLoaded());
     // A file of Millrace also records what an earlier load has left out.
     if (loader.hasSkipped()) {
-      report.list(
-          Section.UNSUPPORTED,
-          "types",
-          TypeScan.SKIPPING,
-          keyspace.skipped().lines().stream().map(RdbCheck::inWords).toList());
+      TypeScan.reportLacking(
+          keyspace.skipped().lines().stream().map(RdbCheck::inWords).toList(), report);
     }
     report.count(Section.SUPPORTED, "types", "keys", types);
     if (libraries > 0) {
@@ -95,8 +94,13 @@ final class RdbCheck {
 
   /** Rewords a line of {@link SkippedData#lines}. */
   private static String inWords(String line) {
-    return line.replaceFirst(
-            "^kind=keys,type=(.*),count=(\\d+),examples=(.*)", "$1 ($2, such as $3)")
+    String named = line;
+    for (AbsentType type : AbsentType.values()) {
+      named = named.replace("type=" + type.label.replace(' ', '-'), "type=" + type.label);
+    }
+    return named
+        .replaceFirst("^kind=marks,type=(\\w+)", "kind=keys,type=$1 marks")
+        .replaceFirst("^kind=keys,type=(.*),count=(\\d+),examples=(.*)", "$1 ($2, such as $3)")
         .replaceFirst("^kind=module_data,type=ft_.*", "search indexes")
         .replaceFirst("^kind=module_data,type=([^,]*).*", "module data $1");
   }

@@ -3,6 +3,7 @@ package dev.millrace.tools.check;
 import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.server.ServerTables;
+import dev.millrace.engine.snapshot.AbsentType;
 import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.RespConnection;
@@ -10,9 +11,11 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -24,6 +27,13 @@ final class TypeScan {
   static final String SKIPPING = SkippedData.DIRECTIVE + " yes leaves them out";
 
   private static final int STEP = 100;
+  private static final int EXAMPLE_BYTES_MAX = 64;
+
+  /** The types whose name in the reply to TYPE would mislead. */
+  private static final Map<String, String> LABELS =
+      Map.of("bitmap", AbsentType.ROARING_BITMAP.label, "pathhash", AbsentType.PATH_HASH.label);
+
+  private static final String MARKS = "BLESS marks";
 
   /**
    * How many keys to read.
@@ -35,6 +45,7 @@ final class TypeScan {
   private final Instance server;
   private final Limit limit;
   private final Map<String, Long> types = new TreeMap<>();
+  private final Map<String, String> examples = new HashMap<>();
   private long seen;
 
   private enum End {
@@ -78,6 +89,10 @@ final class TypeScan {
     Map<String, Long> databases = server.keys();
     long keys = databases.values().stream().mapToLong(Long::longValue).sum();
     report.figure("keys", keys);
+    long marks = Instance.number(info, "blessed_keys");
+    if (marks > 0) {
+      types.put(MARKS, marks);
+    }
     long startNanos = System.nanoTime();
     boolean isSample = scanAll(databases) == End.AT_LIMIT;
     if (isSample && mayFindUnsupported(info, modules, millrace)) {
@@ -93,8 +108,57 @@ final class TypeScan {
     Map<String, Long> lacking = new TreeMap<>(types);
     lacking.keySet().removeIf(millrace::hasType);
     types.keySet().removeAll(lacking.keySet());
-    report.count(Section.UNSUPPORTED, "types", "keys (" + SKIPPING + ")", lacking);
+    reportLacking(lacking.entrySet().stream().map(this::inWords).toList(), report);
     report.count(Section.SUPPORTED, "types", "keys", types);
+    if (types.containsKey("set") && mayHaveExpiringSets(info)) {
+      report.add(
+          Section.NOT_CHECKED,
+          "types",
+          "TYPE does not show sets with expiring members, which Millrace lacks: check an RDB file");
+    }
+  }
+
+  private static boolean mayHaveExpiringSets(InfoText info) {
+    return Instance.hashesWithExpiringFields(info) > 0
+        && !info.text("redis_version").matches("([2-7]|8\\.(\\d|10))\\..*");
+  }
+
+  private String inWords(Map.Entry<String, Long> type) {
+    String name = type.getKey();
+    String example = examples.containsKey(name) ? ", such as " + examples.get(name) : "";
+    return "%s (%d%s)".formatted(LABELS.getOrDefault(name, name), type.getValue(), example);
+  }
+
+  /** Reports what Millrace lacks. Each item begins with the name of its type. */
+  static void reportLacking(List<String> items, Report report) {
+    List<String> refused =
+        items.stream()
+            .filter(item ->
+                Stream.of(AbsentType.values())
+                    .anyMatch(type -> !type.isSkippable && item.startsWith(type.label)))
+            .toList();
+    report.list(Section.UNSUPPORTED, "types", "convert or delete these keys first", refused);
+    report.list(
+        Section.UNSUPPORTED,
+        "types",
+        SKIPPING,
+        items.stream().filter(item -> !refused.contains(item)).toList());
+  }
+
+  private void findMarkedKey() throws IOException {
+    if (server.connection().request("BLESS", "SCAN", "0", "NO-EVICT", "COUNT", "10")
+            instanceof Reply.Items(List<Reply> parts)
+        && parts.size() == 2
+        && parts.getLast() instanceof Reply.Items(List<Reply> keys)) {
+      keys.forEach(key -> keepExample(MARKS, key));
+    }
+  }
+
+  private void keepExample(String type, Reply key) {
+    if (!examples.containsKey(type) && key instanceof Reply.Text(String name)) {
+      examples.put(
+          type, ConfigCheck.decoded(name.substring(0, Math.min(name.length(), EXAMPLE_BYTES_MAX))));
+    }
   }
 
   private void reportGap(long keys, Duration elapsed) {
@@ -125,6 +189,9 @@ final class TypeScan {
         }
       } catch (ErrorReply e) {
         return refused("SELECT", new Reply.Failure(e.text()));
+      }
+      if (types.containsKey(MARKS) && !examples.containsKey(MARKS)) {
+        findMarkedKey();
       }
       End end = scan(seen + (limit.keysMax - seen) / (order.size() - i));
       all = end == End.COMPLETE ? all : end;
@@ -169,6 +236,7 @@ final class TypeScan {
       Reply reply = connection.next();
       if (reply instanceof Reply.Status type) {
         types.merge(type.text(), 1L, Long::sum);
+        keepExample(type.text(), keys.get(i));
       } else {
         failure = reply;
       }

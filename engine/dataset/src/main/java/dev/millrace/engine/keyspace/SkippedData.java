@@ -38,6 +38,8 @@ public final class SkippedData {
     COMMANDS,
     /** A module's auxiliary data, such as the definition of a search index. */
     MODULE_DATA,
+    /** The BLESS marks of keys that were kept. */
+    MARKS,
     /**
      * Write commands that succeeded originally, but failed when this server replayed them from a
      * master or an AOF. The cause is a difference between the datasets. Counted per command name.

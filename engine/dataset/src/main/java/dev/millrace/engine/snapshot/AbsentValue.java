@@ -6,11 +6,14 @@ import dev.millrace.engine.value.ValueSource;
 import java.io.IOException;
 
 /**
- * Skips an RDB value of an unsupported type: a module value or a Redis 8.8 array. For a module
+ * Skips an RDB value of an unsupported type: a module value or an {@link AbsentType}. For a module
  * value, the caller has already read the module ID.
  *
  * <pre>
- * array    count  0 | 1 insert-index  { index  tag  string | 8 bytes }*
+ * array           count  0 | 1 insert-index  { index  tag  string | 8 bytes }*
+ * roaring bitmap  length  string
+ * expiring set    earliest time (8 bytes)  listpack | count  { time  member }*
+ * Path Hash       count  { path  count  { field  value }* }*
  * </pre>
  */
 final class AbsentValue {
@@ -26,10 +29,37 @@ final class AbsentValue {
    * value through {@link ValueFormatException#skippableType}.
    */
   static void skip(int rdbType, ValueSource from) throws IOException {
-    if (rdbType == ModuleRdb.TYPE) {
-      skipFields(from);
-    } else {
-      skipArray(from);
+    switch (rdbType) {
+      case ModuleRdb.TYPE -> skipFields(from);
+      case RdbFormat.TYPE_BITMAP -> {
+        from.number();
+        from.string();
+      }
+      case RdbFormat.TYPE_EXPIRING_SET_PACKED -> {
+        from.eightBytes();
+        from.string();
+      }
+      case RdbFormat.TYPE_EXPIRING_SET -> skipExpiringSet(from);
+      case RdbFormat.TYPE_PATH_HASH -> skipPathHash(from);
+      default -> skipArray(from);
+    }
+  }
+
+  private static void skipExpiringSet(ValueSource from) throws IOException {
+    from.eightBytes();
+    for (long left = from.length(); left > 0; left--) {
+      from.number();
+      from.string();
+    }
+  }
+
+  private static void skipPathHash(ValueSource from) throws IOException {
+    for (long paths = from.length(); paths > 0; paths--) {
+      from.string();
+      for (long fields = from.length(); fields > 0; fields--) {
+        from.string();
+        from.string();
+      }
     }
   }
 

@@ -42,6 +42,7 @@ public final class KeyspaceLoader implements RdbVisitor {
   private long keysEmpty;
   private boolean hasSkipped;
   private boolean isStored;
+  private boolean isSurvey;
   private Consumer<byte[]> libraries = source -> {};
   private Runnable afterKey = () -> {};
   private long maxKeys;
@@ -107,6 +108,12 @@ public final class KeyspaceLoader implements RdbVisitor {
   public KeyspaceLoader ofStoredBase() {
     isStored = true;
     keyspace.skipped().predatesLaterTypes(true);
+    return this;
+  }
+
+  /** Declares that no command will be applied to the result, so that any type can be skipped. */
+  public KeyspaceLoader forSurvey() {
+    isSurvey = true;
     return this;
   }
 
@@ -238,12 +245,25 @@ public final class KeyspaceLoader implements RdbVisitor {
     hasSkipped = true;
   }
 
+  @Override
+  public void blessed(RdbEntry entry) throws ValueFormatException {
+    if (keyspace.skipped().isAllowed()) {
+      keyspace
+          .skipped()
+          .count(SkippedData.Kind.MARKS, "BLESS", entry.keyAddress(), entry.keyLength());
+      hasSkipped = true;
+    } else if (wants(entry)) {
+      throw ValueFormatException.skippableType("unsupported BLESS mark", "BLESS");
+    }
+  }
+
   private void load(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
     ValueLoader type = types.loaderFor(rdbType);
     if (type == null) {
       String message = "unsupported value type";
-      throw rdbType == RdbFormat.TYPE_ARRAY
-          ? ValueFormatException.skippableType(message, RdbFormat.ARRAY_NAME)
+      AbsentType absent = AbsentType.of(rdbType);
+      throw absent != null && (absent.isSkippable || isSurvey || !wants(entry))
+          ? ValueFormatException.skippableType(message, absent.label)
           : ValueFormatException.unsupportedType(message);
     }
     int length = entry.keyLength();

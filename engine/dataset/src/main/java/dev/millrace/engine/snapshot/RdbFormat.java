@@ -33,10 +33,10 @@ public final class RdbFormat {
   public static final int VERSION_WRITTEN = 10;
 
   /**
-   * The RDB version of Redis 8.10, the newest for which all value types are recognized. Newer files
+   * The RDB version of Redis 8.12, the newest for which all value types are recognized. Newer files
    * can be read if they contain only known types.
    */
-  public static final int VERSION_NEWEST = 15;
+  public static final int VERSION_NEWEST = 17;
 
   /**
    * The RDB version of Valkey 9.0, the first that is specific to Valkey. Later Valkey versions may
@@ -69,6 +69,9 @@ public final class RdbFormat {
    * the name into two longs.
    */
   static final String AUX_ANNOTATION = "millrace-value";
+
+  /** Redis only: BLESS protects the next key from eviction. No data follows. */
+  static final int OPCODE_BLESSED = 241;
 
   static final int OPCODE_HASH_TEMPLATE = 242;
 
@@ -110,11 +113,12 @@ public final class RdbFormat {
   /** The value type of a string. */
   public static final int TYPE_STRING = 0;
 
-  /** The value type of an array of Redis 8.8. */
-  public static final int TYPE_ARRAY = 28;
-
-  /** The name that TYPE reports for an array. */
-  public static final String ARRAY_NAME = "array";
+  // The codes of the AbsentTypes.
+  static final int TYPE_ARRAY = 28;
+  static final int TYPE_BITMAP = 33;
+  static final int TYPE_EXPIRING_SET_PACKED = 34;
+  static final int TYPE_EXPIRING_SET = 35;
+  static final int TYPE_PATH_HASH = VALKEY_TYPE_OFFSET + 23;
 
   private RdbFormat() {}
 
@@ -168,7 +172,10 @@ public final class RdbFormat {
       case 29, 30 -> "templated hash as listpack";
       case 31, 32 -> "templated hash";
       case VALKEY_TYPE_OFFSET + 22 -> "hash with field expiry, Valkey format";
-      default -> "unknown";
+      default -> {
+        AbsentType absent = AbsentType.of(type);
+        yield absent == null ? "unknown" : absent.label;
+      }
     };
   }
 }

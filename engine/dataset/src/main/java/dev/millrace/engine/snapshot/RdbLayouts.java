@@ -43,7 +43,7 @@ final class RdbLayouts {
     byte[][] layouts = new byte[OCTETS][];
     for (int octet = 0; octet < OCTETS; octet++) {
       String layout =
-          octet >= RdbFormat.OPCODE_HASH_TEMPLATE
+          octet >= RdbFormat.OPCODE_BLESSED
               ? ofOpcode(octet, RdbFormat.isValkey(version))
               : ofType(RdbFormat.type(octet, version));
       layouts[octet] = layout.concat("\0").getBytes(StandardCharsets.US_ASCII);
@@ -53,6 +53,7 @@ final class RdbLayouts {
 
   private static String ofOpcode(int opcode, boolean valkey) {
     return switch (opcode) {
+      case RdbFormat.OPCODE_BLESSED -> valkey ? "?" : "";
       case RdbFormat.OPCODE_HASH_TEMPLATE -> valkey ? "?" : "n(s)";
       case RdbFormat.OPCODE_KEY_METADATA -> valkey ? "s(nn)" : "(4m)";
       case RdbFormat.OPCODE_SLOT_INFO -> "nnn";

@@ -13,8 +13,8 @@ import java.util.Map;
 import java.util.StringJoiner;
 
 /**
- * A streaming parser for Redis and Valkey RDB data. Supports all versions up to Redis 8.10 and
- * Valkey 9.0, and newer ones that contain only known value types.
+ * A streaming parser for Redis and Valkey RDB data. Supports all versions up to Redis 8.12 and
+ * Valkey 9.2, and newer ones that contain only known value types.
  *
  * <p>The source is a blocking channel: a file, a socket, or {@code Channels.newChannel(stream)}.
  * Memory use is one buffer plus the largest string, and grows only with bytes received, so a
@@ -46,6 +46,7 @@ public final class RdbReader implements AutoCloseable {
   private final GrowingBuffer value = new GrowingBuffer(64 << 10);
   private final RdbValueSource values;
   private int version;
+  private boolean isBlessed;
 
   /**
    * @param source a blocking channel; not closed here
@@ -124,6 +125,8 @@ public final class RdbReader implements AutoCloseable {
         default -> {
           if (opcode == RdbFormat.OPCODE_HASH_TEMPLATE && !RdbFormat.isValkey(version)) {
             values.readTemplate();
+          } else if (opcode == RdbFormat.OPCODE_BLESSED && !RdbFormat.isValkey(version)) {
+            isBlessed = true;
           } else {
             readKey(RdbFormat.type(opcode, version), opcode, at, visitor);
           }
@@ -304,6 +307,14 @@ public final class RdbReader implements AutoCloseable {
     in.readText(key, "a key");
     entry.key(in.stringAddress(), (int) in.stringLength());
     in.prefetchKeys(entry.database(), visitor);
+    if (isBlessed) {
+      isBlessed = false;
+      try {
+        visitor.blessed(entry);
+      } catch (ValueFormatException e) {
+        throw inKey(e, type, octet, at);
+      }
+    }
     if (!visitor.wants(entry) && SkippedValue.skip(type, in)) {
       entry.clearAttributes();
       return;
@@ -338,21 +349,20 @@ public final class RdbReader implements AutoCloseable {
       visitor.value(entry, type, values);
       value.clear();
     } catch (ValueFormatException e) {
-      String hint = e.skippableTypeName() == null ? "" : " (" + SkippedData.HINT + ")";
-      RdbFormatException located =
-          new RdbFormatException(
-              "%s, in key \"%s\" (%s, type %d) of RDB version %d%s"
-                  .formatted(
-                      e.getMessage(),
-                      printableKey(),
-                      RdbFormat.typeName(type),
-                      octet,
-                      version,
-                      hint),
-              at);
-      located.initCause(e);
-      throw located;
+      throw inKey(e, type, octet, at);
     }
+  }
+
+  private RdbFormatException inKey(ValueFormatException e, int type, int octet, long at) {
+    String hint = e.skippableTypeName() == null ? "" : " (" + SkippedData.HINT + ")";
+    RdbFormatException located =
+        new RdbFormatException(
+            "%s, in key \"%s\" (%s, type %d) of RDB version %d%s"
+                .formatted(
+                    e.getMessage(), printableKey(), RdbFormat.typeName(type), octet, version, hint),
+            at);
+    located.initCause(e);
+    return located;
   }
 
   private void verifyChecksum() throws IOException {

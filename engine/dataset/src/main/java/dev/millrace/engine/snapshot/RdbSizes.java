@@ -21,6 +21,8 @@ public final class RdbSizes implements RdbVisitor {
     HASH,
     STREAM,
     ARRAY,
+    BITMAP,
+    PATHHASH,
     JSON,
     BLOOM,
     CUCKOO,
@@ -70,7 +72,7 @@ public final class RdbSizes implements RdbVisitor {
   public void value(RdbEntry entry, int rdbType, ValueSource from) throws IOException {
     long start = in.plainOffset();
     Type type = rdbType == ModuleRdb.TYPE ? ofModule(ModuleRdb.name(from.number())) : of(rdbType);
-    if (rdbType == ModuleRdb.TYPE || type == Type.ARRAY) {
+    if (rdbType == ModuleRdb.TYPE || AbsentType.of(rdbType) != null) {
       AbsentValue.skip(rdbType, from);
     } else if (!SkippedValue.skip(rdbType, in)) {
       loader.value(entry, rdbType, from);
@@ -95,12 +97,14 @@ public final class RdbSizes implements RdbVisitor {
   private static Type of(int rdbType) throws ValueFormatException {
     return switch (rdbType) {
       case 1, 10, 14, 18 -> Type.LIST;
-      case 2, 11, 20 -> Type.SET;
+      case 2, 11, 20, RdbFormat.TYPE_EXPIRING_SET_PACKED, RdbFormat.TYPE_EXPIRING_SET -> Type.SET;
       case 3, 5, 12, 17 -> Type.ZSET;
       case 4, 9, 13, 16, 22, 23, 24, 25, 29, 30, 31, 32, RdbFormat.VALKEY_TYPE_OFFSET + 22 ->
           Type.HASH;
       case 15, 19, 21, 26, 27 -> Type.STREAM;
       case RdbFormat.TYPE_ARRAY -> Type.ARRAY;
+      case RdbFormat.TYPE_BITMAP -> Type.BITMAP;
+      case RdbFormat.TYPE_PATH_HASH -> Type.PATHHASH;
       default -> throw new ValueFormatException("unsupported value type");
     };
   }

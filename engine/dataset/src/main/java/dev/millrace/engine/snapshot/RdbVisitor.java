@@ -29,6 +29,9 @@ public interface RdbVisitor {
   /** Reports that a module's aux data was skipped. */
   default void moduleData(String name) throws ValueFormatException {}
 
+  /** Reports that BLESS protects this key from eviction. Its value follows. */
+  default void blessed(RdbEntry entry) throws ValueFormatException {}
+
   /** Receives the source code of a function library. */
   default void functionLibrary(long address, long bytes) {}
 

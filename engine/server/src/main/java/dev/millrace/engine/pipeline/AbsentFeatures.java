@@ -44,6 +44,14 @@ public final class AbsentFeatures {
           "arlastitems",
           "arinfo");
 
+  private static final Set<String> PATH_HASH_WRITES =
+      Set.of("phset", "phmset", "phdel", "phdelprefix");
+
+  // Ordinary commands use the keys of these two features, so none of their writes can be skipped.
+  private static final Set<String> BITMAP_WRITES = Set.of("bitconvert", "bitroarop");
+  private static final Set<String> MEMBER_EXPIRY_WRITES =
+      Set.of("saddex", "sexpire", "sexpireat", "spersist", "spexpire", "spexpireat");
+
   /**
    * The search commands that leave the indexed hashes and documents unchanged. FT.ADD, FT.DEL and
    * FT.DROP are not listed, because they modify those keys.
@@ -82,7 +90,7 @@ public final class AbsentFeatures {
    * of an unknown module is never skipped, because it could write any key.
    */
   public static @Nullable String ofSkippable(Request request) {
-    if (request.command() != null || request.argc() < 2) {
+    if (request.command() != null || request.argc() <= keyArgument(request)) {
       return null;
     }
     String name = publicName(request.text(0, NAME_BYTES_MAX));
@@ -96,7 +104,16 @@ public final class AbsentFeatures {
               : KEEP_KEYS.contains(request.text(2, NAME_BYTES_MAX).toLowerCase(Locale.ROOT));
       return keepsKeys ? of(name) : null;
     }
+    if (BITMAP_WRITES.contains(name) || MEMBER_EXPIRY_WRITES.contains(name)) {
+      return null;
+    }
     return name.startsWith("ft.") && !INDEX_COMMANDS.contains(name) ? null : of(name);
+  }
+
+  /** The index of the argument that names the key or index which a feature's command writes. */
+  public static int keyArgument(Request request) {
+    String name = publicName(request.text(0, NAME_BYTES_MAX));
+    return name.equals("bless") || name.equals("bitroarop") ? 2 : 1;
   }
 
   /**
@@ -117,6 +134,18 @@ public final class AbsentFeatures {
     }
     if (VECTOR_SETS.contains(name)) {
       return "vector sets";
+    }
+    if (PATH_HASH_WRITES.contains(name)) {
+      return "Path Hashes";
+    }
+    if (BITMAP_WRITES.contains(name)) {
+      return "roaring bitmaps";
+    }
+    if (MEMBER_EXPIRY_WRITES.contains(name)) {
+      return "sets with expiring members";
+    }
+    if (name.equals("bless")) {
+      return "BLESS marks";
     }
     return ARRAYS.contains(name) ? "arrays" : null;
   }

@@ -139,7 +139,8 @@ public final class StreamDispatch {
     SkippedData skipped = call.keyspace().skipped();
     String feature = skipped.isAllowed() ? AbsentFeatures.ofSkippable(request) : null;
     if (feature != null) {
-      skipped.count(SkippedData.Kind.COMMANDS, feature, request.address(1), request.length(1));
+      int key = AbsentFeatures.keyArgument(request);
+      skipped.count(SkippedData.Kind.COMMANDS, feature, request.address(key), request.length(key));
     }
     return feature != null;
   }

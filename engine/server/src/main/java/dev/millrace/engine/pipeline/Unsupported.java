@@ -66,11 +66,21 @@ public final class Unsupported {
   }
 
   /**
-   * Returns an error message suffix that suggests {@code skip-unsupported-types}. Returns an empty
-   * string if that setting would not skip this command.
+   * Returns a suffix for the error about an unknown command: its feature and key if those are
+   * known, and {@code skip-unsupported-types} if that would skip it.
    */
   public static String hint(Request request) {
-    return isSkipped(request, true) ? "; " + SkippedData.HINT : "";
+    String feature = AbsentFeatures.of(request.text(0, NAME_BYTES_MAX));
+    if (feature == null) {
+      return "";
+    }
+    int key = AbsentFeatures.keyArgument(request);
+    String target =
+        key < request.argc()
+            ? ", on \"" + UserData.forLog(request.text(key, NAME_BYTES_MAX)) + '"'
+            : "";
+    return printable(" (" + feature + ")" + target)
+        + (isSkipped(request, true) ? "; " + SkippedData.HINT : "");
   }
 
   /**
@@ -109,12 +119,7 @@ public final class Unsupported {
   }
 
   private static String unknown(String name) {
-    String feature = AbsentFeatures.of(name);
-    return printable(
-        "the command '"
-            + name
-            + "', which this server does not support"
-            + (feature == null ? "" : " (" + feature + ")"));
+    return printable("the command '" + name + "', which this server does not support");
   }
 
   private static String unsupportedArguments(Command command, String error) {

@@ -167,10 +167,10 @@ class OtherVersionsTest {
     assertThatThrownBy(() -> load(new Rdb(14).octets(28).string("k").octets(0, 0)))
         .hasMessageContaining("unsupported value type")
         .hasMessageContaining("(sparse array, type 28) of RDB version 14");
-    assertThatThrownBy(() -> load(new Rdb(17).octets(34).string("k")))
-        .hasMessageContaining("unknown value type or opcode 34 in RDB version 17, in key \"k\"");
-    assertThatThrownBy(() -> load(new Rdb(81).octets(23).string("k")))
-        .hasMessageContaining("unknown value type or opcode 23 in RDB version 81");
+    assertThatThrownBy(() -> load(new Rdb(17).octets(60).string("k")))
+        .hasMessageContaining("unknown value type or opcode 60 in RDB version 17, in key \"k\"");
+    assertThatThrownBy(() -> load(new Rdb(81).octets(33).string("k")))
+        .hasMessageContaining("unknown value type or opcode 33 in RDB version 81");
   }
 
   @Test
@@ -204,7 +204,9 @@ class OtherVersionsTest {
     assertThat(runner.wire("RESTORE", "q", "0", payload(apart, 15))).isEqualTo("+OK\r\n");
     assertThat(call("HMGET p a b")).isEqualTo("1 2");
     assertThat(call("HMGET q a b")).isEqualTo("1 2");
-    assertThat(runner.wire("RESTORE", "r", "0", payload(apart, 16)))
-        .isEqualTo("-ERR DUMP payload version or checksum are wrong\r\n");
+    assertThat(runner.wire("RESTORE", "r", "0", payload(apart, 17))).isEqualTo("+OK\r\n");
+    assertThat(runner.wire("RESTORE", "s", "0", payload(valkey, 81))).isEqualTo("+OK\r\n");
+    assertFieldsAndExpiry("s");
+    assertThat(runner.wire("RESTORE", "t", "0", payload(packed, 81))).startsWith("-ERR Bad data");
   }
 }

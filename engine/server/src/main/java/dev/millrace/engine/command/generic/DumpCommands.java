@@ -22,6 +22,7 @@ import dev.millrace.engine.keyspace.ExpiryMode;
 import dev.millrace.engine.keyspace.KeyListener;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.keyspace.UserData;
+import dev.millrace.engine.snapshot.AbsentType;
 import dev.millrace.engine.snapshot.DumpPayload;
 import dev.millrace.engine.snapshot.RdbFormat;
 import dev.millrace.engine.snapshot.StoredTypes;
@@ -269,11 +270,14 @@ final class DumpCommands implements CommandGroup {
     }
     ValueLoader type = types(call).loaderFor(payload.type());
     if (type == null) {
-      boolean array = payload.type() == RdbFormat.TYPE_ARRAY;
-      if (array && SkippedKeys.mayBeNamedBy(call)) {
-        return skip(call, RdbFormat.ARRAY_NAME);
+      AbsentType lacking = AbsentType.of(payload.type());
+      if (lacking != null && lacking.isSkippable && SkippedKeys.mayBeNamedBy(call)) {
+        return skip(call, lacking.label);
       }
-      throw unsupported(call, unsupportedType() + hint(call, array), false);
+      throw unsupported(
+          call,
+          unsupportedType() + hint(call, lacking != null && lacking.isSkippable),
+          lacking != null && payload.isNewerVersion());
     }
     LaterTypeGuard.beforeRestore(call, call.address(3), call.length(3));
     Database scratch = call.keyspace().scratchDatabase();
