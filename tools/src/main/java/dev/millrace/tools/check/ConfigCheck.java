@@ -21,6 +21,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
@@ -36,6 +37,23 @@ final class ConfigCheck {
   /** What belongs to one process, and is not copied to another. */
   private static final Set<String> LOCAL =
       Set.of("dir", "port", "bind", "replicaof", "pidfile", "logfile", "unixsocket");
+
+  /** The defaults of Redis and Valkey that are not Millrace's, as CONFIG GET shows them. */
+  private static final Map<String, String> STOCK_DEFAULTS =
+      Map.of(
+          "active-defrag-ignore-bytes", "104857600",
+          "active-defrag-max-scan-fields", "1000",
+          "activedefrag", "no",
+          "repl-compression", "0",
+          "repl-diskless-load", "disabled",
+          "replica-full-sync-buffer-limit", "0");
+
+  private static final Map<String, String> VALKEY_DEFAULTS =
+      Map.of(
+          "hide-user-data-from-log", "yes",
+          "lazyfree-lazy-user-flush", "yes",
+          "repl-backlog-size", "10485760",
+          "repl-rdb-channel", "no");
 
   @FunctionalInterface
   private interface Trial {
@@ -166,44 +184,65 @@ final class ConfigCheck {
   }
 
   /**
-   * Checks the reply to {@code CONFIG GET *}, which does not tell the user's values from defaults.
+   * Checks the reply to {@code CONFIG GET *}, in which whatever is unknown may be the default of a
+   * later release.
    */
-  static void ofValues(List<String> namesAndValues, Report report) {
+  static void ofValues(List<String> namesAndValues, boolean isValkey, Report report) {
     if (namesAndValues.isEmpty()) {
       report.add(Section.NOT_CHECKED, TOPIC, "CONFIG GET shows none");
       return;
     }
     Config config = newConfig(Mode.STANDALONE);
     Set<String> absent = new TreeSet<>();
+    Set<String> unknown = new TreeSet<>();
     for (int i = 0; i + 1 < namesAndValues.size(); i += 2) {
       String name = namesAndValues.get(i);
       String value = namesAndValues.get(i + 1);
       Directive directive = config.find(name);
-      if (directive == null) {
-        absent.add(name);
-      }
       // Only known names reach the loader, so that a server cannot make it include a local file.
-      boolean isTried =
-          directive == null
-              ? OtherVersions.isKnown(name)
-              : !LOCAL.contains(directive.name()) && !value.equals(directive.text());
-      if (isTried && (!value.isEmpty() || name.equals("save"))) {
-        load(config, name + " " + ConfigSyntax.quote(value))
-            .forEach(
-                problem -> report.add(Section.UNSUPPORTED, TOPIC, name + ": " + problem.error()));
+      if (directive == null && !OtherVersions.isKnown(name)) {
+        unknown.add(name);
+      } else if (directive == null) {
+        absent.add(name);
+        tryValue(name, value, config, report);
+      } else if (!LOCAL.contains(directive.name())
+          && !value.equals(directive.text())
+          && !value.equals(STOCK_DEFAULTS.get(directive.name()))
+          && !(isValkey && value.equals(VALKEY_DEFAULTS.get(directive.name())))) {
+        tryValue(name, value, config, report);
       }
     }
     reportWithoutEffect(config, report);
     reportAofOff(config, report);
     report.list(
         Section.DIFFERENT, TOPIC, "absent, which matters only if you have set them", absent);
-    report.list(
+    report.listAll(
+        Section.DIFFERENT, TOPIC, "unknown, so leave them out of millrace.conf", unknown);
+    report.listAll(
         Section.NOT_REPLICATED,
         TOPIC,
-        "these differ from Millrace's defaults; put yours into millrace.conf",
+        "these are not at their defaults; put yours into millrace.conf",
         changed(config)
             .filter(name -> !WithoutEffect.NAMES.contains(name) && !name.equals("appendonly"))
             .toList());
+  }
+
+  private static void tryValue(String name, String value, Config config, Report report) {
+    if (value.isEmpty() && !name.equals("save")) {
+      return;
+    }
+    String nearest = OtherVersions.translateValue(name, value);
+    if (!nearest.equals(value)) {
+      report.add(Section.DIFFERENT, TOPIC, name + " " + value + " is treated as " + nearest);
+    }
+    // These errors stand for a missing feature, not for a value that Millrace has never heard of.
+    boolean isDeliberate = config.find(name) == null || name.equals("cluster-databases");
+    for (Problem problem : load(config, name + " " + ConfigSyntax.quote(value))) {
+      report.add(
+          isDeliberate ? Section.UNSUPPORTED : Section.DIFFERENT,
+          TOPIC,
+          name + (isDeliberate ? ": " : " has a value that Millrace lacks: ") + problem.error());
+    }
   }
 
   /** Classifies a loaded module as the server would classify its {@code loadmodule} line. */

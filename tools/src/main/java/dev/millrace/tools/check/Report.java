@@ -36,17 +36,21 @@ final class Report {
     }
   }
 
-  private record Finding(String topic, String text, List<String> items) {
+  private record Finding(String topic, String text, List<String> items, int shownMax) {
+    Finding(String topic, String text) {
+      this(topic, text, List.of(), 0);
+    }
+
     String line() {
-      List<String> shown = new ArrayList<>(items.stream().limit(ITEMS_SHOWN).toList());
-      if (items.size() > ITEMS_SHOWN) {
-        shown.add(MORE.formatted(items.size() - ITEMS_SHOWN));
+      List<String> shown = new ArrayList<>(items.stream().limit(shownMax).toList());
+      if (items.size() > shownMax) {
+        shown.add(MORE.formatted(items.size() - shownMax));
       }
       return text + (shown.isEmpty() ? "" : ": " + String.join(", ", shown));
     }
 
     Finding of(String node) {
-      return new Finding(topic, node + ": " + text, items);
+      return new Finding(topic, node + ": " + text, items, shownMax);
     }
 
     Object json() {
@@ -109,13 +113,20 @@ final class Report {
   }
 
   void add(Section section, String topic, String text) {
-    add(section, new Finding(topic, text, List.of()));
+    add(section, new Finding(topic, text));
   }
 
   /** Adds a finding, unless it has no items. */
   void list(Section section, String topic, String text, Collection<String> items) {
     if (!items.isEmpty()) {
-      add(section, new Finding(topic, text, List.copyOf(items)));
+      add(section, new Finding(topic, text, List.copyOf(items), ITEMS_SHOWN));
+    }
+  }
+
+  /** Like {@link #list}, for items of which the operator must see every one. */
+  void listAll(Section section, String topic, String text, Collection<String> items) {
+    if (!items.isEmpty()) {
+      add(section, new Finding(topic, text, List.copyOf(items), items.size()));
     }
   }
 
@@ -134,7 +145,7 @@ final class Report {
   /** Names what no source of this kind shows. That does not change the verdict. */
   void beyondFile(String text) {
     findingsOf(Section.NOT_CHECKED)
-        .add(new Finding("server", text + ": run millrace check HOST:PORT", List.of()));
+        .add(new Finding("server", text + ": run millrace check HOST:PORT"));
   }
 
   private void add(Section section, Finding finding) {

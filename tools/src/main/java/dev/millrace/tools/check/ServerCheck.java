@@ -2,6 +2,7 @@ package dev.millrace.tools.check;
 
 import dev.millrace.engine.acl.AclException;
 import dev.millrace.engine.client.Reply;
+import dev.millrace.engine.config.OtherVersions;
 import dev.millrace.engine.server.ServerTables;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.InfoText;
@@ -39,6 +40,9 @@ final class ServerCheck {
   private final ServerTables millrace;
   private final Report report;
 
+  /** The users that have enough rights for a stock Sentinel, but not for a coordinated failover. */
+  private final List<String> withoutFailover = new ArrayList<>();
+
   ServerCheck(Instance server, ServerTables millrace) {
     this.server = server;
     this.millrace = millrace;
@@ -65,7 +69,7 @@ final class ServerCheck {
     new TypeScan(server, limit).report(millrace, info, checkModules());
     List<String> directives = server.list("directives", "CONFIG", "GET", "*");
     if (directives != null) {
-      ConfigCheck.ofValues(directives, report);
+      ConfigCheck.ofValues(directives, !info.text("valkey_version").isEmpty(), report);
     }
     checkUsers(info);
     long scripts = Instance.number(info, "number_of_cached_scripts");
@@ -177,6 +181,13 @@ final class ServerCheck {
     List<String> withAllChannels = new ArrayList<>();
     for (String line : lines == null ? List.<String>of() : lines) {
       List<String> words = List.of(line.split(" +"));
+      if (words.getFirst().equals("role")) {
+        report.add(
+            Section.UNSUPPORTED,
+            "ACL users",
+            ConfigCheck.decoded(words.get(1)) + ": " + OtherVersions.NO_ROLES);
+        continue;
+      }
       if (!line.matches("user default on( (nopass|sanitize-payload|~\\*|&\\*|alldbs))* \\+@all")) {
         users.add(ConfigCheck.decoded(words.get(1)));
         if (!words.contains("resetchannels")
@@ -186,6 +197,11 @@ final class ServerCheck {
       }
       try {
         millrace.tryUser(words);
+        String user = words.get(1);
+        if ((millrace.allows(user, "slaveof") || millrace.allows(user, "replicaof"))
+            && !millrace.allows(user, "failover")) {
+          withoutFailover.add(ConfigCheck.decoded(user));
+        }
       } catch (AclException refused) {
         report.add(Section.UNSUPPORTED, "ACL users", ConfigCheck.withoutSecrets(refused.text()));
       }
@@ -217,6 +233,11 @@ final class ServerCheck {
     String port = Integer.toString(address.port());
     if (isUnderSentinel(info)) {
       report.steps(Steps.SENTINEL);
+      report.list(
+          Section.DIFFERENT,
+          "Sentinel",
+          "the cutover is aborted unless the Sentinels' auth-user has +failover, which these users lack",
+          withoutFailover);
       report.add(
           Section.NOT_REPLICATED,
           "role",

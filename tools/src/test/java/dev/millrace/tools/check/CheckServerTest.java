@@ -84,6 +84,28 @@ class CheckServerTest {
   }
 
   @Test
+  void everyChangedDirectiveShouldBeListedAndNoDefault() {
+    List<String> names =
+        List.of(
+            "acllog-max-len",
+            "active-defrag-max-scan-fields",
+            "hz",
+            "lfu-decay-time",
+            "lfu-log-factor",
+            "maxmemory-samples",
+            "repl-timeout",
+            "slowlog-max-len",
+            "tcp-keepalive",
+            "timeout");
+    try (RealRedis redis = RealRedis.start("--save", "3600 1 300 100 60 10000")) {
+      names.forEach(name -> run(redis, "CONFIG SET " + name + " 55"));
+
+      assertThat(sentences(check(redis)))
+          .contains("millrace.conf: " + String.join(", ", names) + " Supported");
+    }
+  }
+
+  @Test
   void whatAManagedServiceHidesShouldBeNotChecked() {
     try (RealRedis redis =
         RealRedis.start("--rename-command", "CONFIG", "", "--rename-command", "PSYNC", "")) {
@@ -208,7 +230,15 @@ class CheckServerTest {
       subscriber.call("SUBSCRIBE", "__sentinel__:hello");
       assertThat(sentences(check(redis)))
           .contains("Steps: \"Under Sentinel\"", "'replica-priority 0' into millrace.conf")
-          .doesNotContain("--replicaof");
+          .doesNotContain("--replicaof", "+failover");
+
+      run(
+          redis,
+          "ACL SETUSER old on +slaveof",
+          "ACL SETUSER new on +@admin",
+          "ACL SETUSER app on +get");
+      assertThat(sentences(check(redis)))
+          .contains("+failover, which these users lack: old Replication");
 
       admin.call("ACL", "SETUSER", "default", "-pubsub");
       assertThat(check(redis).out()).contains("If Sentinels watch this server");
@@ -287,9 +317,12 @@ class CheckServerTest {
   @EnumSource
   @Tag("long")
   void aLaterServerWithItsDefaultsShouldPass(LaterPeers peer) {
-    try (RealRedis redis = peer.start()) {
+    try (RealRedis redis = peer.start("--save", "3600 1 300 100 60 10000")) {
       CommandLineRun run = check(redis);
+
       assertThat(run.status()).as("%s", run).isZero();
+      assertThat(sentences(run))
+          .doesNotContain("put yours", "unknown", "treated as", "has a value");
     }
   }
 
@@ -303,7 +336,9 @@ class CheckServerTest {
       CommandLineRun dump = CommandLineRun.of("check", directory.resolve("dump.rdb"));
 
       assertThat(List.of(live.status(), dump.status())).containsOnly(4);
-      assertThat(live.out()).contains("ARSET (1), VADD (1)", "array (1), vectorset (1)");
+      assertThat(sentences(live))
+          .contains(
+              "ARSET (1), VADD (1)", "array (1, such as readings)", "vectorset (1, such as faces)");
       assertThat(dump.out()).contains("faces", "readings", "string (1)");
     }
   }

@@ -82,6 +82,11 @@ public final class AclUser implements User {
             .anyMatch(selector -> selector.allowsReadingByName(command, request, view));
   }
 
+  /** Whether the user can log in and has a selector with this command. */
+  public boolean mayRun(Command command) {
+    return enabled && all().stream().anyMatch(selector -> selector.commands.contains(command));
+  }
+
   /** Copies all state except the name from another user. */
   void copyFrom(AclUser other) {
     enabled = other.enabled;

@@ -1,6 +1,7 @@
 package dev.millrace.engine.server;
 
 import dev.millrace.engine.acl.AclException;
+import dev.millrace.engine.acl.AclUser;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.config.Config;
 import dev.millrace.engine.config.Mode;
@@ -15,6 +16,7 @@ import dev.millrace.engine.process.Supervision;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
+import java.util.Objects;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +90,12 @@ public final class ServerTables implements AutoCloseable {
   /** Throws if the words of a line of {@code ACL LIST} are refused. */
   public void tryUser(List<String> words) throws AclException {
     subsystems.clients().access().configure(List.of(words));
+  }
+
+  /** Whether a user that {@link #tryUser} has accepted may run a command. */
+  public boolean allows(String user, String commandName) {
+    AclUser known = subsystems.clients().access().find(user);
+    return known != null && known.mayRun(Objects.requireNonNull(command(commandName)));
   }
 
   /** Throws what a start would throw for the TLS directives and their files. */
