@@ -277,7 +277,7 @@ final class DumpCommands implements CommandGroup {
       throw unsupported(
           call,
           unsupportedType() + hint(call, lacking != null && lacking.isSkippable),
-          lacking != null && payload.isNewerVersion());
+          lacking != null && call.acceptsLaterOptions());
     }
     LaterTypeGuard.beforeRestore(call, call.address(3), call.length(3));
     Database scratch = call.keyspace().scratchDatabase();
