@@ -255,7 +255,8 @@ public final class BranchTimes {
               + before.offset()
               + "). "
               + (branch.missingEnd().isEmpty() ? "" : branch.missingEnd() + ". ")
-              + "`millrace backup status` lists the times covered");
+              + "`millrace backup status` lists the times covered"
+              + (isNewest ? "; without --to, `restore` takes the end" : ""));
     }
     return before;
   }
@@ -337,7 +338,9 @@ public final class BranchTimes {
               && (command.isNamed("ping")
                   || command.isNamed("select")
                   || command.isNamed("replconf")
-                  || command.isNamed("publish"))) {
+                  || command.isNamed("publish")
+                  || command.isNamed("spublish")
+                  || command.isClusterMessage())) {
             neutralBytes[0] += command.end() - command.start();
           }
         });

@@ -77,7 +77,7 @@ final class RedisReplay {
         List<String> words = new ArrayList<>(words(command, 0).toList());
         words.remove(indexOfFxx(command));
         write(words);
-      } else if (Resharding.isProgressReport(command)) {
+      } else if (command.isClusterMessage()) {
         // It names other nodes, and fails during a load.
         write(commands.asSlice(copied, command.start() - copied));
         copied = command.end();

@@ -78,6 +78,11 @@ final class StreamCursor {
     return same;
   }
 
+  /** Whether this is a stock master's message about nodes or slots, which changes no key. */
+  boolean isClusterMessage() {
+    return isNamed("cluster") && count() > 1 && text(1).matches("(?i)failover|setslot|syncslots");
+  }
+
   /** An argument as text, with one char for each byte. */
   String text(int argument) {
     return new String(

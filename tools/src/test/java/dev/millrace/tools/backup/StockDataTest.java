@@ -319,6 +319,28 @@ class StockDataTest {
     assertThat(restore("--dry-run", "--keys", "user:*").err()).contains(cause, "--for-redis");
   }
 
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "CLUSTER FAILOVER FORCE REPLICAID id",
+        "cluster setslot 1 node id",
+        "CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id",
+        "PING;REPLCONF GETACK *;PUBLISH channel text;SPUBLISH channel text"
+      })
+  void aCommandWithoutDataShouldNeitherStopARestoreNorMakeAGap(String command) throws IOException {
+    Shard shard = new Shard("", REDIS_8).write("SET before 1");
+    shard.second += 60;
+    shard.write(command).pass(10).write("SET after 1");
+
+    assertThat(restore("--dry-run", "--keys", "*").out()).contains("db 0  before", "db 0  after");
+    assertThat(restore("--dry-run", "--to", "@" + (START + 30)).err()).isEmpty();
+    assertThat(restore(root.resolve("plain")).err()).isEmpty();
+    assertThat(forRedis().err()).isEmpty();
+    assertThat(root.resolve("new/appendonlydir/appendonly.aof.1.incr.aof"))
+        .content()
+        .doesNotContainIgnoringCase("cluster");
+  }
+
   @Test
   void aChosenKeyShouldFollowASwapOfDatabases() throws IOException {
     new Shard("", REDIS_8).write("SET k v;SWAPDB 0 1");

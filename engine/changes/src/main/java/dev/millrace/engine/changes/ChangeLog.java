@@ -5,6 +5,7 @@ import dev.millrace.aof.SegmentPiece;
 import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.backlog.OffsetRange;
+import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.CopyMarks;
 import dev.millrace.engine.command.MigrationLabel;
@@ -250,12 +251,21 @@ final class ChangeLog implements AutoCloseable {
     } else if (ping.equals(command) && transaction != NO_TRANSACTION && migration == null) {
       takeLabel(request);
     }
-    if (!omitted.contains(command) && !CopyMarks.areChangedBy(request)) {
+    if (!omitted.contains(command)
+        && !isClusterMessage(request)
+        && !CopyMarks.areChangedBy(request)) {
       if (database == UNKNOWN) {
         database = selectedBefore(offset);
       }
       target.change(offset, database, transaction, migration, request);
     }
+  }
+
+  /** Whether this is a stock master's message about nodes or slots, which changes no key. */
+  private static boolean isClusterMessage(Request request) {
+    return request.command() instanceof Command command
+        && command.name().equals("cluster")
+        && !command.resolveSubcommand(request).fullName().equals("cluster|flushslot");
   }
 
   private void takeLabel(Request request) {

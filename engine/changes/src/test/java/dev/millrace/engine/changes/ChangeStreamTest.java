@@ -88,6 +88,23 @@ class ChangeStreamTest {
   }
 
   @Test
+  void shouldOmitTheClusterMessagesOfAStockMaster() {
+    try (RealRedis master = RealRedis.start("--enable-debug-command", "yes")) {
+      server.follow(master.port());
+      Node.until(() -> server.infoField("replication", "master_link_status").equals("up"));
+      master.client().call("SET", "first", 1);
+      master.client().text("DEBUG", "REPLICATE", "CLUSTER", "FAILOVER", "FORCE", "REPLICAID", "id");
+      master.client().text("DEBUG", "REPLICATE", "CLUSTER", "FLUSHSLOT", 1);
+
+      long end = master.offset();
+      Node.until(() -> server.infoNumber("changes", "change_stream_offset") >= end);
+      assertThat(client.text("XRANGE", KEY, "-", "+"))
+          .contains("FLUSHSLOT")
+          .doesNotContain("FAILOVER");
+    }
+  }
+
+  @Test
   void shouldContainOnlyTheEffectsOfWrites() {
     client.text("SET", "gone", "x", "PX", 1);
     await().until(() -> client.text("EXISTS", "gone").equals("0"));

@@ -37,7 +37,7 @@ public final class ClusterCommands implements CommandGroup {
   public ClusterCommands() {
     this(name ->
         switch (name) {
-          case "cluster|setslot" -> ClusterCommands::setSlot;
+          case "cluster|setslot" -> unlessReplicated(ClusterCommands::refuse);
           case "cluster|syncslots" -> SlotDeletion::syncSlots;
           default -> ClusterCommands::refuse;
         });
@@ -261,6 +261,7 @@ public final class ClusterCommands implements CommandGroup {
                 Argument.of("cluster_bus_port", "integer").since("4.0.0").optional()));
     to.subcommand(
         change("failover", "3.0.0", -2)
+            .handledBy(unlessReplicated(handlers.apply(CLUSTER + "|failover")))
             .traits(Trait.CHANGES_ROLE)
             .summary("Promotes this replica to master.")
             .arguments(
@@ -305,13 +306,15 @@ public final class ClusterCommands implements CommandGroup {
   }
 
   /**
-   * Ignores CLUSTER SETSLOT from a master, and rejects it from clients. Valkey 8 masters replicate
-   * this command, but it changes no data.
+   * Ignores a subcommand that comes from a master or the AOF. Valkey replicates SETSLOT, and at a
+   * shutdown a FAILOVER that is meant for one of its Valkey replicas.
    */
-  private static void setSlot(Call call) {
-    if (!call.client().isMasterOrInternal()) {
-      refuse(call);
-    }
+  private static CommandHandler unlessReplicated(CommandHandler forClients) {
+    return call -> {
+      if (!call.client().isMasterOrInternal()) {
+        forClients.run(call);
+      }
+    };
   }
 
   private static void refuse(Call call) {

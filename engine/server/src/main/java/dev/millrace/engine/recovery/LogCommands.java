@@ -50,6 +50,7 @@ final class LogCommands {
       table.add(
           named("cluster")
               .arity(-2)
+              .subcommand(named("failover").arity(-2).handledBy(call -> {}))
               .subcommand(named("setslot").arity(-4).handledBy(call -> {}))
               .subcommand(named("syncslots").arity(-3).handledBy(call -> {}))
               .subcommand(named("flushslot").arity(-3).handledBy(SlotDeletion::flushSlot)));

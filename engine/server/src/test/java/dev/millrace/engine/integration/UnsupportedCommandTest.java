@@ -98,6 +98,22 @@ class UnsupportedCommandTest {
 
   @Simulated
   @Test
+  void aReplicaShouldIgnoreTheClusterMessagesOfAStockMaster() {
+    String commands =
+        "SELECT 0;CLUSTER FAILOVER FORCE REPLICAID id;CLUSTER SETSLOT 1 STABLE;"
+            + "CLUSTER SYNCSLOTS FINISH STATE SUCCESS NAME id;SET k later";
+    try (ScriptedMaster master = sending(commands);
+        SimulatedServer replica = SimulatedServer.start()) {
+      replica.beginToFollow(master.address());
+      eventually(() -> replica.offset() == START + bytes(commands).length);
+
+      assertThat(replica.info("stats")).containsEntry("unexpected_error_replies", "0");
+      assertThat(replica.client().wire("CLUSTER", "FAILOVER")).contains("support disabled");
+    }
+  }
+
+  @Simulated
+  @Test
   void l5_anUnsupportedCommandShouldNotBeSkippedIfItMayChangeTheDataset() {
     String skipped =
         GOOD
