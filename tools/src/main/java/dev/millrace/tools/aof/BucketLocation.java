@@ -7,6 +7,7 @@ import dev.millrace.tools.bucket.Contents;
 import dev.millrace.tools.bucket.Downloads;
 import dev.millrace.tools.store.ObjectStore;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -60,6 +61,18 @@ public final class BucketLocation implements Location {
   public Location resolve(String shard) {
     return resolved.computeIfAbsent(
         shard, _ -> new BucketLocation(bucket.resolve(shard), downloads, branch));
+  }
+
+  @Override
+  public Duration lagMax() {
+    return Duration.ofMinutes(1);
+  }
+
+  @Override
+  public void refresh() {
+    shards = null;
+    contents = null;
+    resolved.clear();
   }
 
   private Contents contents() throws IOException {

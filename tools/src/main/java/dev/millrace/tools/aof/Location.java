@@ -2,6 +2,7 @@ package dev.millrace.tools.aof;
 
 import java.io.Closeable;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -45,6 +46,14 @@ public interface Location extends Closeable {
    * none is stored.
    */
   Timeline timeline() throws IOException;
+
+  /** How far a backup here may be behind the present, and still be taken for running. */
+  default Duration lagMax() {
+    return Duration.ofSeconds(10);
+  }
+
+  /** Makes later calls see what has been stored meanwhile. */
+  default void refresh() {}
 
   /** The stored size in bytes. */
   long bytes() throws IOException;

@@ -54,6 +54,16 @@ public final class Moment {
         : PRINTED.format(Instant.ofEpochMilli(millis).atZone(ZoneId.systemDefault()));
   }
 
+  static boolean isNow(String typed) {
+    return typed.strip().equalsIgnoreCase("now");
+  }
+
+  /** Whether the text is a time such as "now" or "5 seconds ago". */
+  static boolean isRelative(String typed) {
+    String text = typed.strip().toLowerCase(Locale.ROOT);
+    return isNow(text) || (!WALL_CLOCK.matcher(text).matches() && AMOUNT.matcher(text).lookingAt());
+  }
+
   static long lastMillisOf(String text) {
     return lastMillisOf(text, ZonedDateTime.now(ZoneId.systemDefault()));
   }
@@ -66,7 +76,7 @@ public final class Moment {
    */
   static long lastMillisOf(String typed, ZonedDateTime now) {
     String text = typed.replaceAll("\\h", " ").strip();
-    if (text.equalsIgnoreCase("now")) {
+    if (isNow(text)) {
       return now.toInstant().toEpochMilli();
     }
     if (text.matches(".*/.* [AP]M")) {
@@ -81,7 +91,7 @@ public final class Moment {
     }
 
     Matcher wall = WALL_CLOCK.matcher(text);
-    if (!wall.matches() && AMOUNT.matcher(text.toLowerCase(Locale.ROOT)).lookingAt()) {
+    if (isRelative(text)) {
       return now.minus(duration(text.replaceFirst("(?i) ago$", ""))).toInstant().toEpochMilli();
     }
     if (!wall.matches()

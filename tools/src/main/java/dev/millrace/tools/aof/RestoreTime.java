@@ -39,6 +39,8 @@ final class RestoreTime {
           "Assert that the dataset was empty at offset 0, where a server's directory does not record it. If the server began from an RDB file or a full sync, the result lacks that data.")
   private boolean assumesEmptyStart;
 
+  private @Nullable Long parsedMillis;
+
   boolean isGiven() {
     return moment != null || offset != null;
   }
@@ -47,7 +49,17 @@ final class RestoreTime {
    * The time to which a cluster is restored; {@code Long.MAX_VALUE} means the end of the backup.
    */
   long clusterMillis(CommandLine line) {
-    return moment == null ? Long.MAX_VALUE : millisOf("--to", moment, line);
+    return moment == null ? Long.MAX_VALUE : millis(moment, line);
+  }
+
+  /** Parses {@code --to} only once, because a relative time moves. */
+  private long millis(String text, CommandLine line) {
+    if (parsedMillis == null) {
+      long millis = millisOf("--to", text, line);
+      // The latest writes get their timestamp at the end of their second.
+      parsedMillis = Moment.isNow(text) ? millis / 1000 * 1000 + 999 : millis;
+    }
+    return parsedMillis;
   }
 
   /** Returns the restore points: one per shard for a cluster backup, otherwise a single point. */
@@ -55,6 +67,9 @@ final class RestoreTime {
       throws IOException {
     if (moment != null && offset != null) {
       throw new ParameterException(line, "specify either --to or --to-offset");
+    }
+    if (moment != null && Moment.isRelative(moment)) {
+      BackupEnd.await(location, millis(moment, line));
     }
     List<ShardList.Shard> shards = location.shards();
     if (shards.isEmpty()) {
@@ -117,7 +132,7 @@ final class RestoreTime {
     }
     return isOffset("--to", moment, timeline, at -> !timeline.holding(at).isEmpty(), line)
         ? timeline.atOffset(Long.parseLong(moment))
-        : timeline.atTime(millisOf("--to", moment, line));
+        : timeline.atTime(millis(moment, line));
   }
 
   /**
