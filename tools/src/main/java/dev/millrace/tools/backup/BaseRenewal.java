@@ -29,7 +29,7 @@ final class BaseRenewal implements AutoCloseable {
       ReplicationLink link, long offset, NewBase base, FutureTask<Long> file, Thread thread) {}
 
   private final BackupPlan plan;
-  private final SyncMode mode;
+  private final ReplicationLink streamLink;
   private final BackupTarget target;
   private final BranchWriter writer;
   private long baseOffset;
@@ -42,12 +42,12 @@ final class BaseRenewal implements AutoCloseable {
 
   BaseRenewal(
       BackupPlan plan,
-      SyncMode mode,
+      ReplicationLink streamLink,
       BackupTarget target,
       BranchWriter writer,
       Branch.Base newest) {
     this.plan = plan;
-    this.mode = mode;
+    this.streamLink = streamLink;
     this.target = target;
     this.writer = writer;
     baseOffset = newest.offset();
@@ -82,7 +82,7 @@ final class BaseRenewal implements AutoCloseable {
     }
     notBeforeMillis = now + RETRY_MILLIS;
     offered = held;
-    ReplicationLink link = new ReplicationLink(plan.connect(master), plan.compress(), mode);
+    ReplicationLink link = streamLink.sibling(plan.connect(master));
     FutureTask<ReplicationLink.Sync> reply =
         new FutureTask<>(() -> {
           // The link of the replication stream has reported any unreadable setting.

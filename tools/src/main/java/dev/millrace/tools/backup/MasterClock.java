@@ -50,12 +50,23 @@ final class MasterClock implements AutoCloseable {
 
   private long firstSampledOffset = -1;
 
+  // A refused command is not sent again, because operators alert on error replies.
+  private boolean refusesRecorded;
+  private boolean refusesTime;
+
   /**
    * Creates a collector of timestamps for one replication ID.
    *
    * @param known the last timestamp that the backup already has. Only later ones are collected
    */
-  MasterClock(Login login, Address address, ReplicationId id, TimeMark known, SourceAge sourceAge) {
+  MasterClock(
+      Login login,
+      Address address,
+      ReplicationId id,
+      TimeMark known,
+      SourceAge sourceAge,
+      boolean isStock) {
+    this.refusesRecorded = isStock;
     this.sourceAge = sourceAge;
     this.login = login;
     this.address = address;
@@ -101,16 +112,19 @@ final class MasterClock implements AutoCloseable {
 
   private @Nullable TimeMark sample(RespConnection server) throws IOException {
     // Send TIME and INFO in one packet, so that the server runs both at the same moment.
-    server.requests().command(StandardCharsets.UTF_8, List.of("TIME"));
+    if (!refusesTime) {
+      server.requests().command(StandardCharsets.UTF_8, List.of("TIME"));
+    }
     server.send("INFO", "replication");
     long millis;
     try {
       millis =
-          server.value() instanceof List<?> time && time.size() == 2
+          !refusesTime && server.value() instanceof List<?> time && time.size() == 2
               ? Long.parseLong(time.getFirst().toString()) * 1000
                   + Long.parseLong(time.getLast().toString()) / 1000
               : System.currentTimeMillis();
     } catch (ErrorReply e) {
+      refusesTime = Refusals.isLasting(e.text());
       millis = System.currentTimeMillis();
     }
     InfoText info = new InfoText(server.reply());
@@ -134,10 +148,14 @@ final class MasterClock implements AutoCloseable {
    */
   private boolean readRecorded(RespConnection server, TimeMark sample) throws IOException {
     while (waiting.size() < WAITING_MAX) {
+      if (refusesRecorded) {
+        return true;
+      }
       List<?> page;
       try {
         page = server.list("MILLRACE", "TIMES", Long.toString(fetchFrom));
       } catch (ErrorReply e) {
+        refusesRecorded = Refusals.isLasting(e.text());
         return true;
       }
       for (Object item : page) {

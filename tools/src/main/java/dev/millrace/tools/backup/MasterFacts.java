@@ -7,7 +7,6 @@ import dev.millrace.engine.keyspace.SourceFacts;
 import dev.millrace.engine.snapshot.RdbWithAux;
 import dev.millrace.engine.value.ModuleTypes;
 import dev.millrace.tools.aof.Branch;
-import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 import java.nio.channels.ReadableByteChannel;
 import java.util.ArrayList;
@@ -26,9 +25,9 @@ final class MasterFacts {
   private final SourceFacts facts;
 
   /** Queries the server. Call before PSYNC. */
-  MasterFacts(RespConnection server, Consumer<String> report) throws IOException {
+  MasterFacts(StockMaster.Requests server, Consumer<String> report) throws IOException {
     List<String> unreadable = new ArrayList<>();
-    master = new StockMaster(server::request, _ -> "", unreadable::add);
+    master = new StockMaster(server, _ -> "", unreadable::add);
     hasModules = master.revealsFacts();
     // An assumed fact can stop a replay, and a restore has no directive that would override it.
     facts = hasModules ? ModuleTypes.factsOf(master) : SourceFacts.NONE;

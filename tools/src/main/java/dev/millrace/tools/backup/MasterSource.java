@@ -14,8 +14,8 @@ interface MasterSource {
    */
   @Nullable Address master();
 
-  /** Whether Sentinels monitor the master. */
-  default boolean isUnderSentinel() {
-    return false;
+  /** The Sentinels that name the master, or null if the backup was given none. */
+  default @Nullable Sentinels sentinels() {
+    return null;
   }
 }

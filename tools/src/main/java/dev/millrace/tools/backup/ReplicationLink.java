@@ -6,8 +6,8 @@ import dev.millrace.aof.zstd.Envelope;
 import dev.millrace.aof.zstd.EnvelopeReader;
 import dev.millrace.aof.zstd.StreamInput;
 import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.client.Reply;
 import dev.millrace.engine.following.link.MasterHandshake;
-import dev.millrace.tools.resp.ErrorReply;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -61,6 +61,7 @@ final class ReplicationLink implements AutoCloseable {
   private final boolean compress;
   private final StreamInput stream;
   private final SyncMode mode;
+  private final Refusals refusals;
   private final Object sending = new Object();
   private final CountDownLatch closed = new CountDownLatch(1);
   private volatile long sentNanos = System.nanoTime();
@@ -75,10 +76,21 @@ final class ReplicationLink implements AutoCloseable {
    * @param compress whether to ask the master for zstd compression
    */
   ReplicationLink(RespConnection connection, boolean compress, SyncMode mode) {
+    this(connection, compress, mode, new Refusals());
+  }
+
+  private ReplicationLink(
+      RespConnection connection, boolean compress, SyncMode mode, Refusals refusals) {
+    this.refusals = refusals;
     this.mode = mode;
     this.compress = compress;
     this.stream = new StreamInput(this::readRaw, compress);
     this.connection = connection;
+  }
+
+  /** Creates a link on another connection to the same master. */
+  ReplicationLink sibling(RespConnection other) {
+    return new ReplicationLink(other, compress, mode, refusals);
   }
 
   /** Sends a REPLCONF; returns whether the server accepted it. */
@@ -87,24 +99,25 @@ final class ReplicationLink implements AutoCloseable {
   }
 
   private String request(String... arguments) throws IOException {
-    try {
-      return "+" + connection.call(arguments);
-    } catch (ErrorReply e) {
-      return "-" + e.text();
-    }
+    return ask(arguments) instanceof Reply.Failure error ? "-" + error.text() : "+OK";
+  }
+
+  private Reply ask(String... arguments) throws IOException {
+    return refusals.request(connection, arguments);
   }
 
   /**
-   * Performs a replica's handshake, with port 0. Call after {@link #identifyMaster}.
+   * Performs a replica's handshake. Call after {@link #identifyMaster}.
    *
    * @param held the part of a snapshot already received, or null. Stock Redis ignores the offer to
    *     resume it
    */
   void handshake(MasterSource source, @Nullable BasePart held) throws IOException {
-    // Announce an unresolvable address, because a stock Sentinel would otherwise list the backup as
-    // a replica.
-    String address = source.isUnderSentinel() ? "millrace-backup.invalid" : "";
-    MasterHandshake.introduce(this::request, 0, address, "");
+    MasterHandshake.introduce(this::request, 0, "", "");
+    Sentinels sentinels = source.sentinels();
+    if (sentinels != null || hasSentinelSubscribed()) {
+      hideFrom(sentinels);
+    }
     // Ask only a Millrace master for zstd. Valkey's is unsafe for a backup: the checksum comes at
     // the end of a frame, and Valkey keeps its frames open, so corruption would go unnoticed.
     if (compress && !isStock()) {
@@ -118,6 +131,29 @@ final class ReplicationLink implements AutoCloseable {
     offered = held != null && configure(BasePart.OPTION, held.toString()) ? held : null;
   }
 
+  private boolean hasSentinelSubscribed() throws IOException {
+    // INFO comes first, because the user may lack PUBSUB.
+    return !connection.info("stats").text("pubsub_channels").equals("0")
+        && ask("PUBSUB", "NUMSUB", "__sentinel__:hello") instanceof Reply.Items reply
+        && reply.all().getLast() instanceof Reply.Number subscribers
+        && subscribers.value() > 0;
+  }
+
+  /**
+   * Makes the master's INFO list this link as {@code ip=,port=-1}. A stock Sentinel skips that for
+   * its port, before it resolves anything. One of Millrace 0.6.0 or earlier skips it for its empty
+   * address; given an address, it would record that port and not start again.
+   *
+   * <p>A master of those releases cannot list an empty address. There, in doubt, port 0 stays: a
+   * stock Sentinel takes it for a replica that is down, which does no harm.
+   */
+  private void hideFrom(@Nullable Sentinels sentinels) throws IOException {
+    boolean hasNoAddress = isStock() ? configure("ip-address", "") : configure("no-address", "1");
+    if (hasNoAddress || (sentinels != null && sentinels.areAllStock())) {
+      boolean _ = configure("listening-port", "-1");
+    }
+  }
+
   /** Whether {@link #identifyMaster} found another server than Millrace. */
   boolean isStock() {
     return stockFacts != null;
@@ -129,7 +165,7 @@ final class ReplicationLink implements AutoCloseable {
    */
   @Nullable MasterFacts identifyMaster(Consumer<String> report) throws IOException {
     // No other server accepts this option.
-    stockFacts = configure("sync-less", "0") ? null : new MasterFacts(connection, report);
+    stockFacts = configure("sync-less", "0") ? null : new MasterFacts(this::ask, report);
     return stockFacts;
   }
 

@@ -157,7 +157,8 @@ final class ShardBackup {
               });
       RestorePoint divergence = resumption == null ? null : resumption.divergence();
       TimeMark known = target.lastKnown(sync.offset(), !sync.full() && divergence == null);
-      try (MasterClock clock = new MasterClock(plan.login(), master, sync.id(), known, sourceAge)) {
+      try (MasterClock clock =
+          new MasterClock(plan.login(), master, sync.id(), known, sourceAge, link.isStock())) {
         ReplicationLink.WaitCallback onWait =
             () -> {
               requireActive(master);
@@ -178,7 +179,7 @@ final class ShardBackup {
         retryDelay.reset();
         Branch.Base base = target.branches().getLast().bases().getLast();
         try (BranchWriter writer = target.append(sync.id());
-            BaseRenewal renewal = new BaseRenewal(plan, mode, target, writer, base)) {
+            BaseRenewal renewal = new BaseRenewal(plan, link, target, writer, base)) {
           try (HeldStream held = new HeldStream(writer)) {
             follow(new Session(master, sync.id(), link, clock, writer, held, renewal), onWait);
           } finally {

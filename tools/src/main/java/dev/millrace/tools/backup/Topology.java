@@ -48,6 +48,7 @@ final class Topology {
   private boolean hasBeenMaster;
 
   private volatile Kind kind = Kind.UNKNOWN;
+  private volatile @Nullable Sentinels sentinels;
 
   /**
    * The master addresses, keyed by shard name (the shard's subdirectory). Outside a cluster, the
@@ -82,8 +83,8 @@ final class Topology {
       }
 
       @Override
-      public boolean isUnderSentinel() {
-        return kind == Kind.SENTINEL;
+      public @Nullable Sentinels sentinels() {
+        return sentinels;
       }
     };
   }
@@ -236,6 +237,7 @@ final class Topology {
     for (Object other : sentinel.list("SENTINEL", "SENTINELS", masterName)) {
       contacts.add(contact.peer(field(other, "ip") + ":" + field(other, "port")));
     }
+    sentinels = new Sentinels(login, List.copyOf(contacts));
     return contact.peer(address.getFirst() + ":" + address.getLast());
   }
 

@@ -7,6 +7,8 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
@@ -55,6 +57,9 @@ public final class Login {
       description = "Private key of the client certificate.")
   private @Nullable Path key;
 
+  /** The servers that refused the login and needed none. Another AUTH would count as an error. */
+  private final Set<Address> withoutLogin = ConcurrentHashMap.newKeySet();
+
   /** Like {@link #connect(Address, int)}, with an unparsed address. */
   public RespConnection connect(String address, int replySecondsMax) throws IOException {
     return connect(Address.parse(address), replySecondsMax);
@@ -69,7 +74,10 @@ public final class Login {
     String secret = passwordFor(address);
     RespConnection opened = open(address, replySecondsMax);
     try {
-      authenticate(opened, user.isEmpty() ? address.user() : user, secret);
+      if (!withoutLogin.contains(address) || opened.request("PING") instanceof Reply.Failure) {
+        withoutLogin.remove(address);
+        authenticate(opened, address, secret);
+      }
       return opened;
     } catch (ErrorReply e) {
       opened.close();
@@ -142,8 +150,9 @@ public final class Login {
     }
   }
 
-  private static void authenticate(RespConnection server, String name, String secret)
+  private void authenticate(RespConnection server, Address address, String secret)
       throws IOException {
+    String name = user.isEmpty() ? address.user() : user;
     ErrorReply refusal = null;
     try {
       if (!name.isEmpty()) {
@@ -165,6 +174,9 @@ public final class Login {
     }
     if (refusal != null && refusal.text().startsWith("WRONGPASS") && !server.isSentinel()) {
       throw refusal;
+    }
+    if (refusal != null) {
+      withoutLogin.add(address);
     }
   }
 

@@ -32,7 +32,8 @@ class MasterClockTest {
             new Address("127.0.0.1", 1, false, "", ""),
             id,
             LAST_OF_OLD_MASTER,
-            new SourceAge(_ -> {}))) {
+            new SourceAge(_ -> {}),
+            false)) {
       List.of(recorded).forEach(clock::addRecorded);
       return clock.takeUpTo(Long.MAX_VALUE);
     }

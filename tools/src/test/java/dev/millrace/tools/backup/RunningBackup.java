@@ -11,11 +11,11 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** Runs a continuous {@code millrace backup} on a thread of the test's JVM. */
-final class RunningBackup implements AutoCloseable {
+public final class RunningBackup implements AutoCloseable {
   private final Thread thread;
   private final Path directory;
 
-  RunningBackup(int port, Path directory, Object... options) {
+  public RunningBackup(int port, Path directory, Object... options) {
     this.directory = directory;
     Object[] arguments =
         Stream.concat(Stream.of("backup", "127.0.0.1:" + port, directory), Stream.of(options))
@@ -24,7 +24,7 @@ final class RunningBackup implements AutoCloseable {
   }
 
   /** Waits until the backup covers the current time. */
-  void awaitCaughtUp() {
+  public void awaitCaughtUp() {
     long now = System.currentTimeMillis();
     Awaitility.await()
         .atMost(Duration.ofSeconds(40))

@@ -14,9 +14,15 @@ final class PreviousRelease implements Release {
   private static final String VERSION = "0.5.0";
   private static final String COMMIT = "ff455bd6";
 
-  private final Path home = Path.of(System.getenv("HOME"), ".cache/millrace/checkout-" + COMMIT);
+  private final Path home;
 
   PreviousRelease() throws IOException {
+    this(VERSION, COMMIT);
+  }
+
+  /** A certain release instead of the last one. */
+  PreviousRelease(String version, String commit) throws IOException {
+    home = Path.of(System.getenv("HOME"), ".cache/millrace/checkout-" + commit);
     if (!Files.exists(home)) {
       Path draft = Files.createTempDirectory(Files.createDirectories(home.getParent()), "checkout");
       Program export =
@@ -25,7 +31,7 @@ final class PreviousRelease implements Release {
               "sh",
               "-c",
               "git archive \"$0\" | tar -x -C \"$1\"",
-              COMMIT,
+              commit,
               draft.toString());
       assertThat(export.status())
           .as("this test needs the full history (git fetch --unshallow): %s", export.output())
@@ -34,7 +40,7 @@ final class PreviousRelease implements Release {
     }
     // Running the launcher script builds the checkout if necessary.
     Process build = new ProcessBuilder(launcher(), "--version").redirectErrorStream(true).start();
-    assertThat(build.getInputStream()).asString(UTF_8).contains("Millrace " + VERSION);
+    assertThat(build.getInputStream()).asString(UTF_8).contains("Millrace " + version);
   }
 
   /** Goes by the command line, because an unreleased build reports the same version number. */

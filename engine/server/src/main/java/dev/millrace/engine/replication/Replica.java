@@ -107,6 +107,7 @@ public final class Replica {
   private State state = State.HANDSHAKE;
   private int listeningPort;
   private String announcedAddress = "";
+  private boolean hidesAddress;
   private boolean valkeyFormat;
   private String nodeName = "";
   private final Set<Capability> capabilities = EnumSet.noneOf(Capability.class);
@@ -150,6 +151,15 @@ public final class Replica {
 
   void listeningPort(int port) {
     this.listeningPort = port;
+  }
+
+  void hidesAddress(boolean hides) {
+    this.hidesAddress = hides;
+  }
+
+  /** The address in INFO. A backup asks for an empty one, so that Sentinels skip it. */
+  String listedAddress() {
+    return hidesAddress ? "" : address();
   }
 
   void announcedAddress(String address) {

@@ -40,6 +40,7 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] ONE = ascii("one");
   private static final byte[] LISTENING_PORT = ascii("listening-port");
   private static final byte[] IP_ADDRESS = ascii("ip-address");
+  private static final byte[] NO_ADDRESS = ascii("no-address");
   private static final byte[] NODE_NAME = ascii("node-name");
   private static final byte[] CONSENSUS = ascii("consensus");
   private static final byte[] CAPA = ascii("capa");
@@ -262,6 +263,8 @@ public final class ReplicationCommands implements CommandGroup {
                   + " bytes");
         }
         replica.announcedAddress(call.text(i + 1));
+      } else if (call.is(i, NO_ADDRESS)) {
+        replica.hidesAddress(call.longArgument(i + 1) != 0);
       } else if (call.is(i, NODE_NAME)) {
         replica.nodeName(call.text(i + 1));
       } else if (call.is(i, CONSENSUS)) {

@@ -72,7 +72,7 @@ final class ReplicationFacts implements ReplicationStatus {
       Lag lag = lags.of(replica, now);
       lines.add(
           "ip="
-              + replica.address()
+              + replica.listedAddress()
               + ",port="
               + replica.listeningPort()
               + ",state="

@@ -147,6 +147,10 @@ final class ConfigurationReader {
         roster.addMaster(line.get(1), address(line), quorum);
       }
       case "known-slave 4", "known-replica 4" -> {
+        if (Numbers.leadingInt(line.get(3)) < 1) {
+          // Another Sentinel has taken a backup for a replica.
+          return true;
+        }
         Master master = master(line.get(1));
         Address address = address(line);
         if (master.replicaAt(address) != null) {

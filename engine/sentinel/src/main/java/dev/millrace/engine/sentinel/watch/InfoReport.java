@@ -176,7 +176,7 @@ record InfoReport(
     }
     String host = isOld ? parts[0] : part(value, "ip=");
     int port = Numbers.leadingInt(isOld ? parts[1] : part(value, "port="));
-    // Skip port 0, which marks a backup tool or similar replication client that cannot be promoted.
+    // A port below 1 marks a backup or similar replication client that cannot be promoted.
     if (Announcements.isHost(host) && port > 0 && port <= Address.MAX_PORT) {
       to.add(new Listed(host, port, Numbers.leading(part(value, lagName)) * 1000));
     }

@@ -66,6 +66,16 @@ class ConfigurationTest {
   }
 
   @Test
+  void shouldDropABackupThatWasRecordedAsAReplica() {
+    world.configure(
+        "monitor m 10.0.0.1 6379 2",
+        "known-replica m millrace-backup.invalid 0",
+        "known-replica m 10.0.0.2 0",
+        "known-replica m 10.0.0.2 -1");
+    assertThat(world.sentinel.lines()).noneMatch(line -> line.contains("known-replica"));
+  }
+
+  @Test
   void shouldReportTheLineOfAnError() {
     List<List<String>> lines =
         List.of(List.of("parallel-syncs", "m", "1"), List.of("monitor", "m", "10.0.0.1", "1", "0"));
