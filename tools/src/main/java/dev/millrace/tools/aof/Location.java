@@ -55,6 +55,20 @@ public interface Location extends Closeable {
   /** Makes later calls see what has been stored meanwhile. */
   default void refresh() {}
 
+  /** Returns the {@link Timeline} of one of this cluster's shards. Throws if none is stored. */
+  default Timeline timelineOf(ShardList.Shard shard) throws IOException {
+    Location own = resolve(shard.name());
+    if (!own.holdsDataset()) {
+      throw new IOException(
+          "keys are missing: %s has owned or imported slots%s, but %s has no complete base yet"
+              .formatted(
+                  shard.name(),
+                  shard.absentUntil() == 0 ? "" : " since " + Moment.of(shard.absentUntil()),
+                  own.address()));
+    }
+    return own.timeline();
+  }
+
   /** The stored size in bytes. */
   long bytes() throws IOException;
 
@@ -62,9 +76,8 @@ public interface Location extends Closeable {
   default List<Timeline> timelines() throws IOException {
     List<Timeline> all = new ArrayList<>();
     for (ShardList.Shard shard : shards()) {
-      Location location = resolve(shard.name());
-      if (!shard.isGone() || location.holdsDataset()) {
-        all.add(location.timeline());
+      if (!shard.isGone() || resolve(shard.name()).holdsDataset()) {
+        all.add(timelineOf(shard));
       }
     }
     return all.isEmpty() ? List.of(timeline()) : all;

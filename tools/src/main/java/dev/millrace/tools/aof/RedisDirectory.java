@@ -49,8 +49,8 @@ final class RedisDirectory {
   }
 
   /** Returns one directory for each point. Throws if any of them would have wrong data. */
-  static List<RedisDirectory> of(List<RestorePoint> points) throws IOException {
-    Resharding resharding = new Resharding(points);
+  static List<RedisDirectory> of(List<RestorePoint> points, Resharding resharding)
+      throws IOException {
     List<RedisDirectory> directories = new ArrayList<>();
     for (RestorePoint point : points) {
       RedisDirectory directory = new RedisDirectory(point);
@@ -64,8 +64,7 @@ final class RedisDirectory {
     return program;
   }
 
-  /** Writes the directory, and returns the options that the server needs beyond the usual ones. */
-  String write(Path data, Consumer<String> notes) throws IOException {
+  void write(Path data, Consumer<String> notes) throws IOException {
     RestoredDirectory.create(data, Branch.DIRECTORY, this::fill);
     if (!doubtfulCounters.isEmpty() && !program.isValkey()) {
       Path list = Files.write(data.resolve(COUNTERS), doubtfulCounters);
@@ -76,8 +75,19 @@ final class RedisDirectory {
                   doubtfulCounters.size() == RedisReplay.COUNTERS_MAX ? "the first " : "",
                   doubtfulCounters.size()));
     }
-    return (highestDatabase < DEFAULT_DATABASES ? "" : " --databases " + (highestDatabase + 1))
-        + (needsCluster ? " --cluster-enabled yes" : "");
+  }
+
+  /**
+   * Returns the options that the servers of these written directories need beyond the usual ones.
+   * All shards get the same, because a client selects its database on each.
+   */
+  static String options(List<RedisDirectory> all) {
+    int databases = 1 + all.stream().mapToInt(each -> each.highestDatabase).max().orElseThrow();
+    boolean isCluster = all.stream().anyMatch(each -> each.needsCluster);
+    // Only Valkey has databases in a cluster, where it ignores the usual directive.
+    String directive = isCluster ? " --cluster-databases " : " --databases ";
+    return (databases > (isCluster ? 1 : DEFAULT_DATABASES) ? directive + databases : "")
+        + (isCluster ? " --cluster-enabled yes" : "");
   }
 
   private void fill(FileSegmentStore store) throws IOException {

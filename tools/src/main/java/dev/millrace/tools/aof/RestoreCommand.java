@@ -14,8 +14,10 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -156,9 +158,9 @@ public final class RestoreCommand implements Callable<Integer> {
       } else if (made == null) {
         restoreKeys(pointsIn(location, line));
       } else if (forRedis) {
-        makeRedisDirectories(pointsIn(location, line), made);
+        makeRedisDirectories(location, pointsIn(location, line), made);
       } else if (master == null) {
-        makeDirectories(pointsIn(location, line), made);
+        makeDirectories(location, pointsIn(location, line), made);
       } else {
         makeReplica(location, new NewReplica(login, Address.parse(master)), made);
       }
@@ -186,6 +188,9 @@ public final class RestoreCommand implements Callable<Integer> {
     notes.forEach(this::note);
     if (!location.shards().isEmpty()) {
       requireNoLostKeys(location, time.clusterMillis(line), points);
+      if (!time.isGiven()) {
+        requireNoMissedMove(location, points);
+      }
     }
     return points;
   }
@@ -202,11 +207,7 @@ public final class RestoreCommand implements Callable<Integer> {
     long reachedMillis =
         time.isGiven()
             ? millis
-            : points.stream()
-                .map(RestorePoint::time)
-                .mapToLong(mark -> mark == null ? 0 : mark.millis())
-                .min()
-                .orElseThrow();
+            : points.stream().mapToLong(RestorePoint::millis).min().orElseThrow();
     List<String> refusals = new ArrayList<>();
     for (LostShard lost : LostShard.allAt(location, millis, reachedMillis)) {
       if (withoutLostShards) {
@@ -226,6 +227,23 @@ public final class RestoreCommand implements Callable<Integer> {
               + String.join(". ", refusals)
               + ". Or choose an earlier time with --to, or add --without-lost-shards");
     }
+  }
+
+  /** Without a time, each shard is restored to its own end. */
+  private void requireNoMissedMove(Location location, List<RestorePoint> points)
+      throws IOException {
+    Map<String, Long> ends = new TreeMap<>();
+    points.forEach(point -> ends.put(point.branch().shard(), point.millis()));
+    for (SlotHistory.MissedMove move : SlotHistory.of(location).missedMoves(ends)) {
+      if (!move.mayHavePaused()) {
+        throw new IOException(move.message() + ". Choose an earlier time with --to");
+      }
+      note(move.message());
+    }
+  }
+
+  private static long latestMillis(List<RestorePoint> points) {
+    return points.stream().mapToLong(RestorePoint::millis).max().orElseThrow();
   }
 
   /** Requires the target directory to be empty, apart from leftovers of an interrupted restore. */
@@ -276,17 +294,37 @@ public final class RestoreCommand implements Callable<Integer> {
     return text.matches("[\\w./@%+=:,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 
-  private void makeDirectories(List<RestorePoint> points, Path root) throws IOException {
+  private void makeDirectories(Location location, List<RestorePoint> points, Path root)
+      throws IOException {
     for (RestorePoint point : points) {
       RestoredDirectory.requireSupported(point, this::note);
     }
     try (OwnedKeys keys = new OwnedKeys()) {
       keys.loadMoved(points);
-      writeDirectories(points, keys, root);
+      writeDirectories(points, keys, root, points.size() > 1 ? halfMoved(location, points) : null);
     }
   }
 
-  private void writeDirectories(List<RestorePoint> points, OwnedKeys keys, Path root)
+  /**
+   * Returns the cluster if Millrace's directories need its slots to be joined. Otherwise they get
+   * no {@code nodes.conf}, because they often replace the data of existing nodes.
+   */
+  private @Nullable RestoredCluster halfMoved(Location location, List<RestorePoint> points)
+      throws IOException {
+    long millis = latestMillis(points);
+    SlotHistory.Layout layout = SlotHistory.of(location).at(millis);
+    RestoredCluster cluster = new RestoredCluster(points, layout);
+    boolean wasSeen =
+        !layout.equals(SlotHistory.Layout.UNKNOWN)
+            && points.stream().allMatch(point -> point.millis() >= layout.firstMillis());
+    if (!wasSeen) {
+      note(RestoredCluster.UNKNOWN);
+    }
+    return wasSeen && cluster.hasHalfMovedSlot() ? cluster : null;
+  }
+
+  private void writeDirectories(
+      List<RestorePoint> points, OwnedKeys keys, Path root, @Nullable RestoredCluster cluster)
       throws IOException {
     if (points.size() > 1) {
       out.println(
@@ -297,33 +335,56 @@ public final class RestoreCommand implements Callable<Integer> {
     for (int i = 0; i < points.size(); i++) {
       int index = i;
       RestorePoint point = points.get(index);
-      Path data = points.size() > 1 ? root.resolve(point.branch().shard()) : root;
+      Path data = directoryOf(i, points, root);
       if (dryRun) {
         out.println(data + " would have the dataset as of " + point.describe());
       } else {
         String directives =
             RestoredDirectory.write(
                 point, data, keepExpired, reader -> keys.forEachUnowned(index, reader), null);
-        printStart(data, point, directives + (point.isOfShard() ? " --cluster-enabled yes" : ""));
+        directives += point.isOfShard() ? " --cluster-enabled yes" : "";
+        printStart(data, point, directives + (cluster == null ? "" : cluster.write(i, data)));
       }
+    }
+    if (cluster != null && !dryRun) {
+      cluster.printSteps(out, "redis-cli");
     }
   }
 
-  private void makeRedisDirectories(List<RestorePoint> points, Path root) throws IOException {
-    List<RedisDirectory> directories = RedisDirectory.of(points);
+  private static Path directoryOf(int shard, List<RestorePoint> points, Path root) {
+    return points.size() > 1 ? root.resolve(points.get(shard).branch().shard()) : root;
+  }
+
+  private void makeRedisDirectories(Location location, List<RestorePoint> points, Path root)
+      throws IOException {
+    Resharding resharding = new Resharding(points);
+    List<RedisDirectory> directories = RedisDirectory.of(points, resharding);
     for (int i = 0; i < points.size(); i++) {
-      RestorePoint point = points.get(i);
-      SourceProgram program = directories.get(i).program();
-      Path data = points.size() > 1 ? root.resolve(point.branch().shard()) : root;
+      Path data = directoryOf(i, points, root);
       if (dryRun) {
-        out.println(data + " would have the dataset as of " + point.describe());
+        out.println(data + " would have the dataset as of " + points.get(i).describe());
       } else {
-        String directives = directories.get(i).write(data, this::note);
-        out.printf(
-            "%s has the dataset as of %s. It needs %s, with the source's modules and their settings. To serve it, run:%n",
-            data, point.describe(), program.requirement());
-        printCommand(program.executable(), data, directives);
+        directories.get(i).write(data, this::note);
       }
+    }
+    if (dryRun) {
+      return;
+    }
+    SlotHistory.Layout layout = SlotHistory.of(location).at(latestMillis(points));
+    RestoredCluster cluster =
+        new RestoredCluster(
+            points, resharding.outdates(layout) ? SlotHistory.Layout.UNKNOWN : layout);
+    for (int i = 0; i < points.size(); i++) {
+      Path data = directoryOf(i, points, root);
+      SourceProgram program = directories.get(i).program();
+      String options = RedisDirectory.options(directories) + cluster.write(i, data);
+      out.printf(
+          "%s has the dataset as of %s. It needs %s, with the source's modules and their settings. To serve it, run:%n",
+          data, points.get(i).describe(), program.requirement());
+      printCommand(program.executable(), data, options);
+    }
+    if (!location.shards().isEmpty()) {
+      cluster.printSteps(out, directories.getFirst().program().cli());
     }
   }
 

@@ -142,6 +142,11 @@ public record RestorePoint(
     return branch.shard().matches("shard-\\p{XDigit}{8}(_\\d+)?");
   }
 
+  /** The time in Unix milliseconds; 0 if it is unknown. */
+  long millis() {
+    return time == null ? 0 : time.millis();
+  }
+
   /** The offset and the time, for a message. */
   String describe() {
     String when =

@@ -90,7 +90,7 @@ final class RestoreTime {
     List<RestorePoint> points = new ArrayList<>();
     for (ShardList.Shard shard : shards) {
       if (shard.existedAt(millis)) {
-        Timeline timeline = location.resolve(shard.name()).timeline();
+        Timeline timeline = location.timelineOf(shard);
         requireBackupStarted(shard, timeline, millis);
         points.add(
             reportNotes(
@@ -121,7 +121,7 @@ final class RestoreTime {
     if (shard.absentUntil() != 0 && first != null && millis < first.millis()) {
       throw new IOException(
           shard.name()
-              + " may have had slots at that time, but its backup has no timestamp before "
+              + " may have had slots at that time, so keys may be missing: its backup has no timestamp before "
               + Moment.of(first.millis()));
     }
   }

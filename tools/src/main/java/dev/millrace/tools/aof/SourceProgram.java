@@ -51,6 +51,11 @@ record SourceProgram(String executable, String requirement) {
     return new SourceProgram("redis-server", "Redis " + redis.group() + " or later");
   }
 
+  /** The name of its command-line client. */
+  String cli() {
+    return executable.replace("-server", "-cli");
+  }
+
   boolean isValkey() {
     return executable.startsWith("valkey");
   }

@@ -129,8 +129,9 @@ public final class BackupCommand implements Callable<Integer> {
       if (metricsAddress != null) {
         metrics.listen(Address.parse(metricsAddress));
       }
-      try (Destination destination = destinationOptions.open(where, this::printLine)) {
-        backUp(given, owner, destination);
+      try (Destination destination = destinationOptions.open(where, this::printLine);
+          Topology topology = topologyOf(given, masterName, destination)) {
+        backUp(given, owner, destination, topology);
       }
     } finally {
       ended.countDown();
@@ -166,9 +167,9 @@ public final class BackupCommand implements Callable<Integer> {
     }
   }
 
-  private void backUp(List<Address> given, BackupOwner owner, Destination destination)
+  private void backUp(
+      List<Address> given, BackupOwner owner, Destination destination, Topology topology)
       throws IOException, InterruptedException {
-    Topology topology = topologyOf(given, masterName, destination);
     new Ownership(
             destination,
             owner,
@@ -200,6 +201,20 @@ public final class BackupCommand implements Callable<Integer> {
       if (shard.state() == Future.State.FAILED) {
         printLine("the backup lacks the last writes: " + Trouble.describe(shard.exceptionNow()));
       }
+    }
+    if (!once) {
+      recordLastMoves(topology);
+    }
+  }
+
+  /** Keys may have left the stored shards since the last poll, and a restore has to know that. */
+  private void recordLastMoves(Topology topology) {
+    try {
+      if (topology.isCluster()) {
+        topology.refresh();
+      }
+    } catch (IOException e) {
+      printLine("cannot check whether slots have just moved: " + FileErrors.of(e));
     }
   }
 
@@ -235,7 +250,7 @@ public final class BackupCommand implements Callable<Integer> {
       Map<String, Future<?>> running)
       throws IOException, InterruptedException {
     BackupPlan plan = new BackupPlan(login, retention, once, compress, stop);
-    if (!topology.shards().contains("")) {
+    if (topology.isCluster()) {
       printLine("this is a cluster: backing up " + topology.shards().size() + " shards");
     }
     long refreshedNanos = System.nanoTime();
@@ -265,7 +280,10 @@ public final class BackupCommand implements Callable<Integer> {
         }
       }
       if (once && allDone) {
-        return;
+        recordLastMoves(topology);
+        if (running.keySet().containsAll(topology.shards())) {
+          return;
+        }
       }
       if (!once && System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
         running.values().removeIf(shard -> shard.state() == Future.State.SUCCESS);

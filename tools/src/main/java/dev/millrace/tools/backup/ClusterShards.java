@@ -4,9 +4,13 @@ import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LostShard;
 import dev.millrace.tools.aof.ShardList;
 import dev.millrace.tools.aof.ShardList.Shard;
+import dev.millrace.tools.aof.ShardSlots;
+import dev.millrace.tools.aof.SlotHistory;
 import dev.millrace.tools.aof.Timeline;
+import dev.millrace.tools.backup.MasterPolls.Report;
 import java.io.IOException;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
@@ -16,10 +20,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps a backup's {@link ShardList} up to date. The list stores the node IDs of each shard. After
- * a failover, the new master is recognized by its ID, so the shard keeps its subdirectory.
+ * Keeps a backup's {@link ShardList} and {@link SlotHistory} up to date. The list stores the node
+ * IDs of each shard. After a failover, the new master is recognized by its ID, so the shard keeps
+ * its subdirectory.
  *
  * <p>Owned by: the thread that supervises the shards.
  */
@@ -30,33 +36,12 @@ final class ClusterShards {
    */
   private static final long UPDATE_GAP_MILLIS_MAX = 10_000;
 
-  /** A line of CLUSTER NODES. */
-  record Node(String id, String address, String masterId, boolean hasSlots, boolean isUp) {
-    List<Node> withReplicasAmong(List<Node> nodes) {
-      return nodes.stream().filter(node -> node.id.equals(id) || node.masterId.equals(id)).toList();
-    }
-  }
-
   private final Destination destination;
+  private @Nullable SlotHistory history;
   private long updatedMillis;
 
   ClusterShards(Destination destination) {
     this.destination = destination;
-  }
-
-  static List<Node> parse(String clusterNodes) {
-    return clusterNodes
-        .lines()
-        .map(line -> line.split(" ", -1))
-        .filter(fields -> fields.length >= 8 && !fields[2].contains("handshake"))
-        .map(fields ->
-            new Node(
-                fields[0],
-                fields[1].replaceAll("@.*", ""),
-                fields[3],
-                fields.length > 8 && !fields[8].isEmpty(),
-                fields[7].equals("connected") && !fields[2].matches(".*(\\bfail\\b|noaddr).*")))
-        .toList();
   }
 
   /**
@@ -64,47 +49,105 @@ final class ClusterShards {
    * have no node ID in common with the backup's current shards. Returns false if the backup has no
    * shards yet.
    */
-  boolean isAnotherCluster(List<Node> nodes) throws IOException {
+  boolean isAnotherCluster(List<ClusterNode> nodes) throws IOException {
     List<Shard> shards = destination.shards();
     return !shards.isEmpty()
         && shards.stream()
             .allMatch(shard -> shard.isGone() || Collections.disjoint(shard.nodes(), idsOf(nodes)));
   }
 
-  private static Set<String> idsOf(List<Node> nodes) {
-    return nodes.stream().map(Node::id).collect(Collectors.toCollection(TreeSet::new));
+  private static Set<String> idsOf(List<ClusterNode> nodes) {
+    return nodes.stream().map(ClusterNode::id).collect(Collectors.toCollection(TreeSet::new));
   }
 
   /**
-   * Groups the nodes into shards and saves the shard list. Returns a map from each shard's name to
-   * its master.
+   * Groups the nodes into shards, and saves those with their slots. Returns the masters to back up,
+   * by the shard's name.
+   *
+   * <p>A new master is backed up as soon as it imports a slot. It is listed only once it may have
+   * keys, so that no restore depends on an import that came to nothing.
+   *
+   * @param reports what the masters that replied say of themselves, by node ID
    */
-  Map<String, Node> update(List<Node> nodes, long nowMillis) throws IOException {
+  Map<String, ClusterNode> update(
+      List<ClusterNode> nodes, Map<String, Report> reports, long nowMillis) throws IOException {
+    history = history == null ? SlotHistory.of(destination.stored()) : history;
+    Map<String, ShardSlots> formerSlots = history.newest();
+    Map<String, ShardSlots> slots = new TreeMap<>();
+    SlotImports imports = new SlotImports(reports);
     List<Shard> before = destination.shards();
     List<Shard> unmatched = new ArrayList<>(before);
     List<Shard> shards = new ArrayList<>();
-    Map<String, Node> masters = new TreeMap<>();
-    for (Node master : nodes.stream().filter(Node::hasSlots).toList()) {
+    Map<String, ClusterNode> masters = new TreeMap<>();
+    // Owners come first: after a failover, the dead master is still listed, without slots.
+    for (ClusterNode master :
+        nodes.stream()
+            .filter(node -> node.is("master"))
+            .sorted(Comparator.comparing(node -> !node.hasSlots()))
+            .toList()) {
       Set<String> members = idsOf(master.withReplicasAmong(nodes));
-      // Find this master's shard in the stored list, preferring a shard that still has slots. A
-      // node can be listed twice: when its shard loses all slots, the node becomes a replica in
-      // another shard.
-      Shard known =
-          before.stream()
-              .filter(shard -> shard.nodes().contains(master.id))
-              .min(Comparator.comparing(Shard::isGone))
-              .or(() ->
-                  unmatched.stream()
-                      .filter(shard -> !shard.isGone() && members.containsAll(shard.nodes()))
-                      .findFirst())
-              .filter(unmatched::remove)
-              .orElse(null);
-      shards.add(
-          known == null
+      Shard known = shardOf(master, members, unmatched);
+      ShardSlots former =
+          formerSlots.getOrDefault(known == null ? "" : known.name(), ShardSlots.NONE);
+      BitSet imported = imports.take(master, members, former.imported());
+      if (!master.hasSlots() && imported.isEmpty()) {
+        continue;
+      }
+      Shard shard =
+          known == null || hasEnded(known, nowMillis)
               ? new Shard(newName(master, before), lastSeenMillis(before), 0, members)
-              : new Shard(known.name(), known.absentUntil(), 0, members));
-      masters.put(shards.getLast().name(), master);
+              : new Shard(known.name(), known.absentUntil(), 0, members);
+      masters.put(shard.name(), master);
+      boolean isListed = unmatched.removeIf(old -> old.name().equals(shard.name()));
+      if (isListed || master.hasSlots() || imports.mayHaveKeys(master)) {
+        shards.add(shard);
+        slots.put(shard.name(), new ShardSlots(master.slots(), imported));
+      }
     }
+    shards.addAll(retire(unmatched, nodes, nowMillis));
+    shards.sort(Comparator.comparing(Shard::name));
+    if (!shards.equals(before)) {
+      destination.saveShards(shards);
+    }
+    if (!slots.equals(formerSlots)) {
+      SlotHistory next = history.with(slots, lastSeenMillis(before), nowMillis);
+      destination.save("", SlotHistory.FILE, next.text());
+      history = next;
+    }
+    updatedMillis = nowMillis;
+    return masters;
+  }
+
+  /**
+   * Finds a master's shard, preferring the one that had slots last. A node can be listed twice:
+   * when its shard loses all slots, the node becomes a replica in another shard.
+   */
+  private static @Nullable Shard shardOf(
+      ClusterNode master, Set<String> members, List<Shard> shards) {
+    return shards.stream()
+        .filter(shard -> shard.nodes().contains(master.id()))
+        .max(Comparator.comparingLong(shard -> shard.isGone() ? shard.goneSince() : Long.MAX_VALUE))
+        .or(() ->
+            shards.stream()
+                .filter(shard -> !shard.isGone() && members.containsAll(shard.nodes()))
+                .findFirst())
+        .orElse(null);
+  }
+
+  /**
+   * Whether a shard gave up its keys a while ago. Its nodes then return as a new shard, or restores
+   * to the time in between would need a backup of them.
+   */
+  private boolean hasEnded(Shard shard, long nowMillis) throws IOException {
+    return shard.isGone()
+        && nowMillis - shard.goneSince() > UPDATE_GAP_MILLIS_MAX
+        && LostShard.isSettled(destination.stored(), shard, nowMillis);
+  }
+
+  /** Returns the shards as gone, and settles those whose keys are no longer needed. */
+  private List<Shard> retire(List<Shard> unmatched, List<ClusterNode> nodes, long nowMillis)
+      throws IOException {
+    List<Shard> shards = new ArrayList<>();
     boolean isReplaced = isAnotherCluster(nodes);
     if (isReplaced) {
       String earlier =
@@ -120,12 +163,7 @@ final class ClusterShards {
               ? gone
               : new Shard(gone.name(), gone.absentUntil(), nowMillis, gone.nodes()));
     }
-    shards.sort(Comparator.comparing(Shard::name));
-    if (!shards.equals(before)) {
-      destination.saveShards(shards);
-    }
-    updatedMillis = nowMillis;
-    return masters;
+    return shards;
   }
 
   /**
@@ -133,9 +171,9 @@ final class ClusterShards {
    * migration is assumed if all of the shard's nodes are up and the previous {@link #update} was
    * recent.
    */
-  private boolean hasHandedOver(Shard shard, List<Node> nodes, long nowMillis) {
+  private boolean hasHandedOver(Shard shard, List<ClusterNode> nodes, long nowMillis) {
     return nowMillis - updatedMillis <= UPDATE_GAP_MILLIS_MAX
-        && idsOf(nodes.stream().filter(Node::isUp).toList()).containsAll(shard.nodes());
+        && idsOf(nodes.stream().filter(ClusterNode::isUp).toList()).containsAll(shard.nodes());
   }
 
   /**
@@ -157,8 +195,8 @@ final class ClusterShards {
     return ends.isEmpty() ? 0 : Collections.min(ends);
   }
 
-  private static String newName(Node master, List<Shard> taken) {
-    String name = "shard-" + master.id.substring(0, 8);
+  private static String newName(ClusterNode master, List<Shard> taken) {
+    String name = "shard-" + master.id().substring(0, 8);
     return taken.stream().anyMatch(shard -> shard.name().equals(name))
         ? name + "_" + taken.size()
         : name;

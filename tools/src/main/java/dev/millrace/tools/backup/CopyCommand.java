@@ -5,6 +5,7 @@ import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LostShard;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.aof.SlotHistory;
 import dev.millrace.tools.aof.Timeline;
 import dev.millrace.tools.bucket.FatalBackupException;
 import dev.millrace.tools.store.BucketAddress;
@@ -76,6 +77,7 @@ public final class CopyCommand implements Callable<Integer> {
       }
       copyIfPresent(source, destination, "", BackupOwner.FILE);
       copyIfPresent(source, destination, "", ShardList.REPLACED);
+      copyIfPresent(source, destination, "", SlotHistory.FILE);
       for (ShardList.Shard shard : shards) {
         copyIfPresent(source, destination, shard.name(), LostShard.SETTLED);
       }

@@ -7,6 +7,7 @@ import dev.millrace.tools.aof.BackupOwner;
 import dev.millrace.tools.aof.Branch;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.aof.SlotHistory;
 import dev.millrace.tools.store.DirectoryOwner;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -25,6 +26,7 @@ final class DirectoryDestination implements Destination {
           BackupOwner.FILE,
           ShardList.FILE,
           ShardList.REPLACED,
+          SlotHistory.FILE,
           "shard-");
 
   private final Path path;

@@ -10,6 +10,7 @@ import dev.millrace.tools.aof.LocationOptions;
 import dev.millrace.tools.aof.LostShard;
 import dev.millrace.tools.aof.Moment;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.aof.SlotHistory;
 import dev.millrace.tools.aof.Timeline;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -20,6 +21,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import picocli.CommandLine;
@@ -88,7 +90,7 @@ public final class StatusCommand implements Callable<Integer> {
     if (owner != null) {
       lines.add("owner   " + owner.label() + ", since " + Moment.of(owner.sinceMillis()));
     }
-    long endMillis = Long.MAX_VALUE;
+    Map<String, Long> ends = new TreeMap<>();
     for (Timeline timeline : location.timelines()) {
       ShardList.Shard shard = shards.get(timeline.name());
       TimeMark first = timeline.branches().getFirst().times().first();
@@ -100,16 +102,16 @@ public final class StatusCommand implements Callable<Integer> {
       if (shard != null && shard.isGone()) {
         gapBetween(end, shard.goneSince(), shard.name() + " was no longer backed up");
       } else {
-        endMillis = Math.min(endMillis, end);
+        ends.put(timeline.name(), end);
       }
     }
+    long endMillis = ends.values().stream().min(Long::compare).orElse(Long.MAX_VALUE);
     for (LostShard lost : LostShard.allAt(location, Long.MAX_VALUE, endMillis)) {
       lines.add("error   " + lost.describe() + ". " + lost.remedy());
       problems++;
     }
     if (!shards.isEmpty()) {
-      ShardList.replacementsUpTo(location, Long.MAX_VALUE)
-          .forEach(note -> lines.add("note    " + note));
+      describeCluster(location, ends);
     }
     long ageSeconds = Math.max(0, System.currentTimeMillis() - endMillis) / 1000;
     long bytes = location.bytes();
@@ -127,6 +129,20 @@ public final class StatusCommand implements Callable<Integer> {
       out.println("status  " + status);
     }
     return status.equals("ok") ? CommandLine.ExitCode.OK : CommandLine.ExitCode.SOFTWARE;
+  }
+
+  private void describeCluster(Location location, Map<String, Long> ends) throws IOException {
+    for (ShardList.Shard shard : location.shards()) {
+      if (shard.isGone() && !location.resolve(shard.name()).holdsDataset()) {
+        gapBetween(shard.absentUntil(), shard.goneSince(), shard.name() + " was never backed up");
+      }
+    }
+    ShardList.replacementsUpTo(location, Long.MAX_VALUE)
+        .forEach(note -> lines.add("note    " + note));
+    // Not an error, because the uploads of a healthy backup also end at different times.
+    SlotHistory.of(location)
+        .missedMoves(ends)
+        .forEach(move -> lines.add("note    " + move.message()));
   }
 
   /**

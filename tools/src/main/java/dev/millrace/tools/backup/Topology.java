@@ -5,6 +5,7 @@ import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.InfoText;
 import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
+import java.io.Closeable;
 import java.io.IOException;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -22,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Threads: one thread calls {@link #refresh}; any thread may use the {@link MasterSource}s.
  */
-final class Topology {
+final class Topology implements Closeable {
   private static final int REPLY_SECONDS_MAX = 5;
 
   private enum Kind {
@@ -41,6 +42,7 @@ final class Topology {
   private final List<Address> given;
   private final Destination destination;
   private final ClusterShards cluster;
+  private final MasterPolls polls;
   private final boolean allShards;
   private final SequencedSet<Address> contacts = new LinkedHashSet<>();
   private String masterName;
@@ -68,11 +70,16 @@ final class Topology {
     this.allShards = allShards;
     this.destination = destination;
     this.cluster = new ClusterShards(destination);
+    this.polls = new MasterPolls(login);
     contacts.addAll(given);
   }
 
   Set<String> shards() {
     return masters.keySet();
+  }
+
+  boolean isCluster() {
+    return kind == Kind.CLUSTER;
   }
 
   MasterSource sourceOf(String shard) {
@@ -110,9 +117,9 @@ final class Topology {
     return askAny((contact, server) -> {
       requireSameKind(destination.stored().shards());
       if (kind == Kind.CLUSTER) {
-        List<ClusterShards.Node> nodes = ClusterShards.parse(server.call("CLUSTER", "NODES"));
+        List<ClusterNode> nodes = ClusterNode.parse(server.call("CLUSTER", "NODES"));
         return new Lineage(
-            nodes.stream().map(ClusterShards.Node::id).collect(Collectors.toSet()),
+            nodes.stream().map(ClusterNode::id).collect(Collectors.toSet()),
             null,
             nodes.stream()
                 .map(node -> node.id() + " " + node.address())
@@ -253,21 +260,37 @@ final class Topology {
 
   private Map<String, Address> askCluster(Address contact, RespConnection server)
       throws IOException {
-    long now = System.currentTimeMillis();
-    List<ClusterShards.Node> nodes = ClusterShards.parse(server.call("CLUSTER", "NODES"));
-    if (nodes.stream().noneMatch(ClusterShards.Node::hasSlots)) {
+    // A restore compares this time with those of the masters, so it is not by our own clock.
+    String micros = server.infoIfAllowed("server").text("server_time_usec");
+    long now =
+        micros.matches("\\d{1,18}") ? Long.parseLong(micros) / 1000 : System.currentTimeMillis();
+    Map<String, MasterPolls.Report> reports = polls.poll(contact, nodesOf(contact, server));
+    // Ask again, or a slot whose import has just ended would seem never to have moved.
+    List<ClusterNode> nodes = nodesOf(contact, server);
+    Map<String, Address> found = new TreeMap<>();
+    for (Map.Entry<String, ClusterNode> shard : cluster.update(nodes, reports, now).entrySet()) {
+      found.put(shard.getKey(), polls.addressesOf(contact, shard.getValue()).getFirst());
+      for (ClusterNode member : shard.getValue().withReplicasAmong(nodes)) {
+        contacts.addAll(polls.addressesOf(contact, member));
+      }
+    }
+    return found;
+  }
+
+  private List<ClusterNode> nodesOf(Address contact, RespConnection server) throws IOException {
+    List<ClusterNode> nodes = ClusterNode.parse(server.call("CLUSTER", "NODES"));
+    if (nodes.stream().noneMatch(ClusterNode::hasSlots)) {
       throw new NoMasterException(contact + " is a cluster node that knows no master with slots");
     }
     if (!given.contains(contact) && cluster.isAnotherCluster(nodes)) {
       throw new IOException(contact + " now belongs to another cluster");
     }
-    Map<String, Address> found = new TreeMap<>();
-    for (Map.Entry<String, ClusterShards.Node> shard : cluster.update(nodes, now).entrySet()) {
-      found.put(shard.getKey(), contact.peer(shard.getValue().address()));
-      for (ClusterShards.Node member : shard.getValue().withReplicasAmong(nodes)) {
-        contacts.add(contact.peer(member.address()));
-      }
-    }
-    return found;
+    return nodes;
+  }
+
+  /** Closes the connections that {@link #refresh} keeps. */
+  @Override
+  public void close() {
+    polls.close();
   }
 }

@@ -76,7 +76,7 @@ public record Address(String host, int port, boolean tls, String user, String pa
    *     empty, this server's host is used
    */
   public Address peer(String hostAndPort) throws IOException {
-    Address other = parse(hostAndPort.startsWith(":") ? host + hostAndPort : hostAndPort);
+    Address other = parse(hostAndPort.lastIndexOf(':') == 0 ? host + hostAndPort : hostAndPort);
     return new Address(other.host, other.port, tls, user, password);
   }
 

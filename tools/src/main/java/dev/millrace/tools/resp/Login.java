@@ -196,7 +196,8 @@ public final class Login {
     }
   }
 
-  private boolean usesTls(Address address) {
+  /** Whether a connection to this address uses TLS. */
+  public boolean usesTls(Address address) {
     return tls || address.tls() || authorities != null || certificate != null;
   }
 

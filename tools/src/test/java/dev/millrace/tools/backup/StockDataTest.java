@@ -10,12 +10,17 @@ import dev.millrace.aof.format.TimeMark;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.RequestWriter;
 import dev.millrace.tools.CommandLineRun;
+import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.ShardList;
+import dev.millrace.tools.aof.ShardSlots;
+import dev.millrace.tools.aof.SlotHistory;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -265,11 +270,7 @@ class StockDataTest {
       throws IOException {
     new Shard("shard-a", REDIS_8).pass(60);
     new Shard("shard-b", REDIS_8).pass(9).write(first).pass(29).write(last).pass(20);
-    ShardList.write(
-        root.resolve("backup"),
-        Stream.of("shard-a", "shard-b")
-            .map(name -> new ShardList.Shard(name, 0, 0, Set.of("id")))
-            .toList());
+    listTwoShards();
 
     assertThat(Stream.of(3, 9, 12, 25, 42, 46).map(second -> tryForRedisAt(second).status()))
         .containsExactly(0, 1, 1, statusBetween, 1, 0);
@@ -278,6 +279,84 @@ class StockDataTest {
     assertThat(root.resolve("new/shard-b/appendonlydir/appendonly.aof.1.incr.aof"))
         .content()
         .doesNotContain("SYNCSLOTS");
+  }
+
+  private void listTwoShards() throws IOException {
+    ShardList.write(
+        root.resolve("backup"),
+        Stream.of("shard-a", "shard-b")
+            .map(name -> new ShardList.Shard(name, 0, 0, Set.of("id")))
+            .toList());
+  }
+
+  /** From this second on, shard-b imports these slots from shard-a, which owns all. */
+  private void recordImport(int second, String... ranges) throws IOException {
+    DirectoryLocation backup = new DirectoryLocation(root.resolve("backup"));
+    Map<String, ShardSlots> slots =
+        Map.of(
+            "shard-a", new ShardSlots(ShardSlots.parseRanges(List.of("0-16383")), new BitSet()),
+            "shard-b", new ShardSlots(new BitSet(), ShardSlots.parseRanges(List.of(ranges))));
+    long millis = (START + second) * 1000;
+    backup.write(
+        SlotHistory.FILE,
+        SlotHistory.of(backup).with(slots, millis - 1000, millis).text().getBytes(ISO_8859_1));
+    listTwoShards();
+  }
+
+  @Test
+  void slotsThatAreUnrecordedOrOutdatedShouldBeCalledUnknown() throws IOException {
+    new Shard("shard-a", REDIS_8).pass(30);
+    new Shard("shard-b", REDIS_8).pass(9).write("RESTORE-ASKING b 0 payload").pass(20);
+    listTwoShards();
+    assertThat(forRedis().out()).contains("are not known", "--port 7001", "MEET", "--cluster fix");
+
+    recordImport(0);
+    assertThat(restore(root.resolve("outdated"), "--for-redis").out()).contains("are not known");
+    assertThat(root.resolve("outdated/shard-a/nodes.conf")).doesNotExist();
+
+    recordImport(2, "3300");
+    assertThat(restore(root.resolve("known"), "--for-redis").out())
+        .contains(
+            "-p 7001 CLUSTER SETSLOT 3300 IMPORTING", "-p 7000 CLUSTER SETSLOT 3300 MIGRATING")
+        .doesNotContain("are not known");
+  }
+
+  @Test
+  void millraceShouldGetTheSlotsOnlyWhileOneIsHalfMoved() throws IOException {
+    new Shard("shard-a", REDIS_8).pass(30);
+    new Shard("shard-b", REDIS_8).pass(30);
+    recordImport(0);
+    recordImport(10, "7");
+
+    assertThat(restore(root.resolve("before"), "--to", "@" + (START + 5)).status()).isZero();
+    assertThat(root.resolve("before/shard-b/nodes.conf")).doesNotExist();
+    assertThat(restore(root.resolve("new")).out()).contains("SETSLOT 7 IMPORTING");
+    assertThat(root.resolve("new/shard-b/nodes.conf")).content().contains("[7-<-");
+  }
+
+  @Test
+  void keysThatMovedToAShardWhichWasNotFollowedShouldBeCalledMissing() throws IOException {
+    new Shard("shard-a", REDIS_8).pass(30);
+    recordImport(0);
+    recordImport(10, "7");
+    Object[] status = {"backup", "status", root.resolve("backup")};
+    assertThat(forRedis().err()).contains("keys are missing: shard-b");
+    assertThat(CommandLineRun.of(status).err()).contains("keys are missing: shard-b");
+
+    Shard target = new Shard("shard-b", REDIS_8).pass(5);
+    assertThat(forRedis().err()).contains("keys may be missing", "slots 7");
+    assertThat(CommandLineRun.of(status).out()).contains("keys may be missing");
+
+    target.pass(10);
+    assertThat(forRedis().out()).contains("note: keys may be missing");
+  }
+
+  @Test
+  void aShardOfValkeyShouldKeepItsDatabases() throws IOException {
+    Shard shard = new Shard("shard-0123abcd", aux("valkey-ver", "9.1.0")).write("SELECT 3;SET a 1");
+
+    assertThat(CommandLineRun.of("restore", shard.path, root.resolve("new"), "--for-redis").out())
+        .contains("--cluster-databases 4 --cluster-enabled yes");
   }
 
   @Test
