@@ -78,7 +78,8 @@ final class RestoredCluster {
 
   /**
    * The file has no addresses, so the servers may run anywhere. A server accepts an address from
-   * gossip only for a node that it suspects to have failed.
+   * gossip only for a node that it suspects to have failed. It has to know the slots of the others,
+   * or it would claim one for a stranded key.
    */
   private String nodesFile(int self) {
     StringBuilder file = new StringBuilder();
@@ -107,7 +108,7 @@ final class RestoredCluster {
     }
     if (ids.size() > 1) {
       out.println(
-          "When all servers have loaded their data, join them. On several machines, use their addresses:");
+          "When all servers have loaded their data, join them (on several machines, by their addresses). The cluster may take 40 s to come up:");
     }
     for (int node = 1; node < ids.size(); node++) {
       for (int other = 0; other < Math.min(node, MEETS_MAX); other++) {
