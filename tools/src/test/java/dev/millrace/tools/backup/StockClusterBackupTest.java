@@ -117,7 +117,11 @@ class StockClusterBackupTest {
     for (Snapshot snapshot : snapshots) {
       stopNodes();
       restore(snapshot.second);
-      awaitCluster();
+      // A node that was marked as failed before the join stays so for two timeouts.
+      for (int millis : List.of(2000, 15_000)) {
+        nodes.keySet().forEach(node -> send(node, "CONFIG SET cluster-node-timeout " + millis));
+        awaitCluster();
+      }
       assertThat(slots()).isEqualTo(snapshot.slots);
       snapshot.keys.forEach(
           (key, value) -> assertThat(route("GET", key)).as(key).endsWith("\n" + value + "\r\n"));
