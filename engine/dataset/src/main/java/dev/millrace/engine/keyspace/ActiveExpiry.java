@@ -42,6 +42,9 @@ final class ActiveExpiry {
   private boolean keysBehind;
   private boolean fieldsBehind;
 
+  /** Whether this pass over the hashes has left one in which it was finding expired fields. */
+  private boolean hasLeftFields;
+
   // Results of the current key sample, collected by sample().
   private long now;
   private long sampled;
@@ -176,7 +179,6 @@ final class ActiveExpiry {
     // Deleted fields, and hashes that are no longer due.
     long progress = 0;
     long checked = 0;
-    fieldsBehind = false;
     for (int i = 0; i < keyspace.databases(); i++) {
       Database database = keyspace.database(nextFieldDatabase);
       ExpiringHashes due = database.tables().withExpiringFields();
@@ -191,6 +193,8 @@ final class ActiveExpiry {
       }
       nextFieldDatabase = (nextFieldDatabase + 1) % keyspace.databases();
     }
+    fieldsBehind = hasLeftFields;
+    hasLeftFields = false;
   }
 
   /** Scans a hash in steps. Returns the number of deleted fields, plus 1 if the scan has ended. */
@@ -206,6 +210,7 @@ final class ActiveExpiry {
         return all + 1;
       }
     } while (emptySteps < EMPTY_STEPS_MAX && keyspace.clock().nanos() < deadline);
+    hasLeftFields |= all > emptySteps;
     return all;
   }
 

@@ -130,8 +130,9 @@ class FieldExpiryTest {
     }
   }
 
-  @Test
-  void oneActiveExpiryCycleShouldDeleteThousandsOfExpiredFields() {
+  @ParameterizedTest
+  @ValueSource(longs = {0, 1_000_000})
+  void oneActiveExpiryCycleShouldDeleteThousandsOfExpiredFields(long sliceNanos) {
     try (CommandRunner runner = new CommandRunner(1)) {
       for (int i = 0; i < 2000; i++) {
         wire(runner, "HSET large f" + i + " v");
@@ -141,7 +142,7 @@ class FieldExpiryTest {
       }
       runner.advanceMillis(101);
       do {
-        runner.keyspace().expireSlice(1_000_000);
+        runner.keyspace().expireSlice(sliceNanos);
       } while (runner.keyspace().isExpiryBehind());
       assertThat(wire(runner, "EXISTS large")).isEqualTo(":0\r\n");
       assertThat(wire(runner, "DBSIZE")).isEqualTo(":2000\r\n");
