@@ -2,6 +2,7 @@ package dev.millrace.engine.value.stream;
 
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.SlabAllocator;
+import dev.millrace.engine.struct.Element;
 import dev.millrace.engine.struct.Listpack;
 import dev.millrace.engine.struct.Walk;
 import dev.millrace.engine.value.SliceSink;
@@ -33,6 +34,7 @@ final class StreamSaving {
   private final StreamProducersRdb producers;
   private final StreamWalks walks;
   private final IdTree blocks;
+  private final Element liveEntries = new Element();
   private final IdTreeWalk.BlockWriter nodeWriter = this::saveNode;
 
   StreamSaving(
@@ -65,8 +67,7 @@ final class StreamSaving {
 
   private void save(long stream, ValueSink to, TreeSaver trees) {
     to.type(StreamRdb.TYPE_V2);
-    to.length(StreamHead.nodes(stream));
-    trees.save(stream + StreamHead.NODES, nodeWriter, 0);
+    saveNodes(stream, to, trees);
     to.length(StreamHead.length(stream));
     to.length(StreamHead.lastMillis(stream));
     to.length(StreamHead.lastSequence(stream));
@@ -80,6 +81,34 @@ final class StreamSaving {
       saveGroup(stream, group, to, trees);
     }
     producers.save(stream, to);
+  }
+
+  /**
+   * A trim by ID can leave the first node without live entries, which Redis 8.8 refuses to load.
+   */
+  private void saveNodes(long stream, ValueSink to, TreeSaver trees) {
+    blocks.open(0, stream + StreamHead.NODES);
+    long first = blocks.first();
+    boolean skipsFirst = first != 0 && hasNoLiveEntry(first);
+    to.length(StreamHead.nodes(stream) - (skipsFirst ? 1 : 0));
+    trees.save(stream + StreamHead.NODES, skipsFirst ? nodeWriterWithout(first) : nodeWriter, 0);
+  }
+
+  private boolean hasNoLiveEntry(long node) {
+    long listpack = StreamNodes.listpack(node);
+    Listpack.read(listpack, Listpack.first(listpack), liveEntries);
+    return liveEntries.integer() == 0;
+  }
+
+  private IdTreeWalk.BlockWriter nodeWriterWithout(long skipped) {
+    // The node may move while the stream is being saved.
+    long millis = IdTree.millisOf(skipped);
+    long sequence = IdTree.sequenceOf(skipped);
+    return (node, to) -> {
+      if (IdTree.millisOf(node) != millis || IdTree.sequenceOf(node) != sequence) {
+        saveNode(node, to);
+      }
+    };
   }
 
   private void saveGroup(long stream, long group, ValueSink to, TreeSaver trees) {
