@@ -143,14 +143,16 @@ final class CountMinCommands implements CommandGroup {
       Parser.within(call.longArgument(i, BAD_NUMBER), 0, Long.MAX_VALUE, NEGATIVE);
     }
     call.reply().array(call.argc() / 2 - 1L);
+    // A replica might saturate where this server refuses, so it gets only the accepted increments.
     boolean refusesOverflow = Defaults.refusesOverflow(call);
+    if (refusesOverflow) {
+      call.withoutPropagation();
+    }
     for (int i = 2; i < call.argc(); i += 2) {
-      long increment = call.longArgument(i + 1);
       long estimate =
           refusesOverflow
-                  && CountMinType.overflows(head, call.address(i), call.length(i), increment)
-              ? CountMinType.COUNT_MAX
-              : sketches.add(head, call.address(i), call.length(i), increment);
+              ? addUnlessOverflowing(call, head, i)
+              : sketches.add(head, call.address(i), call.length(i), call.longArgument(i + 1));
       // The write has succeeded, so a replica must not count it as an error.
       if (estimate == CountMinType.COUNT_MAX && !call.client().isMasterOrInternal()) {
         call.reply().error("CMS: INCRBY overflow");
@@ -159,6 +161,18 @@ final class CountMinCommands implements CommandGroup {
       }
     }
     Family.changed(call);
+  }
+
+  private long addUnlessOverflowing(Call call, long head, int item) {
+    long increment = call.longArgument(item + 1);
+    if (CountMinType.overflows(head, call.address(item), call.length(item), increment)) {
+      return CountMinType.COUNT_MAX;
+    }
+    call.effect(4)
+        .argument("CMS.INCRBY")
+        .arguments(call.request(), 1, 2)
+        .arguments(call.request(), item, item + 2);
+    return sketches.add(head, call.address(item), call.length(item), increment);
   }
 
   private void query(Call call) {

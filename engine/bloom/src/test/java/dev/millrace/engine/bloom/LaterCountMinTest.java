@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.value.ModuleTypes;
 import dev.millrace.engine.value.StockSource;
 import java.io.IOException;
+import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -62,5 +63,14 @@ class LaterCountMinTest {
     store.run("CMS.INITBYDIM k 200 3;CMS.INCRBY k a 7 a 4294967290 b 1");
 
     assertThat(store.run("CMS.QUERY k a b")).isEqualTo(counts);
+
+    try (Store replica = new Store()) {
+      for (List<String> effect : store.runner.takeStreamArguments()) {
+        if (effect.get(1).startsWith("CMS")) {
+          replica.runner.wire(effect.subList(1, effect.size()).toArray());
+        }
+      }
+      assertThat(replica.run("CMS.QUERY k a b")).isEqualTo(counts);
+    }
   }
 }
