@@ -144,11 +144,17 @@ final class ReplicationLink implements AutoCloseable {
    * its port, before it resolves anything. One of Millrace 0.6.0 or earlier skips it for its empty
    * address; given an address, it would record that port and not start again.
    *
+   * <p>A stock master's line also gets the field {@code is_backup}. Lettuce skips a line with an
+   * underscore, as all of Millrace's have, and would otherwise fail on the empty address.
+   *
    * <p>A master of those releases cannot list an empty address. There, in doubt, port 0 stays: a
    * stock Sentinel takes it for a replica that is down, which does no harm.
    */
   private void hideFrom(@Nullable Sentinels sentinels) throws IOException {
-    boolean hasNoAddress = isStock() ? configure("ip-address", "") : configure("no-address", "1");
+    boolean hasNoAddress =
+        isStock()
+            ? configure("ip-address", ",is_backup=1") || configure("ip-address", "")
+            : configure("no-address", "1");
     if (hasNoAddress || (sentinels != null && sentinels.areAllStock())) {
       boolean _ = configure("listening-port", "-1");
     }

@@ -46,7 +46,7 @@ class QuietBackupTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"__sentinel__:hello, 'ip=,port=-1,'", "news, 'ip=127.0.0.1,port=0,'"})
+  @CsvSource({"__sentinel__:hello, 'ip=,(is_backup=1,)?port=-1,'", "news, 'ip=127.0.0.1,port=0,'"})
   void aBackupShouldHideItsAddressOnlyFromSentinels(
       String channel, String listed, @TempDir Path data) throws Exception {
     try (RealRedis stock = RealRedis.start();
@@ -57,7 +57,10 @@ class QuietBackupTest {
           subscriber.call("SUBSCRIBE", channel);
           try (RunningBackup backup = new RunningBackup(port, directory.resolve("" + port))) {
             backup.awaitCaughtUp();
-            assertThat(client.text("INFO", "replication")).contains("slave0:" + listed);
+            assertThat(client.text("INFO", "replication"))
+                .containsPattern("slave0:" + listed)
+                // Lettuce fails on a line that it recognizes, but that has no address.
+                .doesNotContainPattern("(?m)^slave0:ip=,[a-zA-Z,=\\d.:-]+$");
           }
         }
       }
