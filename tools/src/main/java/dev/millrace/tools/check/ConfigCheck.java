@@ -231,6 +231,9 @@ final class ConfigCheck {
     if (value.isEmpty() && !name.equals("save")) {
       return;
     }
+    if (name.equals("bitmap-default-roaring") && value.equals("yes")) {
+      report.add(Section.UNSUPPORTED, TOPIC, name + " yes: every new bitmap would stop a replica");
+    }
     String nearest = OtherVersions.translateValue(name, value);
     if (!nearest.equals(value)) {
       report.add(Section.DIFFERENT, TOPIC, name + " " + value + " is treated as " + nearest);

@@ -78,7 +78,14 @@ class LatestReleasesTest {
   @Test
   void whatMillraceLacksShouldBeNamedWithAKey() {
     replies.put(
-        "CONFIG GET *", array("json-auto-create-deep-paths", "yes", "cluster-databases", "4"));
+        "CONFIG GET *",
+        array(
+            "json-auto-create-deep-paths",
+            "yes",
+            "cluster-databases",
+            "4",
+            "bitmap-default-roaring",
+            "yes"));
     replies.put("ACL LIST", array("role reader ~* +get", "user app on role=reader"));
     replies.put("SCAN 0 COUNT 100", "*2\r\n$1\r\n0\r\n" + array("seen", "routes", "tags"));
     replies.put("BLESS SCAN 0 NO-EVICT COUNT 10", "*2\r\n$1\r\n0\r\n" + array("tags"));
@@ -93,6 +100,7 @@ class LatestReleasesTest {
             "leaves them out: BLESS marks (1, such as tags), Path Hash (1, such as routes)",
             "json-auto-create-deep-paths",
             "cluster-databases",
+            "bitmap-default-roaring yes",
             "reader: ",
             "ACL roles",
             "'app'",

@@ -8,9 +8,6 @@ import java.util.Set;
 
 /** The commands of Redis and Valkey that Millrace lacks, and that their ACL files may name. */
 final class AbsentCommands {
-  /** Valkey's Path Hash commands, whose names changed shortly before their release. */
-  private static final String PATH_HASH_PREFIX = "ph";
-
   private static final Set<String> NAMES =
       Set.of(
           """
@@ -18,6 +15,7 @@ final class AbsentCommands {
           sexpireat sexpiretime sflush spersist spexpire spexpireat spexpiretime spttl sttl
           zmovemember acl|delrole acl|digest acl|getrole acl|roles acl|setrole client|import-source
           cluster|cancelslotmigrations cluster|getslotmigrations cluster|migrateslots config|info
+          phcard phexists phget phgetall phlongest phmget phprefixes phscan
           """
               .split("\\s+"));
 
@@ -31,7 +29,6 @@ final class AbsentCommands {
       return table.find(folded) == null && NAMES.contains(folded);
     }
     return NAMES.contains(command)
-        || command.startsWith(PATH_HASH_PREFIX)
         || AbsentFeatures.of(command) != null
         || LaterType.ofCommand(command) != null;
   }

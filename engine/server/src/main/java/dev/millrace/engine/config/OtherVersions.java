@@ -97,7 +97,7 @@ public final class OtherVersions {
               forkless-policy hotkeys-sampling-percentage hotkeys-top-k hotkeys-window-seconds
               json-legacy-rdb-depth-limit maxclients-reserved maxmemory-scripts
               priority-preemptive-poll-interval-us priority-subnets repl-compression-max-latency
-              repl-throttling-enabled stream-stats
+              off-cpu-tracking repl-throttling-enabled stream-stats
               """
                   .strip()
                   .split("\\s+"))

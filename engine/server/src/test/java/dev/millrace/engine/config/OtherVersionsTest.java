@@ -81,7 +81,8 @@ class OtherVersionsTest {
   })
   void theValuesOfTheLatestReleasesShouldBeMapped(String name, String value, String nearest)
       throws Exception {
-    loader.load("repl-throttling-enabled no\ntls-groups \"\"\n" + name + " " + value);
+    loader.load(
+        "off-cpu-tracking yes\nrepl-throttling-enabled no\ntls-groups \"\"\n" + name + " " + value);
 
     assertThat(config.get(List.of(name))).containsEntry(name, nearest);
   }

@@ -225,6 +225,7 @@ class LaterServerCommandsTest {
     assertThat(run("ACL SETUSER app -flushal")).contains("Unknown command");
     assertThat(run("ACL SETUSER app -BACKUP +bless|get -sexpire -phset -@pathhash +config|info"))
         .isEqualTo("OK");
+    assertThat(run("ACL SETUSER app -phexpire")).contains("Unknown command");
     assertThat(run("ACL SETUSER app -config|inf")).contains("Unknown command");
   }
 
