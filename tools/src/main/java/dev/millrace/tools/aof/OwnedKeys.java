@@ -28,6 +28,7 @@ final class OwnedKeys implements AutoCloseable {
   private final List<ShardMoves> moves = new ArrayList<>();
   private final List<Shard> shards = new ArrayList<>();
   private final MigratedKeys migrated = new MigratedKeys(moves);
+  private final BitSet shared = new BitSet();
 
   void load(List<RestorePoint> points, KeySelection selection) throws IOException {
     readMoves(points);
@@ -86,12 +87,11 @@ final class OwnedKeys implements AutoCloseable {
         }
       });
     }
-    BitSet shared = new BitSet();
     for (int slot = 0; slot < SlotHashing.SLOTS; slot++) {
       shared.set(slot, keepOwners(slot) > 1);
     }
     if (shards.size() > 1) {
-      decideMigratedKeys(shared);
+      decideMigratedKeys();
     }
   }
 
@@ -107,11 +107,11 @@ final class OwnedKeys implements AutoCloseable {
     return owners.size();
   }
 
-  private void decideMigratedKeys(BitSet sharedSlots) throws IOException {
+  private void decideMigratedKeys() throws IOException {
     shards.forEach(shard -> migrated.expect(shard.moves, shard.keys::selects));
     for (Shard shard : shards) {
-      shard.keys.forEach(key ->
-          migrated.found(shard.moves, key, sharedSlots.get(key.slot()) && isOwned(shard, key)));
+      shard.keys.forEach(
+          key -> migrated.found(shard.moves, key, shared.get(key.slot()) && isOwned(shard, key)));
     }
     migrated.decide();
   }
@@ -156,6 +156,11 @@ final class OwnedKeys implements AutoCloseable {
   /** See {@link PastKeys#undatedCommands}. */
   long undatedCommands(int index) {
     return shards.get(index).keys.undatedCommands();
+  }
+
+  /** Whether several shards own loaded keys of one slot. */
+  boolean hasSharedSlot() {
+    return !shared.isEmpty();
   }
 
   boolean hasFunctionLibraries() {

@@ -49,8 +49,8 @@ final class RedisDirectory {
   }
 
   /** Returns one directory for each point. Throws if any of them would have wrong data. */
-  static List<RedisDirectory> of(List<RestorePoint> points, Resharding resharding)
-      throws IOException {
+  static List<RedisDirectory> of(List<RestorePoint> points) throws IOException {
+    Resharding resharding = new Resharding(points);
     List<RedisDirectory> directories = new ArrayList<>();
     for (RestorePoint point : points) {
       RedisDirectory directory = new RedisDirectory(point);
@@ -58,6 +58,10 @@ final class RedisDirectory {
       directories.add(directory);
     }
     return directories;
+  }
+
+  BaseSurvey survey() {
+    return survey;
   }
 
   SourceProgram program() {

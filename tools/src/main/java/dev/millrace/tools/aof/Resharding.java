@@ -2,20 +2,14 @@ package dev.millrace.tools.aof;
 
 import dev.millrace.aof.format.TimeMark;
 import dev.millrace.engine.command.CopyMarks;
-import dev.millrace.engine.memory.Memory;
-import dev.millrace.engine.memory.Region;
-import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.snapshot.RdbReader;
 import java.io.IOException;
 import java.lang.foreign.MemorySegment;
-import java.nio.charset.StandardCharsets;
-import java.util.HashMap;
 import java.util.HashSet;
 import java.util.Iterator;
 import java.util.List;
 import java.util.LongSummaryStatistics;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -38,11 +32,6 @@ final class Resharding {
   private final boolean hasSeveralShards;
   private final long fromMillis;
   private final long toMillis;
-
-  /** The last key that MIGRATE brought to each shard. */
-  private final Map<Branch, Arrival> arrivals = new HashMap<>();
-
-  private record Arrival(long offset, String key) {}
 
   Resharding(List<RestorePoint> points) {
     LongSummaryStatistics times =
@@ -85,31 +74,6 @@ final class Resharding {
     }
   }
 
-  /**
-   * Whether the checked streams show a later move than the layout does, as when an older release
-   * has continued the backup.
-   */
-  boolean outdates(SlotHistory.Layout layout) throws IOException {
-    Map<String, ShardSlots> shards = layout.shards();
-    for (Map.Entry<Branch, Arrival> last : arrivals.entrySet()) {
-      TimeMark before = last.getKey().times().lastUpTo(last.getValue().offset);
-      ShardSlots slots = shards.getOrDefault(last.getKey().shard(), ShardSlots.NONE);
-      if (before != null
-          && before.millis() > layout.firstMillis()
-          && !slots.all().get(slotOf(last.getValue().key))) {
-        return true;
-      }
-    }
-    return false;
-  }
-
-  private static int slotOf(String key) {
-    try (Region name = new Region(key.length() + 1L)) {
-      Memory.put(name.address(), key.getBytes(StandardCharsets.ISO_8859_1), 0, key.length());
-      return SlotHashing.slot(name.address(), key.length());
-    }
-  }
-
   private static boolean isImport(String field, String value) {
     return field.startsWith(RdbReader.SLOT_IMPORT_FIELD)
         || (field.equals(IMPORT_FIELD) && !value.isEmpty());
@@ -144,8 +108,6 @@ final class Resharding {
       }
       if (isProgress) {
         follow(command, unfinished);
-      } else if (command.isNamed("restore-asking") && command.count() > 1) {
-        arrivals.put(point.branch(), new Arrival(offset, command.text(1)));
       } else if (changesCopyMarks(command)) {
         throw refusal(
             point, "Millrace migrated slots at offset " + offset, "Restore without --for-redis");

@@ -1,5 +1,6 @@
 package dev.millrace.tools.aof;
 
+import dev.millrace.engine.offline.BaseSurvey;
 import dev.millrace.engine.recovery.UnsupportedCommandException;
 import dev.millrace.engine.snapshot.RdbFormatException;
 import dev.millrace.tools.bucket.Downloads;
@@ -182,9 +183,10 @@ public final class RestoreCommand implements Callable<Integer> {
   }
 
   private List<RestorePoint> pointsIn(Location location, CommandLine line) throws IOException {
+    Set<String> leftOut = withoutLostShards ? leaveOutTargets(location, line) : Set.of();
     Set<String> notes = new LinkedHashSet<>();
     List<RestorePoint> points =
-        LiveFiles.retrying(() -> held(time.pointsIn(location, line, notes::add)));
+        LiveFiles.retrying(() -> held(time.pointsIn(location, leftOut, line, notes::add)));
     notes.forEach(this::note);
     if (!location.shards().isEmpty()) {
       requireNoLostKeys(location, time.clusterMillis(line), points);
@@ -193,6 +195,23 @@ public final class RestoreCommand implements Callable<Integer> {
       }
     }
     return points;
+  }
+
+  /** Returns the new masters that have no backup, and may never have got a key. */
+  private Set<String> leaveOutTargets(Location location, CommandLine line) throws IOException {
+    Set<String> names = new LinkedHashSet<>();
+    for (ShardList.Shard shard : location.shards()) {
+      if (!location.resolve(shard.name()).holdsDataset()
+          && shard.existedAt(time.clusterMillis(line))
+          && SlotHistory.of(location).hasOnlyImported(shard.name())) {
+        report(
+            "left out: "
+                + shard.name()
+                + ", which has no backup, with any keys that it had imported");
+        names.add(shard.name());
+      }
+    }
+    return names;
   }
 
   private List<RestorePoint> held(List<RestorePoint> points) throws IOException {
@@ -233,17 +252,20 @@ public final class RestoreCommand implements Callable<Integer> {
   private void requireNoMissedMove(Location location, List<RestorePoint> points)
       throws IOException {
     Map<String, Long> ends = new TreeMap<>();
-    points.forEach(point -> ends.put(point.branch().shard(), point.millis()));
-    for (SlotHistory.MissedMove move : SlotHistory.of(location).missedMoves(ends)) {
-      if (!move.mayHavePaused()) {
+    Map<String, RestorePoint> byName = new TreeMap<>();
+    for (RestorePoint point : points) {
+      ends.put(point.branch().shard(), point.millis());
+      byName.put(point.branch().shard(), point);
+    }
+    for (MissedMove move : SlotHistory.of(location).missedMoves(ends)) {
+      RestorePoint source = byName.get(move.source());
+      RestorePoint target = Objects.requireNonNull(byName.get(move.target()));
+      if (move.isCertain()
+          || (source != null && move.losesKeys(source, target, choice.selection()))) {
         throw new IOException(move.message() + ". Choose an earlier time with --to");
       }
       note(move.message());
     }
-  }
-
-  private static long latestMillis(List<RestorePoint> points) {
-    return points.stream().mapToLong(RestorePoint::millis).max().orElseThrow();
   }
 
   /** Requires the target directory to be empty, apart from leftovers of an interrupted restore. */
@@ -301,7 +323,8 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     try (OwnedKeys keys = new OwnedKeys()) {
       keys.loadMoved(points);
-      writeDirectories(points, keys, root, points.size() > 1 ? halfMoved(location, points) : null);
+      writeDirectories(
+          points, keys, root, points.size() > 1 ? halfMoved(location, points, keys) : null);
     }
   }
 
@@ -309,18 +332,25 @@ public final class RestoreCommand implements Callable<Integer> {
    * Returns the cluster if Millrace's directories need its slots to be joined. Otherwise they get
    * no {@code nodes.conf}, because they often replace the data of existing nodes.
    */
-  private @Nullable RestoredCluster halfMoved(Location location, List<RestorePoint> points)
-      throws IOException {
-    long millis = latestMillis(points);
-    SlotHistory.Layout layout = SlotHistory.of(location).at(millis);
-    RestoredCluster cluster = new RestoredCluster(points, layout);
-    boolean wasSeen =
-        !layout.equals(SlotHistory.Layout.UNKNOWN)
-            && points.stream().allMatch(point -> point.millis() >= layout.firstMillis());
-    if (!wasSeen) {
-      note(RestoredCluster.UNKNOWN);
+  private @Nullable RestoredCluster halfMoved(
+      Location location, List<RestorePoint> points, OwnedKeys keys) throws IOException {
+    SlotHistory.Layout layout = SlotHistory.of(location).at(points);
+    if (!layout.equals(SlotHistory.Layout.UNKNOWN)) {
+      if (!keys.hasSharedSlot()
+          && layout.shards().values().stream().allMatch(slots -> slots.imported().isEmpty())) {
+        return null;
+      }
+      List<BaseSurvey> bases = new ArrayList<>();
+      for (RestorePoint point : points) {
+        bases.add(BaseSurvey.of(point.baseFile()));
+      }
+      RestoredCluster cluster = new RestoredCluster(points, bases, layout);
+      if (cluster.hasHalfMovedSlot()) {
+        return cluster;
+      }
     }
-    return wasSeen && cluster.hasHalfMovedSlot() ? cluster : null;
+    note(RestoredCluster.UNKNOWN);
+    return null;
   }
 
   private void writeDirectories(
@@ -357,8 +387,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   private void makeRedisDirectories(Location location, List<RestorePoint> points, Path root)
       throws IOException {
-    Resharding resharding = new Resharding(points);
-    List<RedisDirectory> directories = RedisDirectory.of(points, resharding);
+    List<RedisDirectory> directories = RedisDirectory.of(points);
     for (int i = 0; i < points.size(); i++) {
       Path data = directoryOf(i, points, root);
       if (dryRun) {
@@ -370,10 +399,9 @@ public final class RestoreCommand implements Callable<Integer> {
     if (dryRun) {
       return;
     }
-    SlotHistory.Layout layout = SlotHistory.of(location).at(latestMillis(points));
+    List<BaseSurvey> bases = directories.stream().map(RedisDirectory::survey).toList();
     RestoredCluster cluster =
-        new RestoredCluster(
-            points, resharding.outdates(layout) ? SlotHistory.Layout.UNKNOWN : layout);
+        new RestoredCluster(points, bases, SlotHistory.of(location).at(points));
     for (int i = 0; i < points.size(); i++) {
       Path data = directoryOf(i, points, root);
       SourceProgram program = directories.get(i).program();

@@ -6,6 +6,7 @@ import java.time.DateTimeException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
@@ -63,7 +64,8 @@ final class RestoreTime {
   }
 
   /** Returns the restore points: one per shard for a cluster backup, otherwise a single point. */
-  List<RestorePoint> pointsIn(Location location, CommandLine line, Consumer<String> notes)
+  List<RestorePoint> pointsIn(
+      Location location, Set<String> leftOut, CommandLine line, Consumer<String> notes)
       throws IOException {
     if (moment != null && offset != null) {
       throw new ParameterException(line, "specify either --to or --to-offset");
@@ -89,7 +91,7 @@ final class RestoreTime {
     ShardList.replacementsUpTo(location, millis).forEach(notes);
     List<RestorePoint> points = new ArrayList<>();
     for (ShardList.Shard shard : shards) {
-      if (shard.existedAt(millis)) {
+      if (shard.existedAt(millis) && !leftOut.contains(shard.name())) {
         Timeline timeline = location.timelineOf(shard);
         requireBackupStarted(shard, timeline, millis);
         points.add(

@@ -1,6 +1,7 @@
 package dev.millrace.tools.aof;
 
 import dev.millrace.engine.memory.SlotHashing;
+import dev.millrace.engine.offline.BaseSurvey;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.charset.StandardCharsets;
@@ -21,7 +22,7 @@ import java.util.Map;
  */
 final class RestoredCluster {
   static final String UNKNOWN =
-      "the slots of the shards at that time are not known (releases up to 0.6.0 do not record them), nor whether one was half moved."
+      "the slots of the shards at that time are not known (they were changing, or a release up to 0.6.0 wrote the backup), nor whether one was half moved."
           + " Each server claims the slots in which it has keys. If CLUSTER NODES shows a slot on two servers, joining them deletes one half: restore with --into instead";
 
   private static final int FIRST_PORT = 7000;
@@ -38,11 +39,11 @@ final class RestoredCluster {
   private final List<String> ids = new ArrayList<>();
   private final List<Move> moves = new ArrayList<>();
 
-  /** If the layout has other shards than the points, the slots count as unknown. */
-  RestoredCluster(List<RestorePoint> points, SlotHistory.Layout layout) {
+  /** If the layout does not fit the shards or their keys, the slots count as unknown. */
+  RestoredCluster(List<RestorePoint> points, List<BaseSurvey> bases, SlotHistory.Layout layout)
+      throws IOException {
     Map<String, ShardSlots> recorded = layout.shards();
     List<String> names = points.stream().map(point -> point.branch().shard()).toList();
-    isKnown = recorded.size() == names.size() && recorded.keySet().containsAll(names);
     SecureRandom random = new SecureRandom();
     for (String name : names) {
       byte[] id = new byte[ID_BYTES];
@@ -50,15 +51,42 @@ final class RestoredCluster {
       ids.add(HexFormat.of().formatHex(id));
       slots.add(recorded.getOrDefault(name, ShardSlots.NONE));
     }
-    for (int target = 0; isKnown && target < slots.size(); target++) {
-      for (int slot : slots.get(target).imported().stream().toArray()) {
-        for (int source = 0; source < slots.size(); source++) {
-          if (slots.get(source).owned().get(slot)) {
-            moves.add(new Move(slot, source, target));
+    isKnown =
+        recorded.size() == names.size()
+            && recorded.keySet().containsAll(names)
+            && findMoves(points, bases);
+    if (!isKnown) {
+      moves.clear();
+    }
+  }
+
+  /**
+   * Returns false if the keys contradict the slots. Valkey would delete those keys at its start. A
+   * single slot that a shard shares with the owner counts as half moved: its move was abandoned, or
+   * began after the last poll.
+   */
+  private boolean findMoves(List<RestorePoint> points, List<BaseSurvey> bases) throws IOException {
+    List<OccupiedSlots> occupied = new ArrayList<>();
+    for (int shard = 0; shard < points.size(); shard++) {
+      occupied.add(new OccupiedSlots(points.get(shard), bases.get(shard)));
+    }
+    for (int target = 0; target < slots.size(); target++) {
+      BitSet stray = occupied.get(target).certain();
+      stray.andNot(slots.get(target).all());
+      for (int source = 0; source < slots.size(); source++) {
+        BitSet open = (BitSet) stray.clone();
+        open.or(slots.get(target).imported());
+        open.and(slots.get(source).owned());
+        for (int slot : open.stream().toArray()) {
+          if (stray.get(slot)
+              && (stray.cardinality() > 1 || !occupied.get(source).mayInclude(slot))) {
+            return false;
           }
+          moves.add(new Move(slot, source, target));
         }
       }
     }
+    return true;
   }
 
   boolean hasHalfMovedSlot() {

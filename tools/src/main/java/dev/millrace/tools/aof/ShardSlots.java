@@ -36,6 +36,15 @@ public record ShardSlots(BitSet owned, BitSet imported) {
     return words.toString();
   }
 
+  /** Returns the slots whose import has begun or finished since an earlier poll. */
+  BitSet gainedSince(ShardSlots earlier) {
+    BitSet gained = (BitSet) imported.clone();
+    gained.andNot(earlier.imported);
+    gained.or(owned);
+    gained.andNot(earlier.owned);
+    return gained;
+  }
+
   /** Returns a new set of the owned and the imported slots. */
   BitSet all() {
     BitSet all = (BitSet) owned.clone();

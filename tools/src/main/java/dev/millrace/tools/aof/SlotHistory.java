@@ -8,10 +8,12 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HexFormat;
 import java.util.List;
+import java.util.LongSummaryStatistics;
 import java.util.Map;
 import java.util.Objects;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
@@ -47,6 +49,15 @@ public final class SlotHistory {
       return shards;
     }
 
+    ShardSlots slotsOf(String shard) {
+      return Stream.of(text.split(",", -1))
+          .filter(word -> word.startsWith(shard + ":"))
+          .map(word -> word.split(":", -1))
+          .map(fields -> new ShardSlots(slots(fields[1]), slots(fields[2])))
+          .findAny()
+          .orElse(ShardSlots.NONE);
+    }
+
     private static BitSet slots(String ranges) {
       return ShardSlots.parseRanges(List.of(ranges.split(" ", -1)));
     }
@@ -55,13 +66,6 @@ public final class SlotHistory {
       return withChecksum(firstMillis + "," + lastMillis + "," + text) + "\n";
     }
   }
-
-  /**
-   * A move to a shard whose backup had ended, while that of the others went on.
-   *
-   * @param mayHavePaused whether the same import was open all that time
-   */
-  public record MissedMove(String message, boolean mayHavePaused) {}
 
   private final List<Layout> layouts;
 
@@ -127,11 +131,41 @@ public final class SlotHistory {
    * shard may already have had keys in it.
    */
   Layout at(long millis) {
+    Layout next = seenFrom(millis);
+    return next.firstMillis - ShardMoves.CLOCK_SKEW_MILLIS <= millis ? next : Layout.UNKNOWN;
+  }
+
+  /** Returns the layout of these points, if it had been seen by the time of each. */
+  Layout at(List<RestorePoint> points) {
+    LongSummaryStatistics times =
+        points.stream().mapToLong(RestorePoint::millis).summaryStatistics();
+    Layout layout = seenFrom(times.getMax());
+    return layout.firstMillis <= times.getMin() ? layout : Layout.UNKNOWN;
+  }
+
+  private Layout seenFrom(long millis) {
     return layouts.stream()
         .filter(layout -> layout.lastMillis >= millis)
         .findFirst()
-        .filter(layout -> layout.firstMillis - ShardMoves.CLOCK_SKEW_MILLIS <= millis)
         .orElse(Layout.UNKNOWN);
+  }
+
+  private Layout seenUpTo(long millis) {
+    return layouts.reversed().stream()
+        .filter(layout -> layout.firstMillis <= millis)
+        .findFirst()
+        .orElse(at(millis));
+  }
+
+  private Layout nearest(long millis) {
+    return at(millis).equals(Layout.UNKNOWN) ? seenUpTo(millis) : at(millis);
+  }
+
+  /** Whether a shard was seen to import slots, and never to own one. */
+  boolean hasOnlyImported(String shard) {
+    List<ShardSlots> all = layouts.stream().map(layout -> layout.slotsOf(shard)).toList();
+    return all.stream().allMatch(slots -> slots.owned().isEmpty())
+        && all.stream().anyMatch(slots -> !slots.imported().isEmpty());
   }
 
   /**
@@ -140,21 +174,26 @@ public final class SlotHistory {
    * @param endMillis the end of each shard's backup, by its name
    */
   public List<MissedMove> missedMoves(Map<String, Long> endMillis) {
-    long latest = endMillis.values().stream().max(Long::compare).orElse(0L);
-    Map<String, ShardSlots> last = at(latest).shards();
+    // A source that has left the cluster is not restored, so none of its keys are.
+    long latest = endMillis.values().stream().reduce(at(Long.MAX_VALUE).firstMillis, Math::max);
     List<MissedMove> missed = new ArrayList<>();
-    endMillis.forEach((name, end) -> {
-      Map<String, ShardSlots> then = at(end).shards();
-      BitSet gained = last.getOrDefault(name, ShardSlots.NONE).all();
-      ShardSlots known = then.getOrDefault(name, ShardSlots.NONE);
-      gained.andNot(known.owned());
-      if (!then.isEmpty() && !gained.isEmpty() && latest - end > ShardMoves.CLOCK_SKEW_MILLIS) {
-        String message =
-            "keys may be missing after %s: the backup of %s ends then, but it went on to import slots %s"
-                .formatted(Moment.of(end), name, ShardSlots.ranges(gained));
-        missed.add(new MissedMove(message, known.equals(last.get(name))));
-      }
-    });
+    endMillis.forEach((target, end) ->
+        seenUpTo(end)
+            .shards()
+            .forEach((source, had) -> {
+              long sourceEnd = endMillis.getOrDefault(source, latest);
+              BitSet slots = seenFrom(sourceEnd).slotsOf(target).all();
+              slots.and(had.owned());
+              if (sourceEnd > end && !slots.isEmpty()) {
+                boolean isCertain =
+                    sourceEnd - end > ShardMoves.CLOCK_SKEW_MILLIS
+                        && nearest(sourceEnd)
+                            .slotsOf(target)
+                            .gainedSince(nearest(end).slotsOf(target))
+                            .intersects(slots);
+                missed.add(new MissedMove(source, target, end, slots, isCertain));
+              }
+            }));
     return missed;
   }
 }

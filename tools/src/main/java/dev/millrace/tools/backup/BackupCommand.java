@@ -211,7 +211,7 @@ public final class BackupCommand implements Callable<Integer> {
   private void recordLastMoves(Topology topology) {
     try {
       if (topology.isCluster()) {
-        topology.refresh();
+        topology.refreshAtEnd();
       }
     } catch (IOException e) {
       printLine("cannot check whether slots have just moved: " + FileErrors.of(e));
@@ -301,7 +301,8 @@ public final class BackupCommand implements Callable<Integer> {
     } catch (IOException e) {
       if (lastError.isEmpty()) {
         printLine(
-            "cannot look up the master, continuing with the last known one: " + FileErrors.of(e));
+            "cannot update the topology, continuing with the last known master: "
+                + FileErrors.of(e));
       }
       return FileErrors.of(e);
     }

@@ -1,5 +1,6 @@
 package dev.millrace.tools.backup;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.LostShard;
 import dev.millrace.tools.aof.ShardList;
@@ -38,7 +39,9 @@ final class ClusterShards {
 
   private final Destination destination;
   private @Nullable SlotHistory history;
+  private @Nullable IOException saveFailure;
   private long updatedMillis;
+  private boolean retires = true;
 
   ClusterShards(Destination destination) {
     this.destination = destination;
@@ -61,6 +64,26 @@ final class ClusterShards {
   }
 
   /**
+   * Call this once the backups have ended: keys that a shard hands over later are only in its own.
+   */
+  void stopRetiring() {
+    retires = false;
+  }
+
+  /** Throws if the last {@link #update} could not save the slots. The next one tries again. */
+  void requireSaved() throws IOException {
+    if (saveFailure != null) {
+      throw new IOException("cannot save the slots: " + FileErrors.of(saveFailure), saveFailure);
+    }
+  }
+
+  /** As below, for a poll that took no time. */
+  Map<String, ClusterNode> update(
+      List<ClusterNode> nodes, Map<String, Report> reports, long nowMillis) throws IOException {
+    return update(nodes, reports, nowMillis, nowMillis);
+  }
+
+  /**
    * Groups the nodes into shards, and saves those with their slots. Returns the masters to back up,
    * by the shard's name.
    *
@@ -68,9 +91,12 @@ final class ClusterShards {
    * keys, so that no restore depends on an import that came to nothing.
    *
    * @param reports what the masters that replied say of themselves, by node ID
+   * @param askedMillis when the poll began. What it did not see happened later, and what it saw
+   *     happened by {@code nowMillis}
    */
   Map<String, ClusterNode> update(
-      List<ClusterNode> nodes, Map<String, Report> reports, long nowMillis) throws IOException {
+      List<ClusterNode> nodes, Map<String, Report> reports, long askedMillis, long nowMillis)
+      throws IOException {
     history = history == null ? SlotHistory.of(destination.stored()) : history;
     Map<String, ShardSlots> formerSlots = history.newest();
     Map<String, ShardSlots> slots = new TreeMap<>();
@@ -89,8 +115,20 @@ final class ClusterShards {
       Shard known = shardOf(master, members, unmatched);
       ShardSlots former =
           formerSlots.getOrDefault(known == null ? "" : known.name(), ShardSlots.NONE);
-      BitSet imported = imports.take(master, members, former.imported());
-      if (!master.hasSlots() && imported.isEmpty()) {
+      BitSet imported = imports.take(master, withFailed(members, known, nodes), former.imported());
+      boolean isNew = known == null || known.isGone();
+      if (!master.hasSlots() && (imported.isEmpty() || (isNew && !master.isUp()))) {
+        continue;
+      }
+      if (retires
+          && known != null
+          && !reports.containsKey(master.id())
+          && !master.hasSlots()
+          && imports.areClosed(imported)
+          && !destination.stored().resolve(known.name()).holdsDataset()) {
+        // Only the operator can tell whether this target has got keys, so it is not settled.
+        unmatched.remove(known);
+        shards.add(new Shard(known.name(), known.absentUntil(), nowMillis, members));
         continue;
       }
       Shard shard =
@@ -104,18 +142,38 @@ final class ClusterShards {
         slots.put(shard.name(), new ShardSlots(master.slots(), imported));
       }
     }
-    shards.addAll(retire(unmatched, nodes, nowMillis));
+    shards.addAll(retires ? retire(unmatched, nodes, nowMillis) : unmatched);
     shards.sort(Comparator.comparing(Shard::name));
     if (!shards.equals(before)) {
       destination.saveShards(shards);
     }
     if (!slots.equals(formerSlots)) {
-      SlotHistory next = history.with(slots, lastSeenMillis(before), nowMillis);
-      destination.save("", SlotHistory.FILE, next.text());
-      history = next;
+      history = history.with(slots, lastSeenMillis(before), nowMillis);
     }
-    updatedMillis = nowMillis;
+    if (!slots.equals(formerSlots) || saveFailure != null) {
+      save(history);
+    }
+    updatedMillis = askedMillis;
     return masters;
+  }
+
+  /** A failure must not keep the backup from following a failover. */
+  private void save(SlotHistory slots) {
+    try {
+      destination.save("", SlotHistory.FILE, slots.text());
+      saveFailure = null;
+    } catch (IOException e) {
+      saveFailure = e;
+    }
+  }
+
+  /** Adds a shard's failed nodes, because a source goes on naming the target's former master. */
+  private static Set<String> withFailed(
+      Set<String> members, @Nullable Shard known, List<ClusterNode> nodes) {
+    Set<String> ids = new TreeSet<>(known == null ? Set.of() : known.nodes());
+    ids.removeAll(idsOf(nodes.stream().filter(ClusterNode::isUp).toList()));
+    ids.addAll(members);
+    return ids;
   }
 
   /**

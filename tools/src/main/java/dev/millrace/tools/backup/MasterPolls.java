@@ -5,6 +5,7 @@ import dev.millrace.tools.resp.Login;
 import dev.millrace.tools.resp.RespConnection;
 import java.io.Closeable;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -54,15 +55,18 @@ final class MasterPolls implements Closeable {
   }
 
   /**
-   * Returns a node's addresses, beginning with the one that last worked. With TLS its host name is
-   * preferred, because certificates rarely have IP addresses.
+   * Returns a node's addresses, or only the one that has worked, because a change would end the
+   * link of its backup. With TLS its host name is preferred, because certificates rarely have IP
+   * addresses.
    */
   List<Address> addressesOf(Address contact, ClusterNode node) throws IOException {
     Address numeric = contact.peer(node.address());
     Address preferred = login.usesTls(contact) ? contact.peer(node.namedAddress()) : numeric;
     List<Address> all = Stream.of(preferred, numeric).distinct().toList();
     Link link = links.get(node.id());
-    return link != null && numeric.equals(link.reached) ? all.reversed() : all;
+    return link != null && link.reached != null && all.contains(link.reached)
+        ? List.of(link.reached)
+        : all;
   }
 
   @Override
@@ -80,7 +84,12 @@ final class MasterPolls implements Closeable {
     }
 
     void poll(List<Address> addresses, Map<String, Report> reports) {
-      for (Address address : addresses) {
+      List<Address> attempts = new ArrayList<>(addresses);
+      if (connection != null) {
+        // The server's timeout may have closed it.
+        attempts.addFirst(addresses.getFirst());
+      }
+      for (Address address : attempts) {
         try {
           if (connection == null || !address.equals(reached)) {
             close();

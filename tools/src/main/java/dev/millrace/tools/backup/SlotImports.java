@@ -28,10 +28,19 @@ final class SlotImports {
     return report == null || report.hasKeys();
   }
 
+  /** Whether the owners of all these slots have replied, and migrate none of them. */
+  boolean areClosed(BitSet slots) {
+    return slots.stream()
+        .allMatch(slot ->
+            reports.values().stream()
+                .map(Report::self)
+                .anyMatch(node -> node.slots().get(slot) && !node.migrating().containsKey(slot)));
+  }
+
   /**
    * Returns the slots that a master imports, and no longer attributes them to other nodes.
    *
-   * @param members the IDs of the master and its replicas
+   * @param members the IDs by which a source may know the master's shard
    * @param former the slots that its shard imported at the previous poll
    */
   BitSet take(ClusterNode master, Set<String> members, BitSet former) {

@@ -25,6 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class Topology implements Closeable {
   private static final int REPLY_SECONDS_MAX = 5;
+  private static final int LAST_CONTACTS_MAX = 2;
 
   private enum Kind {
     UNKNOWN,
@@ -107,6 +108,17 @@ final class Topology implements Closeable {
             default -> Map.of("", askServer(contact, server));
           };
         });
+    cluster.requireSaved();
+  }
+
+  /**
+   * Refreshes a cluster after its backups have ended. It asks few nodes, because each one that does
+   * not reply delays the exit.
+   */
+  void refreshAtEnd() throws IOException {
+    cluster.stopRetiring();
+    contacts.retainAll(contacts.stream().limit(LAST_CONTACTS_MAX).toList());
+    refresh();
   }
 
   /**
@@ -260,21 +272,26 @@ final class Topology implements Closeable {
 
   private Map<String, Address> askCluster(Address contact, RespConnection server)
       throws IOException {
-    // A restore compares this time with those of the masters, so it is not by our own clock.
-    String micros = server.infoIfAllowed("server").text("server_time_usec");
-    long now =
-        micros.matches("\\d{1,18}") ? Long.parseLong(micros) / 1000 : System.currentTimeMillis();
+    long asked = millisAt(server);
     Map<String, MasterPolls.Report> reports = polls.poll(contact, nodesOf(contact, server));
     // Ask again, or a slot whose import has just ended would seem never to have moved.
     List<ClusterNode> nodes = nodesOf(contact, server);
+    long now = millisAt(server);
     Map<String, Address> found = new TreeMap<>();
-    for (Map.Entry<String, ClusterNode> shard : cluster.update(nodes, reports, now).entrySet()) {
+    for (Map.Entry<String, ClusterNode> shard :
+        cluster.update(nodes, reports, asked, now).entrySet()) {
       found.put(shard.getKey(), polls.addressesOf(contact, shard.getValue()).getFirst());
       for (ClusterNode member : shard.getValue().withReplicasAmong(nodes)) {
         contacts.addAll(polls.addressesOf(contact, member));
       }
     }
     return found;
+  }
+
+  /** A restore compares this time with those of the masters, so it is not by our own clock. */
+  private static long millisAt(RespConnection server) throws IOException {
+    String micros = server.infoIfAllowed("server").text("server_time_usec");
+    return micros.matches("\\d{1,18}") ? Long.parseLong(micros) / 1000 : System.currentTimeMillis();
   }
 
   private List<ClusterNode> nodesOf(Address contact, RespConnection server) throws IOException {

@@ -1,6 +1,7 @@
 package dev.millrace.tools.backup;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
 
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.DirectoryLocation;
@@ -11,6 +12,7 @@ import dev.millrace.tools.backup.MasterPolls.Report;
 import dev.millrace.tools.resp.Address;
 import dev.millrace.tools.resp.Login;
 import java.io.IOException;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.List;
@@ -164,6 +166,53 @@ class ClusterShardsTest {
           .containsEntry("shard-cccccccc", after.getLast());
       assertThat(imported()).containsExactly("{}", "{0}");
     }
+  }
+
+  @Test
+  void aTargetThatFailedOverBetweenTwoPollsShouldNotBecomeAShard() throws IOException {
+    ClusterShards shards = new ClusterShards(DirectoryDestination.open(root));
+    shards.update(List.of(master("a"), master("c"), replica("d", "c")), Map.of(), 1000);
+    List<ClusterNode> after =
+        List.of(master("a"), node("c", "master,fail -", ""), master("d", "2"));
+
+    assertThat(shards.update(after, says("a", TO_C, true), 99_000)).hasSize(2);
+    assertThat(imported()).containsExactly("{}", "{0}");
+    ClusterShards first = new ClusterShards(DirectoryDestination.open(root.resolve("first")));
+    assertThat(first.update(after, says("a", TO_C, true), 99_000)).hasSize(2);
+  }
+
+  @Test
+  void aSilentTargetShouldCountAsLostOnceItsSourceHasClosedTheSlot() throws IOException {
+    ClusterShards shards = ofTwoShards();
+    shards.update(withNewMaster(), says("a", TO_C, true), 2000);
+
+    assertThat(shards.update(withNewMaster(), Map.of(), 3000)).hasSize(3);
+    assertThat(shards.update(withNewMaster(), says("a", "0", true), 4000)).hasSize(2);
+    assertThat(lost()).containsExactly("shard-cccccccc");
+  }
+
+  @Test
+  void aShardThatHandsOverAfterItsBackupHasEndedShouldStillBeRestored() throws IOException {
+    ClusterShards shards = ofTwoShards();
+    shards.stopRetiring();
+    shards.update(List.of(replica("a", "b"), master("b", "0-1")), Map.of(), 2000);
+
+    assertThat(ShardList.read(root)).map(ShardList.Shard::isGone).containsExactly(false, false);
+  }
+
+  @Test
+  void slotsThatCannotBeSavedShouldNotHideTheMasters() throws IOException {
+    ClusterShards shards = ofTwoShards();
+    Path file = root.resolve(SlotHistory.FILE);
+    Files.delete(file);
+    Files.createDirectory(file);
+    assertThat(shards.update(withNewMaster(), says("c", FROM_A, true), 2000)).hasSize(3);
+    assertThatIOException().isThrownBy(shards::requireSaved);
+
+    Files.delete(file);
+    shards.update(withNewMaster(), says("c", FROM_A, true), 3000);
+    shards.requireSaved();
+    assertThat(imported()).containsExactly("{}", "{}", "{0}");
   }
 
   @ParameterizedTest

@@ -11,6 +11,8 @@ import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.DirectoryLocation;
 import dev.millrace.tools.aof.ShardSlots;
 import dev.millrace.tools.aof.SlotHistory;
+import dev.millrace.tools.resp.Address;
+import dev.millrace.tools.resp.Login;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -72,6 +74,18 @@ class StockClusterBackupTest {
     program = LaterPeers.VALKEY_9::start;
     database = 2;
     backUpAndRestore(List.of("--cluster-databases", "3"));
+  }
+
+  @Test
+  void aPollShouldReplaceAConnectionThatTheServerHasClosed() throws Exception {
+    RealRedis node = start(List.of("--cluster-enabled", "yes"));
+    Address address = Address.parse("127.0.0.1:" + node.port());
+    try (MasterPolls polls = new MasterPolls(new Login())) {
+      for (int i = 0; i < 2; i++) {
+        assertThat(polls.poll(address, view(node).toList())).as("poll " + i).hasSize(1);
+        send(node, "CLIENT KILL TYPE normal");
+      }
+    }
   }
 
   @AfterEach

@@ -351,6 +351,97 @@ class StockDataTest {
     assertThat(forRedis().out()).contains("note: keys may be missing");
   }
 
+  /** Records that shard-b has taken over the slot of the key "b" between two polls. */
+  private void recordHandover(int unchangedSecond, int second) throws IOException {
+    DirectoryLocation backup = new DirectoryLocation(root.resolve("backup"));
+    Map<String, ShardSlots> slots =
+        Map.of("shard-a", owning("0-3299", "3301-16383"), "shard-b", owning("3300"));
+    SlotHistory history =
+        SlotHistory.of(backup)
+            .with(slots, (START + unchangedSecond) * 1000, (START + second) * 1000);
+    backup.write(SlotHistory.FILE, history.text().getBytes(ISO_8859_1));
+  }
+
+  private static ShardSlots owning(String... ranges) {
+    return new ShardSlots(ShardSlots.parseRanges(List.of(ranges)), new BitSet());
+  }
+
+  @Test
+  void aMoveBetweenTwoRunsShouldBeRefusedIfOnlyItsSourceWasBackedUpAgain() throws IOException {
+    Shard source = new Shard("shard-a", REDIS_8).pass(9);
+    new Shard("shard-b", REDIS_8).pass(10);
+    recordImport(0);
+    recordHandover(9, 50);
+    assertThat(forRedis().status()).isZero();
+
+    source.pass(50);
+    assertThat(restore(root.resolve("later")).err()).contains("keys may be missing", "slots 3300");
+  }
+
+  @Test
+  void slotsThatWereSeenOnlyAfterTheDataShouldBeCalledUnknown() throws IOException {
+    new Shard("shard-a", REDIS_8).write("INCR b").pass(9);
+    new Shard("shard-b", REDIS_8).pass(10);
+    recordImport(0);
+    recordHandover(0, 14);
+
+    assertThat(forRedis().out()).contains("are not known");
+    assertThat(root.resolve("new/shard-a/nodes.conf")).doesNotExist();
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "true, PING, false",
+    "false, RPUSH b 1, false",
+    "false, SET b 1;SET {b}2 1;DEL {b}2;TRIMSLOTS RANGES 1 0 9, false",
+    "true, UNLINK other b, true",
+    "true, TRIMSLOTS RANGES 2 0 9 3300 3300, true",
+    "true, FLUSHALL, true",
+    "false, RPUSH b 1;LPOP b, true"
+  })
+  void slotsShouldBeKnownOnlyIfTheKeysAgree(boolean isInBase, String commands, boolean isKnown)
+      throws IOException {
+    new Shard("shard-a", REDIS_8).pass(30);
+    new Shard("shard-b", REDIS_8 + (isInBase ? "\0\001b\001v" : "")).write(commands).pass(29);
+    recordImport(0, "7");
+
+    assertThat(forRedis().status()).isZero();
+    assertThat(restore(root.resolve("plain")).err()).isEmpty();
+    assertThat(Stream.of("new", "plain"))
+        .map(name -> Files.exists(root.resolve(name + "/shard-b/nodes.conf")))
+        .containsOnly(isKnown);
+  }
+
+  @Test
+  void aSlotWithStrandedKeysShouldBeOpenedAgain() throws IOException {
+    new Shard("shard-a", REDIS_8).write("SET {b}2 1").pass(29);
+    new Shard("shard-b", REDIS_8).write("RESTORE-ASKING b 0 payload").pass(29);
+    recordImport(10);
+
+    assertThat(forRedis().out()).contains("-p 7001 CLUSTER SETSLOT 3300 IMPORTING");
+  }
+
+  @Test
+  void keysThatLeftJustAfterTheEndOfTheirTargetShouldBeCalledMissing() throws IOException {
+    Shard source = new Shard("shard-a", REDIS_8).write("SET k v").pass(10).write("DEL b other");
+    new Shard("shard-b", REDIS_8).pass(9).write("RESTORE-ASKING b 0 payload");
+    recordImport(0, "3300");
+    assertThat(restore("--dry-run", "--key", "k").out()).contains("note: keys may be missing");
+
+    source.write("DEL {b}2");
+    assertThat(restore("--dry-run").err()).contains("keys may be missing", "--to");
+    assertThat(restore("--dry-run", "--key", "k").err()).isEmpty();
+  }
+
+  @Test
+  void aTargetWithoutSlotsAndWithoutABackupShouldBeLeftOutOnRequest() throws IOException {
+    new Shard("shard-a", REDIS_8).pass(30);
+    recordImport(0, "7");
+
+    assertThat(restore(root.resolve("new"), "--without-lost-shards").out())
+        .contains("left out: shard-b", "has the dataset");
+  }
+
   @Test
   void aShardOfValkeyShouldKeepItsDatabases() throws IOException {
     Shard shard = new Shard("shard-0123abcd", aux("valkey-ver", "9.1.0")).write("SELECT 3;SET a 1");
