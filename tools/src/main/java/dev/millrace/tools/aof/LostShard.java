@@ -88,6 +88,9 @@ public record LostShard(Location backup, ShardList.Shard shard) {
    */
   public String remedy() {
     return "Restore them from %s and run `millrace backup settle %s %s`; or, if it was drained, run only that command, with --drained"
-        .formatted(backup.resolve(shard.name()).address(), backup.address(), shard.name());
+        .formatted(
+            backup.resolve(shard.name()).address(),
+            RestoreCommand.shellWord(backup.address()),
+            shard.name());
   }
 }

@@ -27,7 +27,7 @@ final class Resharding {
 
   private static final Set<String> FINAL_STATES = Set.of("completed", "failed", "canceled");
   private static final String OTHER_TIME =
-      "Choose a time at least 6 s before or after the resharding";
+      "Choose a time at least 6 s before or after the resharding, or use --into. One between two runs of the backup counts until the second, so run that again";
 
   private final boolean hasSeveralShards;
   private final long fromMillis;

@@ -312,7 +312,7 @@ public final class RestoreCommand implements Callable<Integer> {
         "  " + program + " --dir " + shellWord(data.toString()) + " --appendonly yes" + directives);
   }
 
-  private static String shellWord(String text) {
+  static String shellWord(String text) {
     return text.matches("[\\w./@%+=:,-]+") ? text : "'" + text.replace("'", "'\\''") + "'";
   }
 

@@ -285,7 +285,9 @@ public final class BackupCommand implements Callable<Integer> {
           return;
         }
       }
-      if (!once && System.nanoTime() - refreshedNanos >= REFRESH_NANOS) {
+      if (!once
+          && (topology.takeRefreshRequest()
+              || System.nanoTime() - refreshedNanos >= REFRESH_NANOS)) {
         running.values().removeIf(shard -> shard.state() == Future.State.SUCCESS);
         backups.keySet().retainAll(running.keySet());
         lastError = refresh(topology, lastError);

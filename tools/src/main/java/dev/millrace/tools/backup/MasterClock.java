@@ -110,6 +110,19 @@ final class MasterClock implements AutoCloseable {
     }
   }
 
+  /** Asks the server for its view of the cluster. Empty if it does not tell. */
+  List<ClusterNode> clusterNodes() throws IOException {
+    try {
+      return connection == null
+          ? List.of()
+          : ClusterNode.parse(connection.call("CLUSTER", "NODES"));
+    } catch (IOException _) {
+      // The next poll reconnects, or reports the cause.
+      close();
+      return List.of();
+    }
+  }
+
   private @Nullable TimeMark sample(RespConnection server) throws IOException {
     // Send TIME and INFO in one packet, so that the server runs both at the same moment.
     if (!refusesTime) {

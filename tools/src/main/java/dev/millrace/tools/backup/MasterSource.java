@@ -18,4 +18,9 @@ interface MasterSource {
   default @Nullable Sentinels sentinels() {
     return null;
   }
+
+  /** Null unless the master is a shard in the backup of a cluster. */
+  default @Nullable ListedNodes listedNodes() {
+    return null;
+  }
 }

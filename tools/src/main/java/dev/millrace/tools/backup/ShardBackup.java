@@ -12,6 +12,7 @@ import dev.millrace.tools.resp.RespConnection;
 import dev.millrace.tools.store.LocalFiles;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -26,6 +27,7 @@ final class ShardBackup {
   private static final long COMMIT_NANOS = TimeUnit.MILLISECONDS.toNanos(400);
   private static final long POLL_NANOS =
       TimeUnit.MILLISECONDS.toNanos(ReplicationLink.POLL_MILLIS / 2);
+  private static final long LISTING_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long WAIT_REPORT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
@@ -183,9 +185,12 @@ final class ShardBackup {
           try (HeldStream held = new HeldStream(writer)) {
             follow(new Session(master, sync.id(), link, clock, writer, held, renewal), onWait);
           } finally {
-            clock.keepSkipped();
-            writer.commit(clock.takeUpTo(writer.received()));
-            end = writer.received();
+            ListedNodes listed = source.listedNodes();
+            if (listed == null || !listed.isOutdated()) {
+              clock.keepSkipped();
+              writer.commit(clock.takeUpTo(writer.received()));
+              end = writer.received();
+            }
           }
         }
       }
@@ -260,6 +265,7 @@ final class ShardBackup {
       long wanted = session.clock.firstSampledOffset();
       boolean caughtUp = plan.once() && wanted >= 0 && writer.received() >= wanted;
       if (caughtUp || System.nanoTime() - committedNanos >= COMMIT_NANOS) {
+        awaitListingOfTargets(session, onWait);
         committedNanos = System.nanoTime();
         writer.commit(session.clock.takeUpTo(writer.received()));
         acknowledge(session);
@@ -277,6 +283,27 @@ final class ShardBackup {
       if (writer.takeAckRequest() || session.renewal.awaitsOffset() || isMasterShuttingDown) {
         acknowledge(session);
       }
+    }
+  }
+
+  /** See {@link ListedNodes}. With {@code --once}, the poll at the end serves instead. */
+  private void awaitListingOfTargets(Session session, ReplicationLink.WaitCallback onWait)
+      throws IOException {
+    ListedNodes listed = source.listedNodes();
+    if (listed == null
+        || plan.once()
+        || session.writer.received() == session.writer.committed()
+        || listed.covers(session.clock.clusterNodes())) {
+      return;
+    }
+    long requestedNanos = listed.requestPoll();
+    while (!listed.wasPolledAfter(requestedNanos)) {
+      if (listed.isOutdated()) {
+        reportFailure(
+            "paused until the list of shards can be saved, because keys are moving to a new one");
+      }
+      onWait.run();
+      LockSupport.parkNanos(LISTING_CHECK_NANOS);
     }
   }
 

@@ -44,6 +44,7 @@ final class Topology implements Closeable {
   private final Destination destination;
   private final ClusterShards cluster;
   private final MasterPolls polls;
+  private final ListedNodes listed = new ListedNodes();
   private final boolean allShards;
   private final SequencedSet<Address> contacts = new LinkedHashSet<>();
   private String masterName;
@@ -83,6 +84,11 @@ final class Topology implements Closeable {
     return kind == Kind.CLUSTER;
   }
 
+  /** Whether a shard has begun to wait for {@link #refresh} since the last call. */
+  boolean takeRefreshRequest() {
+    return listed.takePollRequest();
+  }
+
   MasterSource sourceOf(String shard) {
     return new MasterSource() {
       @Override
@@ -93,6 +99,11 @@ final class Topology implements Closeable {
       @Override
       public @Nullable Sentinels sentinels() {
         return sentinels;
+      }
+
+      @Override
+      public @Nullable ListedNodes listedNodes() {
+        return isCluster() ? listed : null;
       }
     };
   }
@@ -272,14 +283,22 @@ final class Topology implements Closeable {
 
   private Map<String, Address> askCluster(Address contact, RespConnection server)
       throws IOException {
+    long beganNanos = System.nanoTime();
     long asked = millisAt(server);
     Map<String, MasterPolls.Report> reports = polls.poll(contact, nodesOf(contact, server));
     // Ask again, or a slot whose import has just ended would seem never to have moved.
     List<ClusterNode> nodes = nodesOf(contact, server);
     long now = millisAt(server);
+    Map<String, ClusterNode> shards;
+    try {
+      shards = cluster.update(nodes, reports, asked, now);
+      listed.stored(destination.shards(), beganNanos);
+    } catch (IOException e) {
+      listed.failedToStore();
+      throw e;
+    }
     Map<String, Address> found = new TreeMap<>();
-    for (Map.Entry<String, ClusterNode> shard :
-        cluster.update(nodes, reports, asked, now).entrySet()) {
+    for (Map.Entry<String, ClusterNode> shard : shards.entrySet()) {
       found.put(shard.getKey(), polls.addressesOf(contact, shard.getValue()).getFirst());
       for (ClusterNode member : shard.getValue().withReplicasAmong(nodes)) {
         contacts.addAll(polls.addressesOf(contact, member));

@@ -9,6 +9,7 @@ import dev.millrace.engine.testing.RespClient;
 import dev.millrace.process.ServerProcess;
 import dev.millrace.tools.CommandLineRun;
 import dev.millrace.tools.aof.DirectoryLocation;
+import dev.millrace.tools.aof.Location;
 import dev.millrace.tools.aof.ShardSlots;
 import dev.millrace.tools.aof.SlotHistory;
 import dev.millrace.tools.resp.Address;
@@ -85,6 +86,30 @@ class StockClusterBackupTest {
         assertThat(polls.poll(address, view(node).toList())).as("poll " + i).hasSize(1);
         send(node, "CLIENT KILL TYPE normal");
       }
+    }
+  }
+
+  @Test
+  void aSourceShouldNotStoreAMoveBeforeItsNewTargetIsListed() throws Exception {
+    RealRedis source = start(List.of("--cluster-enabled", "yes"));
+    RealRedis target = start(List.of("--cluster-enabled", "yes"));
+    send(source, "CLUSTER ADDSLOTSRANGE 0 16383;" + meet(target));
+    awaitCluster();
+    send(source, "SET b 1");
+    DirectoryLocation stored = new DirectoryLocation(root.resolve("backup"));
+    try (RunningBackup backup = new RunningBackup(source.port(), root.resolve("backup"))) {
+      backup.awaitCaughtUp();
+      Location shard = stored.resolve(stored.shards().getFirst().name());
+      // Move just after a poll, so that a commit is due before the next one.
+      send(target, "CONFIG RESETSTAT");
+      await(() -> target.info("commandstats").containsKey("cmdstat_cluster|nodes"));
+      send(target, "CLUSTER SETSLOT " + SLOT + " IMPORTING " + id(source));
+      send(source, "CLUSTER SETSLOT " + SLOT + " MIGRATING " + id(target));
+      migrate(source, target, 1);
+      long deleted = source.offset();
+
+      await(() -> shard.timeline().branches().getLast().end() >= deleted);
+      assertThat(stored.shards()).hasSize(2);
     }
   }
 
