@@ -113,6 +113,7 @@ class AbsentTypesTest {
     assertThat(files.resolve("appendonly.aof.1.incr.aof")).binaryContent().endsWith(data.stream());
     assertThat(CommandLineRun.of("restore", backup, "--dry-run", "--key", "plain").status())
         .isZero();
+    assertThat(CommandLineRun.of("history", backup, "novel").out()).contains(data.write);
     assertThat(CommandLineRun.of("aof", "keys", backup).out()).contains("novel", "plain");
   }
 

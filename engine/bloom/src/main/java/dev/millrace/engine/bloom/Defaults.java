@@ -112,6 +112,11 @@ final class Defaults {
       @Override
       public String assumed(StockSource source) {
         long version = source.moduleVersion(BloomPlugin.MODULE.name());
+        // Redis 8 bundles the module under its own version number.
+        if (source.baseVersion().matches("\\d{1,2}\\.\\d{1,2}\\..*")) {
+          String[] numbers = source.baseVersion().split("\\.", -1);
+          version = Long.parseLong(numbers[0]) * 10_000 + Long.parseLong(numbers[1]) * 100;
+        }
         return version >= FIRST_VERSION_WITHOUT_SATURATION ? "refused" : "";
       }
     };

@@ -40,14 +40,25 @@ class LaterCountMinTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"81000, :4294967295 :1", "81200, :7 :1"})
-  void anOverflowShouldDoWhatItDidOnTheMaster(long version, String counts) throws IOException {
+  @CsvSource({
+    "81000, '', :4294967295 :1",
+    "81200, '', :7 :1",
+    "-1, 8.10.3, :4294967295 :1",
+    "-1, 8.12.0, :7 :1"
+  })
+  void anOverflowShouldDoWhatItDidOnTheMaster(long version, String ofBase, String counts)
+      throws IOException {
     store
         .runner
         .keyspace()
         .sourceFacts(
             ModuleTypes.factsOf(
                 new StockSource() {
+                  @Override
+                  public String baseVersion() {
+                    return ofBase;
+                  }
+
                   @Override
                   public long moduleVersion(String name) {
                     return version;

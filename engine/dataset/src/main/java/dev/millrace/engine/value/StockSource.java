@@ -12,6 +12,11 @@ public interface StockSource {
     return "";
   }
 
+  /** The {@code redis-ver} of the base of an AOF; otherwise empty. */
+  default String baseVersion() {
+    return "";
+  }
+
   /** The version of a module in the HELLO reply, or -1 if it is not listed. */
   default long moduleVersion(String name) {
     return -1;

@@ -6,8 +6,11 @@ import dev.millrace.engine.pipeline.AbsentFeatures;
 import java.util.Locale;
 import java.util.Set;
 
-/** The commands of Redis and Valkey that Millrace lacks, and that their ACL files may name. */
-final class AbsentCommands {
+/**
+ * The commands of Redis and Valkey that Millrace lacks, and that their ACL and configuration files
+ * may name.
+ */
+public final class AbsentCommands {
   private static final Set<String> NAMES =
       Set.of(
           """
@@ -22,7 +25,10 @@ final class AbsentCommands {
   private AbsentCommands() {}
 
   /** Whether a rule names one of them, as {@code backup|start} and {@code config|info} do. */
-  static boolean contains(String name, CommandTable table) {
+  public static boolean contains(String name, CommandTable table) {
+    if (table.version().isRedis70()) {
+      return false;
+    }
     String folded = name.toLowerCase(Locale.ROOT);
     String command = folded.replaceFirst("[|].*", "");
     if (table.find(command) != null) {

@@ -313,7 +313,7 @@ final class Rules {
    * are ignored, so that ACL files from those servers still load.
    */
   private boolean isUnsupportedCommand(String name) {
-    return !commands.version().isRedis70() && AbsentCommands.contains(name, commands);
+    return AbsentCommands.contains(name, commands);
   }
 
   private Command lookUp(String name) throws RuleException {

@@ -7,6 +7,7 @@ import dev.millrace.engine.config.Config;
 import dev.millrace.engine.following.stream.StreamDecoder;
 import dev.millrace.engine.keyspace.EvictionPolicy;
 import dev.millrace.engine.memory.Memory;
+import dev.millrace.engine.pipeline.AbsentFeatures;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.protocol.Request;
 import dev.millrace.engine.recovery.PastDataset;
@@ -15,6 +16,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.foreign.ValueLayout;
 import java.util.Arrays;
 import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
 
 /**
  * Decodes the commands of an AOF and finds their keys, without a server.
@@ -67,20 +69,29 @@ public final class StreamKeys implements AutoCloseable {
     if (request.command() instanceof Command command) {
       KeyFinder.find(command.resolveSubcommand(request), request, 0)
           .forEach(key -> visitor.accept(key.argument()));
-    } else if (request.argc() > 1) {
-      // An unknown command, from a newer release or a module. Assume that its first argument is a
-      // key.
-      visitor.accept(1);
+    } else if (request.argc() > AbsentFeatures.keyArgument(request)) {
+      // An unknown command, from a newer release or a module. Its key is usually first.
+      visitor.accept(AbsentFeatures.keyArgument(request));
     }
   }
 
-  /** Whether {@code key} is among the keys of a RESP-encoded command from the AOF. */
+  /**
+   * Whether {@code key} is among the keys of a RESP-encoded command from the AOF. Any argument of
+   * an unknown command may be a key.
+   */
   public boolean hasKey(MemorySegment command, byte[] key) throws IOException {
     found = false;
     decode(
         0,
         command,
-        (_, request) -> forEachKey(request, each -> found |= isKey(request, each, key)));
+        (_, request) -> {
+          IntConsumer compare = each -> found |= isKey(request, each, key);
+          if (request.command() == null) {
+            IntStream.range(1, request.argc()).forEach(compare);
+          } else {
+            forEachKey(request, compare);
+          }
+        });
     return found;
   }
 

@@ -224,6 +224,7 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
     private final LogReplay replay;
     private long before;
     private long keys;
+    private String baseVersion = "";
 
     Loading(
         Config config,
@@ -245,7 +246,8 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
       long end;
       try {
         long rdb = beginsWithRdb(file) ? loadRdb(file) : 0;
-        dataset.keyspace.sourceFacts(ModuleTypes.factsOf(new ConfiguredSource(config)));
+        dataset.keyspace.sourceFacts(
+            ModuleTypes.factsOf(new ConfiguredSource(config, baseVersion)));
         long replayed = replay.bytes();
         replay.onProgress(all -> progress.read(before + rdb + all - replayed));
         end = replay(file, size, rdb);
@@ -282,6 +284,7 @@ public record RedisLog(Path location, Path checkPath, List<Path> files, long byt
       DatasetLoader.LoadedRdb rdb = loader.loadBase(file, this);
       keys += rdb.loader().keysLoaded();
       OldRedis.warnIfWriterOf(rdb.loader().aux());
+      baseVersion = rdb.loader().aux().getOrDefault("redis-ver", "");
       return rdb.bytes();
     }
 

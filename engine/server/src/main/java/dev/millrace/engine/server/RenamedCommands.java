@@ -1,5 +1,6 @@
 package dev.millrace.engine.server;
 
+import dev.millrace.engine.acl.AbsentCommands;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.config.Config;
 import java.util.ArrayList;
@@ -17,6 +18,9 @@ final class RenamedCommands {
   static List<String> rename(Config config, CommandTable commands) {
     List<String> errors = new ArrayList<>();
     for (List<String> line : config.renameLines()) {
+      if (AbsentCommands.contains(line.get(1), commands)) {
+        continue;
+      }
       try {
         commands.typed().rename(line.get(1), line.get(2));
       } catch (IllegalArgumentException e) {

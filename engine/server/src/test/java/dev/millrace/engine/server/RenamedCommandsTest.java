@@ -74,6 +74,14 @@ class RenamedCommandsTest {
   }
 
   @Test
+  void shouldLetAFileDisableACommandThatMillraceLacks() throws Exception {
+    try (InProcessServer server =
+        InProcessServer.start("--redis-version", "8.8", "--rename-command", "BACKUP", "")) {
+      assertThat(server.client().wire("BACKUP")).contains("unknown command");
+    }
+  }
+
+  @Test
   void shouldRejectInvalidRenamesAtStartup() {
     assertThatThrownBy(() -> start("rename-command nosuch x"))
         .hasMessageContaining("No such command in rename-command");

@@ -40,7 +40,7 @@ public final class StockMaster implements StockSource {
   public StockMaster(MasterConnection connection, Config config) throws IOException {
     this(
         connection::requestReply,
-        new ConfiguredSource(config),
+        new ConfiguredSource(config, ""),
         directive ->
             LOG.warn("Cannot read {} from the master; assuming this server's value", directive));
   }
