@@ -133,7 +133,7 @@ public final class ResyncPolicy {
             case FULL -> "full sync";
           });
       line.append(", because ").append(reason).append(" (").append(rule).append(')');
-      if (!setting.isEmpty()) {
+      if (outcome == Outcome.FULL && !setting.isEmpty()) {
         line.append("; ").append(setting).append(" would change that");
       }
       return new ResyncDecision(

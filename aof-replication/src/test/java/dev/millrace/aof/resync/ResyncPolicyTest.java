@@ -46,7 +46,10 @@ class ResyncPolicyTest {
     assertThat(decision.outcome()).isEqualTo(outcome);
     assertThat(decision.rule()).isEqualTo(rule);
     assertThat(decision.setting()).isEqualTo(setting);
-    assertThat(decision.explanation()).contains(rule.name()).contains(setting).doesNotContain("\n");
+    // Only a full sync is worth avoiding.
+    String advice =
+        outcome == Outcome.FULL && !setting.isEmpty() ? "; " + setting + " would change that" : "";
+    assertThat(decision.explanation()).endsWith("(" + rule + ")" + advice).doesNotContain("\n");
   }
 
   @Test
