@@ -76,8 +76,13 @@ public final class BranchTimes {
 
   /** The earliest timestamp to which a restore is possible, or null. */
   public @Nullable TimeMark first() throws IOException {
-    for (Page page : pagesWithin(branch.start(), branch.end())) {
-      TimeSpan span = spanWithin(page, branch.start(), branch.end());
+    return firstFrom(branch.start());
+  }
+
+  /** The first timestamp at or after an offset, or null. */
+  public @Nullable TimeMark firstFrom(long offset) throws IOException {
+    for (Page page : pagesWithin(offset, branch.end())) {
+      TimeSpan span = spanWithin(page, offset, branch.end());
       if (span != null) {
         return span.first();
       }
