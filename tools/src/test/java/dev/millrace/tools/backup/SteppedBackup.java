@@ -11,7 +11,6 @@ import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine;
@@ -113,7 +112,6 @@ final class SteppedBackup implements AutoCloseable {
   }
 
   void prune(String... options) throws IOException {
-    Objects.requireNonNull(writer);
     target.prune(CommandLine.populateCommand(new RetentionOptions(), options));
   }
 
