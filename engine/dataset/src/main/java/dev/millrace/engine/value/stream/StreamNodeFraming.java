@@ -66,13 +66,19 @@ final class StreamNodeFraming implements ValueSource.Framing {
   }
 
   private long integer() {
+    // Nearly all have 7 bits, followed by a back length of 1.
+    int pair = at == end ? 0 : Memory.getShort(lp + at);
+    if (pair >> 7 == 2) {
+      at += Short.BYTES;
+      return pair & 0x7F;
+    }
+    return largeInteger();
+  }
+
+  private long largeInteger() {
     int start = at;
     if (!step()) {
       return 0;
-    }
-    int head = Memory.getByte(lp + start);
-    if (head >= 0) {
-      return head;
     }
     Listpack.read(lp, start, element);
     require(element.isInteger());
