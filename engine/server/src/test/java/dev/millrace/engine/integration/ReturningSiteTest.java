@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Function;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
@@ -88,7 +89,7 @@ class ReturningSiteTest {
   @EnumSource
   void twentyReturningReplicasShouldHarmNobody(Link link) throws Exception {
     // The lag has a generous limit, because other tests share the machine.
-    play(link, 20, 60);
+    play(link, 20, 60, LiveServer::startLean);
   }
 
   @Tag("long")
@@ -102,18 +103,21 @@ class ReturningSiteTest {
           return null;
         })
         .get();
-    play(link, 100, 10);
+    // The lag is timed, so the master gets the JIT compiler that it has in production.
+    play(link, 100, 10, LiveServer::startFast);
     assertThat(nearLagSecondsMax).isLessThan(2);
   }
 
-  private void play(Link kind, int replicas, int lagSecondsMax) throws Exception {
+  private void play(
+      Link kind, int replicas, int lagSecondsMax, Function<String[], LiveServer> startMaster)
+      throws Exception {
     int tlsPort = ServerProcess.freePort();
     List<String> common = new ArrayList<>(List.of("--repl-backlog-size", "256kb"));
     common.addAll(List.of("--repl-compression", kind == Link.COMPRESSED ? "zstd" : "no"));
     if (kind == Link.TLS) {
       common.addAll(List.of(new Certificates(directory).serverArguments(tlsPort)));
     }
-    try (LiveServer master = LiveServer.startLean(with(common, "--aof-segment-size", "4mb"));
+    try (LiveServer master = startMaster.apply(with(common, "--aof-segment-size", "4mb"));
         SlowLink toNear = SlowLink.to(master.port(), FAST);
         SlowLink toSite =
             siteThread
