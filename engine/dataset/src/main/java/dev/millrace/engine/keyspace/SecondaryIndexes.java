@@ -44,6 +44,10 @@ final class SecondaryIndexes {
     if (states[type] == 0) {
       return 0;
     }
+    if (type == Entry.HASH && rank == 0) {
+      // Only the values of plugins keep the address of their index.
+      states[type] = mover.compact(states[type]);
+    }
     tree.load(states[type]);
     long next = tree.compact(rank, mover, Relocation.NONE);
     tree.store(states[type]);
