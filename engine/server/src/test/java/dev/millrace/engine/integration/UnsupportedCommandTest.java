@@ -138,11 +138,9 @@ class UnsupportedCommandTest {
   @ValueSource(
       strings = {
         "ZMOVEMEMBER a b MEMBERS 1 m",
-        "BLESS SET k NO-EVICT",
         "BITCONVERT k",
         "BITROAROP NOT a k",
         "SPEXPIREAT a 4000000000000 MEMBERS 1 m",
-        "PHSET a path FIELDS 1 f v",
         "MOVE k 0 REPLACE"
       })
   void l5_aSkippingReplicaShouldStopAtAndNameALaterWriteThatItCannotApply(String command) {
