@@ -133,6 +133,8 @@ final class Resyncs {
           if (clients.byId(client.id()) == client) {
             stream.publish();
             answer(psync, betweenCommands);
+            // The client's turn may be over, so nothing else would flush a reply.
+            clients.wrote(client);
           }
         });
   }

@@ -72,6 +72,24 @@ class DualChannelTest {
   }
 
   @Test
+  void aFullSyncThatIsChosenAfterReadingTheAofShouldBeAnnounced() {
+    try (InProcessServer master = InProcessServer.start();
+        RespClient first = RespClient.connect(master.port())) {
+      master.client().text("CONFIG", "SET", "repl-backlog-size", "16kb");
+      for (int i = 0; i < 8; i++) {
+        master.client().text("SET", "key", "v".repeat(1 << 20));
+      }
+      await()
+          .until(() -> master.infoNumber("replication", "repl_backlog_first_byte_offset") > 1000);
+      handshake(first);
+
+      String id = master.infoField("replication", "master_replid");
+      String withinACommand = "1000";
+      assertThat(first.text("PSYNC", id, withinACommand)).isEqualTo("DUALCHANNELSYNC");
+    }
+  }
+
+  @Test
   void aChainedReplicaShouldAnnounceTheSelectedDatabase() {
     try (InProcessServer top = InProcessServer.start();
         InProcessServer master = InProcessServer.start()) {
