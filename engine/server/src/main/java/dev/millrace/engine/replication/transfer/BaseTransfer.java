@@ -113,6 +113,7 @@ final class BaseTransfer implements Closeable {
       return Wait.NONE;
     }
     file = base.open();
+    socket.prepare(file);
     // Valkey gets a growing base only if it needs no conversion.
     if (format == BaseDelivery.Format.VALKEY && growing == null) {
       forValkey = new ValkeyBase(file);

@@ -72,10 +72,22 @@ final class TransferScheduler implements AutoCloseable {
       giveTurns();
     } catch (OutOfMemoryError e) {
       if (withdraw(transfer)) {
-        transfer.cancel("cannot start a thread: " + e.getMessage());
-        unfinished.decrementAndGet();
+        cancelWithoutThread(transfer, e);
       }
     }
+  }
+
+  private void makeWait(TurnTaker transfer, Wait wait) {
+    try {
+      waiting.add(transfer, wait);
+    } catch (OutOfMemoryError e) {
+      cancelWithoutThread(transfer, e);
+    }
+  }
+
+  private void cancelWithoutThread(TurnTaker transfer, OutOfMemoryError cause) {
+    transfer.cancel("cannot start a thread: " + cause.getMessage());
+    unfinished.decrementAndGet();
   }
 
   /** Gives up a thread that did not start. Returns true if no other would serve the transfer. */
@@ -96,7 +108,7 @@ final class TransferScheduler implements AutoCloseable {
       if (wait instanceof Wait.Ended) {
         unfinished.decrementAndGet();
       } else if (!(wait instanceof Wait.None)) {
-        waiting.add(transfer, wait);
+        makeWait(transfer, wait);
       }
     }
   }

@@ -89,7 +89,7 @@ final class WaitingTransfers implements AutoCloseable {
     if (state == State.CLOSED) {
       return false;
     }
-    waiters.put(waiter.transfer, waiter);
+
     if (state == State.NOT_STARTED) {
       thread = environment.newThread("transfer-wait", this::watch);
       thread.start();
@@ -97,6 +97,7 @@ final class WaitingTransfers implements AutoCloseable {
     } else if (waiter.reason instanceof Wait.Socket || waiter.deadlineNanos - wakesAtNanos < 0) {
       wake();
     }
+    waiters.put(waiter.transfer, waiter);
     return true;
   }
 
