@@ -42,10 +42,7 @@ final class RestoreBases {
         Math.min(
             options.isRetentionAuto() ? Double.MAX_VALUE : (double) options.retentionBytes(),
             options.retentionMillis() / 1000.0 * bytesPerSecond);
-    // A base at offset 0 is usually empty, and then says nothing about the automatic size.
-    return bases.isEmpty() || bases.getFirst().offset() == 0
-        ? 0
-        : Math.min(Retention.autoSize(bases), (long) (explicitBytes / COUNT_MAX));
+    return Math.min(Retention.autoSize(bases), (long) (explicitBytes / COUNT_MAX));
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.millrace.engine.persistence;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.config.PersistenceSettings.PostponeRewrite;
 import dev.millrace.engine.pipeline.Periodic;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,7 +20,8 @@ record DueSnapshots(
     StreamStore store,
     Bases bases,
     BaseRequests requests,
-    WritePeak peak)
+    WritePeak peak,
+    CatchUpPressure catchUp)
     implements Periodic {
 
   private static final Logger LOG = LoggerFactory.getLogger(DueSnapshots.class);
@@ -46,7 +48,7 @@ record DueSnapshots(
     if (log.isInMemory() || !hasGrown(log, baseBytes, total)) {
       return;
     }
-    if (mayWait(log, total - baseBytes)) {
+    if (mayWait(log, total - baseBytes, nowMillis)) {
       requests.postponeGrowth(true);
       return;
     }
@@ -59,16 +61,28 @@ record DueSnapshots(
   }
 
   /**
-   * Whether a rewrite may wait for the end of a write peak. Retention keeps the segments anyway, so
-   * it would only shorten the next restart.
+   * Whether a rewrite may wait for the end of a catch-up or a write peak. Retention keeps the
+   * segments anyway, so it would only shorten the next restart.
    */
-  private boolean mayWait(SegmentedLog log, long bytesSinceBase) {
+  private boolean mayWait(SegmentedLog log, long bytesSinceBase, long nowMillis) {
     long rate = peak.bytesPerSecond();
     // The next check is a second from now.
     return rate > 0
-        && isPostponing()
-        && log.retention().hasAmpleRoom(snapshots.datasetBytes())
+        && (waitsForCatchUp(nowMillis) || waitsForPeak(log))
         && bytesSinceBase + rate < log.retention().baseIntervalBytesMax(rate);
+  }
+
+  /** Needs no spare room, because {@link CatchUpSpace} starts a base in time. */
+  private boolean waitsForCatchUp(long nowMillis) {
+    return catchUp.isCatchingUp(nowMillis)
+        && settings.autoAofRewritePostpone.value() != PostponeRewrite.NO;
+  }
+
+  private boolean waitsForPeak(SegmentedLog log) {
+    return isPostponing()
+        && log.retention().hasAmpleRoom(snapshots.datasetBytes())
+        // A base at offset 0 is usually empty, and then says nothing about the automatic size.
+        && log.bases().stream().anyMatch(base -> base.offset() > 0);
   }
 
   private boolean isPostponing() {

@@ -384,7 +384,9 @@ public final class Storage implements StorageAtShutdown {
     PersistenceSettings settings = core.config().persistence;
     DueSaves saves =
         new DueSaves(settings.save::value, saveRequests.saves(), core.dataset().call::changesTotal);
-    Periodic due = new DueSnapshots(settings, snapshots, saves, store, bases, baseRequests, peak);
+    Periodic due =
+        new DueSnapshots(
+            settings, snapshots, saves, store, bases, baseRequests, peak, catchUpPressure);
     return nowMillis -> {
       if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
         repair.tick(nowMillis);

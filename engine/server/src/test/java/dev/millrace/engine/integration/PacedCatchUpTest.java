@@ -17,6 +17,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
@@ -95,6 +96,29 @@ class PacedCatchUpTest {
     miss(master, replica, 6);
     assertCatchesUpInLittleMemory(master, replica);
     assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "auto-aof-rewrite-postpone auto, true",
+    "auto-aof-rewrite-postpone no, false",
+    "aof-retention-size 16mb, false"
+  })
+  @Simulated
+  void aRewriteShouldWaitForTheEndOfACatchUpUnlessASettingForbidsIt(
+      String directive, boolean waits) {
+    SimulatedServer master = start("repl-transfer-max-rate 8mb", "min-replicas-max-lag 1");
+    SimulatedServer replica = follow(master, start("auto-aof-rewrite-min-size 8mb", directive));
+    long before = replica.infoNumber("persistence", "aof_rewrites");
+    replica.routeTo(master).stall();
+    write(master, 40);
+    sleepMillis(5000);
+
+    miss(master, replica, 0);
+    eventually(() -> replica.offset() > 32 * MB);
+
+    assertThat(replica.infoNumber("persistence", "aof_rewrites") == before).isEqualTo(waits);
+    eventually(() -> replica.infoNumber("persistence", "aof_rewrites") > before);
   }
 
   @Test

@@ -46,7 +46,7 @@ public final class CatchUpPace implements StreamPace {
   @Override
   public void beforeBatch(long nowMillis) {
     if (isCatchingUp(nowMillis)) {
-      disk.rewriteIfShortOfSpace(nowMillis);
+      disk.beforeBatch(nowMillis);
     }
   }
 
