@@ -81,6 +81,9 @@ public final class Transport {
     InputStream in = layered.getInputStream();
     if (dynamicTimeoutMillis != null) {
       in = new PollingInput(machine.environment(), in, dynamicTimeoutMillis);
+      if (!layered.equals(connected)) {
+        in = new ArrivedRecordsInput(in, connected.getInputStream());
+      }
     }
     return new Streams(
         new BufferedInputStream(in, bufferBytes),

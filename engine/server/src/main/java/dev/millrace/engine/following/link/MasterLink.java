@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class MasterLink implements LinkStatus, Runnable, AutoCloseable {
   /** The most bytes of the replication stream that are read at once. */
-  public static final int CHUNK_BYTES = 64 << 10;
+  public static final int CHUNK_BYTES = 128 << 10;
 
   /** The connection state. */
   public enum State {
