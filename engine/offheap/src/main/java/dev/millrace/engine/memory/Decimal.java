@@ -19,6 +19,9 @@ public final class Decimal {
   private static final byte[] LONGEST_NEGATIVE =
       "9223372036854775808".getBytes(StandardCharsets.US_ASCII);
 
+  /** The text 00000000. Timestamps and IDs are read eight digits at a time. */
+  private static final long ZEROS = 0x3030303030303030L;
+
   private static final long[] POWERS_OF_TEN = new long[19];
 
   static {
@@ -46,13 +49,29 @@ public final class Decimal {
     if (leading == '0') {
       return digits == 1 && !negative;
     }
-    for (int i = 0; i < digits; i++) {
+    return areDigits(from, digits)
+        && (digits < 19 || isWithin(from, negative ? LONGEST_NEGATIVE : LONGEST_POSITIVE));
+  }
+
+  private static boolean areDigits(long from, int count) {
+    if (count >= Long.BYTES) {
+      // Three overlapping words cover the longest number.
+      int last = count - Long.BYTES;
+      return (nonDigits(from) | nonDigits(from + last / 2) | nonDigits(from + last)) == 0;
+    }
+    for (int i = 0; i < count; i++) {
       byte c = Memory.getByte(from + i);
       if (c < '0' || c > '9') {
         return false;
       }
     }
-    return digits < 19 || isWithin(from, negative ? LONGEST_NEGATIVE : LONGEST_POSITIVE);
+    return true;
+  }
+
+  /** Zero if all eight bytes are digits: only their values fit in four bits after adding 6. */
+  private static long nonDigits(long address) {
+    long values = Memory.getLong(address) ^ ZEROS;
+    return (values | values + 0x0606060606060606L) & 0xf0f0f0f0f0f0f0f0L;
   }
 
   private static boolean isWithin(long from, byte[] bound) {
@@ -70,10 +89,22 @@ public final class Decimal {
     boolean negative = Memory.getByte(address) == '-';
     // Accumulate as a negative number, so that Long.MIN_VALUE fits.
     long value = 0;
-    for (long i = negative ? 1 : 0; i < length; i++) {
+    long i = negative ? 1 : 0;
+    for (; length - i >= Long.BYTES; i += Long.BYTES) {
+      value = value * 100_000_000 - eightDigits(address + i);
+    }
+    for (; i < length; i++) {
       value = value * 10 - (Memory.getByte(address + i) - '0');
     }
     return negative ? value : -value;
+  }
+
+  /** Each step joins neighbors: digits, then pairs, then groups of four. */
+  private static long eightDigits(long address) {
+    long digits = Memory.getLong(address) ^ ZEROS;
+    long pairs = (digits * 10 + (digits >>> 8)) & 0x00ff00ff00ff00ffL;
+    long fours = (pairs * 100 + (pairs >>> 16)) & 0x0000ffff0000ffffL;
+    return (fours * 10_000 + (fours >>> 32)) & 0xffffffffL;
   }
 
   /** Number of bytes of the decimal form, a minus included. */

@@ -273,6 +273,11 @@ public final class Listpack {
 
   /** Returns the total size of the element at a position, including the trailing backlen field. */
   public static int elementBytes(long lp, int pos) {
+    int head = Memory.getByte(lp + pos) & 0xFF;
+    if (head < 0xC0) {
+      // A small integer or a short string, whose backlen has one byte. Scans mostly meet these.
+      return 2 + (head & 0x3F & -(head >>> 7));
+    }
     int bytes = encodingBytes(lp + pos);
     return bytes + backBytes(bytes);
   }

@@ -186,7 +186,7 @@ public final class Dispatcher implements AutoCloseable {
         && !command.has(Trait.NEVER_QUEUED)) {
       if (transaction.hasRoomFor(request) || client.isMasterOrInternal()) {
         transaction.queue(request, command.resolveFlags(request), queues);
-        client.reply().simple("QUEUED");
+        client.reply().queued();
       } else {
         errors.refuse(client, request, command, "ERR transaction is too large: more than 1 GB");
       }

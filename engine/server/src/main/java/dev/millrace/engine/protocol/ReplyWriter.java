@@ -5,6 +5,7 @@ import dev.millrace.engine.memory.Loan;
 import dev.millrace.engine.memory.Memory;
 import dev.millrace.engine.memory.MemoryRefusedError;
 import dev.millrace.engine.memory.RealText;
+import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import java.util.function.Consumer;
@@ -24,6 +25,8 @@ public final class ReplyWriter extends ReplyChain {
   private static final byte[] NULL_RESP3 = ascii("_\r\n");
   private static final long OK = '+' | 'O' << 8 | 'K' << 16 | '\r' << 24 | (long) '\n' << 32;
   private static final int OK_BYTES = 5;
+  private static final long QUEUED =
+      Long.reverseBytes(ByteBuffer.wrap(ascii("QUEUED\r\n")).getLong());
   private static final int BULK_FRAME_BYTES = HEADER_BYTES + 2;
 
   /** Room for a 64-bit number with a sign and a decimal point. */
@@ -78,6 +81,14 @@ public final class ReplyWriter extends ReplyChain {
     ensureRoom(Long.BYTES);
     Memory.putLong(at, OK);
     at += OK_BYTES;
+  }
+
+  /** Writes {@code +QUEUED}. */
+  public void queued() {
+    ensureRoom(1 + Long.BYTES);
+    Memory.putByte(at, (byte) '+');
+    Memory.putLong(at + 1, QUEUED);
+    at += 1 + Long.BYTES;
   }
 
   /** Writes a simple string (status reply). */

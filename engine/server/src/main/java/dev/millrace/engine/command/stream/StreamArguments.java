@@ -231,6 +231,9 @@ final class StreamArguments {
   }
 
   private static long unsigned(long address, int length) {
+    if (Decimal.isLong(address, length)) {
+      return Decimal.parse(address, length);
+    }
     long value = 0;
     int from = digits(address, length);
     for (int i = from; i < length; i++) {
