@@ -19,6 +19,11 @@ final class SortedChart {
   /** The axis runs from 1/8 to 8; longer bars are clipped. */
   private static final int DOUBLINGS = 3;
 
+  private static final int LINE = 15;
+  private static final int LISTS_TOP = TOP + 2 * DOUBLINGS * DOUBLING + 2 * LINE;
+  private static final int LISTED = 6;
+  private static final int NAME_LENGTH_MAX = 55;
+
   private SortedChart() {}
 
   static String svg(List<Map.Entry<String, Double>> ratios) {
@@ -28,7 +33,7 @@ final class SortedChart {
             "<svg xmlns=\"http://www.w3.org/2000/svg\" width=\"%d\" height=\"%d\" viewBox=\"0 0 %1$d %2$d\""
                 + " font-family=\"sans-serif\" font-size=\"11\" fill=\"#808080\">\n"
                 + "<text x=\"%d\" y=\"14\">CPU time of %d kinds of request, to the better peer's: lower is better</text>\n",
-            LEFT + BARS_WIDTH, TOP + 2 * DOUBLINGS * DOUBLING + 10, LEFT, ratios.size()));
+            LEFT + BARS_WIDTH, LISTS_TOP + (LISTED + 1) * LINE, LEFT, ratios.size()));
     for (int power = -DOUBLINGS; power <= DOUBLINGS; power++) {
       double y = heightOf(Math.pow(2, power));
       svg.append(
@@ -55,7 +60,31 @@ final class SortedChart {
               ratio,
               Reports.escaped(ratios.get(i).getKey())));
     }
+    List<Map.Entry<String, Double>> rising =
+        ratios.stream().sorted(Map.Entry.comparingByValue()).toList();
+    svg.append(list("Lowest", rising, LEFT))
+        .append(list("Highest", rising.reversed(), LEFT + BARS_WIDTH / 2));
     return svg.append("</svg>\n").toString();
+  }
+
+  /** Names the first requests, below the bars. */
+  private static String list(String heading, List<Map.Entry<String, Double>> ratios, int x) {
+    StringBuilder svg =
+        new StringBuilder(
+            format(
+                "<text x=\"%d\" y=\"%d\" font-weight=\"bold\">%s</text>\n", x, LISTS_TOP, heading));
+    for (int i = 0; i < Math.min(LISTED, ratios.size()); i++) {
+      String request = ratios.get(i).getKey();
+      String name =
+          request.length() > NAME_LENGTH_MAX
+              ? request.substring(0, NAME_LENGTH_MAX) + "…"
+              : request;
+      svg.append(
+          format(
+              "<text x=\"%d\" y=\"%d\">%.2f %s</text>\n",
+              x, LISTS_TOP + (i + 1) * LINE, ratios.get(i).getValue(), Reports.escaped(name)));
+    }
+    return svg.toString();
   }
 
   private static double heightOf(double ratio) {

@@ -17,21 +17,27 @@ public final class LineChart {
   private static final int LEGEND_COLUMNS = 4;
   private static final int LEGEND_LINE_WIDTH = 32;
   private static final String GRAY = "#7d8590";
-  private static final List<String> COLORS =
-      List.of("#1f9e63", "#3d8be0", "#e0563f", "#a673d9", "#c28f12", "#d95fa6");
 
   /** Dash patterns keep the lines distinguishable without color. */
   private static final List<String> DASHES = List.of("none", "9 3", "2 3", "8 3 2 3");
 
   private final StringBuilder svg = new StringBuilder();
+  private final List<String> contenders;
+  private final ServerColors colors;
+
+  /** Creates a chart of the servers with these titles, which its methods take by index. */
+  public LineChart(List<String> contenders) {
+    this.contenders = contenders;
+    this.colors = new ServerColors(contenders);
+  }
 
   /** Draws the legend at the top, and returns its height. */
-  public int legend(List<String> contenders) {
+  public int legend() {
     for (int i = 0; i < contenders.size(); i++) {
       int x = MARGIN + i % LEGEND_COLUMNS * WIDTH / LEGEND_COLUMNS;
       int y = MARGIN + 4 + i / LEGEND_COLUMNS * (LINE_HEIGHT + 4);
       polyline(i, format("%d,%d %d,%d", x, y, x + LEGEND_LINE_WIDTH, y));
-      bold(x + LEGEND_LINE_WIDTH + 8, y + 5, color(i), contenders.get(i));
+      bold(x + LEGEND_LINE_WIDTH + 8, y + 5, colors.of(i), contenders.get(i));
     }
     return MARGIN + Math.ceilDiv(contenders.size(), LEGEND_COLUMNS) * (LINE_HEIGHT + 4);
   }
@@ -60,20 +66,21 @@ public final class LineChart {
     svg.append(
         format(
             "<rect x=\"%d\" y=\"%d\" width=\"%.1f\" height=\"%d\" fill=\"%s\"/>\n",
-            left, top, width, height, color(contender)));
+            left, top, width, height, colors.of(contender)));
   }
 
   public void dot(int contender, double x, double y) {
     svg.append(
         format(
-            "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n", x, y, color(contender)));
+            "<circle cx=\"%.1f\" cy=\"%.1f\" r=\"3.2\" fill=\"%s\"/>\n",
+            x, y, colors.of(contender)));
   }
 
   public void polyline(int contender, String vertices) {
     svg.append(
         format(
             "<polyline points=\"%s\" fill=\"none\" stroke=\"%s\" stroke-width=\"2.2\" stroke-dasharray=\"%s\"/>\n",
-            vertices, color(contender), DASHES.get(contender % DASHES.size())));
+            vertices, colors.of(contender), DASHES.get(contender % DASHES.size())));
   }
 
   public void text(double x, double y, String anchor, String text) {
@@ -104,9 +111,5 @@ public final class LineChart {
         format(
             "<text x=\"%d\" y=\"%d\" font-size=\"14\" font-weight=\"bold\" fill=\"%s\">%s</text>\n",
             x, y, color, Reports.escaped(text)));
-  }
-
-  private static String color(int contender) {
-    return COLORS.get(contender % COLORS.size());
   }
 }

@@ -17,7 +17,6 @@ public final class RatioChart {
   private static final int TOP = 62;
   private static final int BAR = 11;
   private static final int GAP = 8;
-  private static final List<String> COLORS = List.of("#2f8f5b", "#4a86c5", "#c07a3a", "#9a6fb8");
   private static final String GRAY = "#808080";
 
   private final List<Comparison> rows;
@@ -92,7 +91,7 @@ public final class RatioChart {
             y,
             width,
             BAR - 1,
-            COLORS.get(contender % COLORS.size())));
+            new ServerColors(contenders).of(contender)));
   }
 
   private void line(double x1, double y1, double x2, double y2) {

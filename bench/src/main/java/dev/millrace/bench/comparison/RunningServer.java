@@ -66,7 +66,7 @@ public final class RunningServer {
   /** Starts an empty server with the same program and settings, which is not a replica yet. */
   public MeasuredServer startEmpty() throws IOException, InterruptedException {
     if (!ClusterNodes.isNode(server)) {
-      return start(server.contender());
+      return start(TlsServers.replicaOf(server.contender()));
     }
     MeasuredServer node = start(ClusterNodes.of(server.contender()));
     ClusterNodes.join(server, node);
@@ -81,7 +81,7 @@ public final class RunningServer {
       own.call(
           ClusterNodes.isNode(server)
               ? "CLUSTER REPLICATE " + client().call("CLUSTER MYID")
-              : "REPLICAOF 127.0.0.1 " + server.port());
+              : "REPLICAOF 127.0.0.1 " + port(TlsServers.replicatesByTls(server.contender())));
     }
     Replica replica = new Replica(other);
     awaitCaughtUp(replica);

@@ -25,11 +25,12 @@ final class LatencyChart {
 
   private final List<Point> points;
   private final List<String> contenders;
-  private final LineChart chart = new LineChart();
+  private final LineChart chart;
 
   private LatencyChart(List<Point> points, List<String> contenders) {
     this.points = points.stream().sorted(Comparator.comparingDouble(Point::perSecond)).toList();
     this.contenders = contenders;
+    this.chart = new LineChart(contenders);
   }
 
   static String svg(List<Point> points, List<String> contenders) {
@@ -37,7 +38,7 @@ final class LatencyChart {
   }
 
   private String draw() {
-    int top = chart.legend(contenders);
+    int top = chart.legend();
     panel(0, top, Figure.P50, "Median latency (p50)");
     panel(PANEL_WIDTH, top, Figure.P99, "p99 latency");
     panel(0, top + PANEL_HEIGHT, Figure.P999, "p99.9 latency");

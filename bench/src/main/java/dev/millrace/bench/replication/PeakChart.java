@@ -4,21 +4,23 @@ import static dev.millrace.bench.replication.PeakFigure.RATE;
 
 import dev.millrace.bench.comparison.LineChart;
 import dev.millrace.bench.comparison.Lineup;
+import dev.millrace.bench.comparison.Markdown;
 import java.util.List;
 
 /**
  * Draws a bar for each load and server: its operations per second, relative to the best peer's. The
- * longest bar is as long as the axis.
+ * longest bar is as long as the axis. Loads with only disturbed runs are left out.
  */
 final class PeakChart {
-  private static final String TITLE = "Operations per second, with an AOF and a replica";
+  private static final String TITLE =
+      "Write peaks with an AOF and a replica: rate relative to the best peer's";
   private static final int LEFT = 220;
   private static final int BARS_WIDTH = 420;
   private static final int TOP = 34;
   private static final int ROW = 14;
   private static final int GAP = 9;
 
-  private final LineChart chart = new LineChart();
+  private final LineChart chart;
   private final PeakResults results;
   private final List<PeakLoad> loads;
   private final List<String> servers;
@@ -30,8 +32,9 @@ final class PeakChart {
   /** Needs at least one compared load. */
   PeakChart(PeakResults results) {
     this.results = results;
-    loads = results.comparedLoads();
+    loads = results.comparedLoads().stream().filter(load -> !results.isDisturbed(load)).toList();
     servers = Lineup.titles(results.lineup.all());
+    chart = new LineChart(servers);
     loadHeight = Math.max(2, servers.size()) * ROW + GAP;
     double longest = 1;
     for (PeakLoad load : loads) {
@@ -57,8 +60,7 @@ final class PeakChart {
   }
 
   private void draw(PeakLoad load, int top) {
-    String mark = results.isDisturbed(load) ? PeakTables.DISTURBED : "";
-    chart.bold(LineChart.MARGIN, top + ROW - 2, load + mark);
+    chart.bold(LineChart.MARGIN, top + ROW - 2, load.toString());
     chart.text(LineChart.MARGIN, top + 2 * ROW - 1, "start", load.description);
     for (int i = 0; i < servers.size(); i++) {
       String server = servers.get(i);
@@ -74,17 +76,21 @@ final class PeakChart {
   }
 
   private String caption() {
-    String pipelines = "Clients pipeline in every load but “" + PeakLoad.UNPIPELINED + "”.";
-    PeakResults.Summary summary = results.summary(servers.getFirst(), RATE);
-    if (summary.loads() < 2) {
-      return pipelines;
+    String caption = "Labels are operations per second.";
+    RatioSummary summary = results.summary(servers.getFirst(), RATE);
+    if (summary.loads() > 1) {
+      caption +=
+          Markdown.format(
+              " Geometric mean of %d applications, which pipeline: %s ×.",
+              summary.loads(), PeakTables.ratio(summary.geometricMean()));
     }
-    String mean = PeakTables.ratio(summary.geometricMean());
-    return "Geometric mean of the first "
-        + summary.loads()
-        + " loads: "
-        + mean
-        + " ×. "
-        + pipelines;
+    List<String> omitted =
+        results.comparedLoads().stream()
+            .filter(results::isDisturbed)
+            .map(PeakLoad::toString)
+            .toList();
+    return omitted.isEmpty()
+        ? caption
+        : caption + " Not shown, because of steal: " + String.join(", ", omitted) + ".";
   }
 }

@@ -1,6 +1,6 @@
 package dev.millrace.bench.replication;
 
-import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Digits;
 
 /** What a {@link PeakRun} measures. */
 enum PeakFigure {
@@ -36,22 +36,10 @@ enum PeakFigure {
 
   /** Rounds to what {@link #cell} shows. */
   double rounded(double value) {
-    return rounded(value, decimals);
+    return Digits.rounded(value, decimals);
   }
 
   String cell(double value) {
-    return cell(value, decimals);
-  }
-
-  static double rounded(double value, int decimals) {
-    double scale = Math.pow(10, decimals);
-    return Math.floor(value * scale + 0.5) / scale;
-  }
-
-  /** A dash stands for a figure that does not exist, such as a ratio to zero. */
-  static String cell(double value, int decimals) {
-    return Double.isFinite(value)
-        ? Markdown.format("%,." + decimals + "f", rounded(value, decimals))
-        : "–";
+    return Digits.text(value, decimals);
   }
 }

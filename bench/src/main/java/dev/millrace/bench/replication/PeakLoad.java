@@ -2,12 +2,13 @@ package dev.millrace.bench.replication;
 
 import static dev.millrace.bench.servers.PlainClient.command;
 
+import dev.millrace.bench.load.PreparedRequests;
 import dev.millrace.bench.servers.PlainClient;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
 
-/** The loads of a {@link SustainedPeak}. */
+/** The loads of a {@link SustainedPeak} and a {@link CatchUp}. */
 @SuppressWarnings("ImmutableEnumChecker") // the writes have no state
 enum PeakLoad {
   EXPIRING(
@@ -106,7 +107,12 @@ enum PeakLoad {
   sealed interface Writes {}
 
   /** One client repeats so many operations, in batches of {@code pipeline}. */
-  record Application(int operations, int pipeline, Operation operation) implements Writes {}
+  record Application(int operations, int pipeline, Operation operation) implements Writes {
+    PreparedRequests prepare() {
+      ValueDraw draw = new ValueDraw();
+      return new PreparedRequests(operations, pipeline, i -> operation.commands(i, draw));
+    }
+  }
 
   /** SETs of random keys in a dataset that is filled first. */
   record Overwrites(int clients, int pipeline) implements Writes {}

@@ -37,7 +37,6 @@ final class PeakMeter {
   private final SteadyLoad reader;
   private final Map<PeakFigure, Double> figures = new EnumMap<>(PeakFigure.class);
   private long diskBytesMax;
-  private long aofBytesMax;
 
   PeakMeter(RunningServer master, Replica replica, Load writer, SteadyLoad reader) {
     this.master = master;
@@ -81,8 +80,7 @@ final class PeakMeter {
     figures.put(PeakFigure.REPLICA_JIT, compilerSeconds(replicaProcess));
     figures.put(PeakFigure.FULL_SYNCS, (double) (client.info("stats", "sync_full") - syncsBefore));
     figures.put(PeakFigure.FILES, diskBytesMax / 1e6);
-    return new PeakRun(
-        figures, Stream.concat(warmUp.stream(), peak.stream()).toList(), aofBytesMax);
+    return new PeakRun(figures, Stream.concat(warmUp.stream(), peak.stream()).toList());
   }
 
   /** Returns the operations of each second, and puts the figures of the rewrites meanwhile. */
@@ -103,7 +101,6 @@ final class PeakMeter {
       long running = PlainClient.number(info, "aof_rewrite_in_progress");
       rewrites = Math.max(0, PlainClient.number(info, "aof_rewrites") - rewritesBefore - running);
       rewritingSeconds += running;
-      aofBytesMax = Math.max(aofBytesMax, PlainClient.number(info, "aof_current_size"));
       diskBytesMax = Math.max(diskBytesMax, master.process().diskBytes());
     }
     figures.put(PeakFigure.REWRITES, (double) rewrites);

@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Digits;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Quartiles;
 import java.util.ArrayList;
@@ -17,9 +18,6 @@ import java.util.stream.DoubleStream;
  */
 final class PeakResults {
   static final int RATIO_DECIMALS = 2;
-
-  /** The ratios of one figure over the loads of applications. */
-  record Summary(int loads, double geometricMean, double lowest, double highest) {}
 
   final Lineup lineup;
   private final Map<PeakLoad, Map<String, List<PeakRun>>> runs = new EnumMap<>(PeakLoad.class);
@@ -74,21 +72,27 @@ final class PeakResults {
     DoubleStream peers =
         lineup.peerTitles().stream().mapToDouble(peer -> figure(load, peer, figure));
     double better = (figure.isHigherBetter() ? peers.max() : peers.min()).orElseThrow();
-    return PeakFigure.rounded(figure(load, server, figure) / better, RATIO_DECIMALS);
+    return Digits.rounded(figure(load, server, figure) / better, RATIO_DECIMALS);
   }
 
   /** Has no loads and no numbers if no application's load was compared. */
-  Summary summary(String server, PeakFigure figure) {
-    double[] ratios =
+  RatioSummary summary(String server, PeakFigure figure) {
+    return RatioSummary.of(
         comparedLoads().stream()
             .filter(PeakLoad::isApplication)
-            .mapToDouble(load -> ratio(load, server, figure))
-            .toArray();
-    return new Summary(
-        ratios.length,
-        Math.exp(DoubleStream.of(ratios).map(Math::log).average().orElse(Double.NaN)),
-        DoubleStream.of(ratios).min().orElse(Double.NaN),
-        DoubleStream.of(ratios).max().orElse(Double.NaN));
+            .mapToDouble(load -> ratio(load, server, figure)));
+  }
+
+  /** The title of the first peer when it runs with rare rewrites. */
+  String rareRewriter() {
+    return lineup.peerTitles().getFirst() + ", rare rewrites";
+  }
+
+  /** The ratio of a server's rate to that of the {@link #rareRewriter}. */
+  double ratioToRareRewriter(PeakLoad load, String server) {
+    return Digits.rounded(
+        figure(load, server, PeakFigure.RATE) / figure(load, rareRewriter(), PeakFigure.RATE),
+        RATIO_DECIMALS);
   }
 
   /** What the ratios refer to. */

@@ -8,9 +8,8 @@ import java.util.Objects;
  * The result of one load on one master.
  *
  * @param operations those of each second, beginning with the warm-up
- * @param aofBytesMax the most that a restart would have read
  */
-record PeakRun(Map<PeakFigure, Double> figures, List<Long> operations, long aofBytesMax) {
+record PeakRun(Map<PeakFigure, Double> figures, List<Long> operations) {
   static final int STEAL_PERCENT_MAX = 10;
 
   double get(PeakFigure figure) {

@@ -1,5 +1,6 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.Digits;
 import dev.millrace.bench.comparison.Lineup;
 import dev.millrace.bench.comparison.Markdown;
 import java.util.ArrayList;
@@ -10,7 +11,7 @@ import java.util.stream.Collectors;
 
 /** The results of a {@link SustainedPeak} as Markdown. */
 record PeakTables(PeakResults results) {
-  static final String DISTURBED = " (disturbed)";
+  private static final String DISTURBED = " (disturbed)";
 
   private static final List<PeakFigure> FIGURES = List.of(PeakFigure.values());
   private static final List<PeakFigure> COMPARED =
@@ -38,7 +39,32 @@ record PeakTables(PeakResults results) {
   }
 
   String markdown() {
-    return medians() + COMPARED.stream().map(this::comparison).collect(Collectors.joining());
+    return medians()
+        + COMPARED.stream().map(this::comparison).collect(Collectors.joining())
+        + rareRewrites();
+  }
+
+  private String rareRewrites() {
+    String first = servers().getFirst();
+    List<PeakLoad> loads =
+        results.comparedLoads().stream()
+            .filter(load -> results.runs(load).containsKey(results.rareRewriter()))
+            .toList();
+    List<String> rows = new ArrayList<>();
+    loads.forEach(load -> rows.add(load + " | " + bold(results.ratioToRareRewriter(load, first))));
+    RatioSummary summary =
+        RatioSummary.of(
+            loads.stream()
+                .filter(PeakLoad::isApplication)
+                .mapToDouble(load -> results.ratioToRareRewriter(load, first)));
+    if (summary.loads() > 1) {
+      rows.add(
+          "geometric mean of the first " + summary.loads() + " | " + bold(summary.geometricMean()));
+    }
+    return Markdown.table(
+        "Compared with rare rewrites: " + PeakFigure.RATE.title,
+        "load | " + first + " / " + results.rareRewriter(),
+        rows);
   }
 
   private String medians() {
@@ -96,12 +122,12 @@ record PeakTables(PeakResults results) {
     return results.lineup.ratedTitles();
   }
 
-  private static String range(PeakResults.Summary summary) {
+  private static String range(RatioSummary summary) {
     return ratio(summary.lowest()) + " to " + ratio(summary.highest());
   }
 
   static String ratio(double value) {
-    return PeakFigure.cell(value, PeakResults.RATIO_DECIMALS);
+    return Digits.text(value, PeakResults.RATIO_DECIMALS);
   }
 
   private static String bold(double value) {

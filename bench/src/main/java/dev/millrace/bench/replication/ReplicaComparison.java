@@ -9,10 +9,12 @@ import dev.millrace.bench.load.Form;
 import dev.millrace.bench.load.KeyDraw;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.Durability;
+import dev.millrace.bench.servers.SizedVolume;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.LongStream;
+import picocli.CommandLine.Option;
 
 /** Compares masters, one after the other, that each have a replica of the same program. */
 abstract class ReplicaComparison extends ComparisonCommand {
@@ -25,6 +27,12 @@ abstract class ReplicaComparison extends ComparisonCommand {
   }
 
   final Table table = new Table();
+
+  @Option(
+      names = "--volume-size",
+      paramLabel = "MB",
+      description = "Give each server a volume of this size, which needs root; 0: share the disk.")
+  private int volumeMegabytes;
 
   ReplicaComparison(Contender checkout) {
     super(checkout);
@@ -46,9 +54,9 @@ abstract class ReplicaComparison extends ComparisonCommand {
   RunningServer start(Contender contender, List<String> settings, Resources resources)
       throws IOException, InterruptedException {
     progress.println("measuring " + contender.title());
-    List<String> directives = new ArrayList<>(Contest.directive("repl-diskless-sync-delay", "0"));
+    List<String> directives = new ArrayList<>(List.of("--repl-diskless-sync-delay", "0"));
     directives.addAll(settings);
-    return new RunningServer(contender, List.of(), directives, resources);
+    return new RunningServer(contender, SizedVolume.prefix(volumeMegabytes), directives, resources);
   }
 
   /** Sets every key once, to an incompressible value. */

@@ -32,6 +32,7 @@ public final class ReplicationRuns {
     return new CommandLine(new ReplicationRuns())
         .addSubcommand(new Apply(millrace))
         .addSubcommand(new SustainedPeak(millrace))
+        .addSubcommand(new CatchUp(millrace))
         .addSubcommand(new Race(millrace))
         .addSubcommand(new Delay(millrace))
         .addSubcommand(new NewReplica(millrace))

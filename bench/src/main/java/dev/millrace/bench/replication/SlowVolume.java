@@ -1,5 +1,7 @@
 package dev.millrace.bench.replication;
 
+import dev.millrace.bench.comparison.ComparisonCommand;
+import dev.millrace.bench.comparison.Markdown;
 import dev.millrace.bench.comparison.Table;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
@@ -10,12 +12,10 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
-import java.util.concurrent.Callable;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.HdrHistogram.Histogram;
 import picocli.CommandLine.Command;
-import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -30,8 +30,8 @@ import picocli.CommandLine.Option;
     sortOptions = false,
     showDefaultValues = true,
     description = "Write to a server whose volume is slow, kill it, and count the lost writes.")
-final class SlowVolume implements Callable<Integer> {
-  private static final List<String> APPEND_ONLY = Contest.directive("appendonly", "yes");
+final class SlowVolume extends ComparisonCommand {
+  private static final List<String> APPEND_ONLY = List.of("--appendonly", "yes");
 
   @Option(names = "--fsync-seconds", description = "Delay of every fsync.", defaultValue = "5")
   private double fsyncSeconds;
@@ -71,50 +71,50 @@ final class SlowVolume implements Callable<Integer> {
   @Option(names = "--cc", description = "The C compiler.", defaultValue = "cc")
   private String compiler = "cc";
 
-  @Mixin private final Peers peers = new Peers();
-  @Mixin private final Contest contest;
+  @Option(names = "--connections", description = "Number of writing clients.")
+  private int connections = 50;
+
+  private final Table table = new Table();
 
   SlowVolume(Contender millrace) {
-    contest = new Contest(millrace);
+    super(millrace);
   }
 
   @Override
-  public Integer call() throws IOException, InterruptedException {
-    check();
-    Contender millrace = contest.millrace();
-    List<Contender> contenders = new ArrayList<>(List.of(millrace));
-    contenders.add(
-        millrace.with(
-            millrace.title() + ", aof-write-before-reply yes",
-            Contest.directive("aof-write-before-reply", "yes")));
-    contenders.addAll(peers.all(contest));
-    Table table = new Table();
+  protected void readOptions() {
+    requirePositive(
+        "--fsync-seconds",
+        "--seconds",
+        "--kills",
+        "--warm-seconds",
+        "--rate",
+        "--keys",
+        "--connections");
+    require(volumeMegabytes >= 0, "--volume-megabytes must not be negative");
+    require(
+        valueBytes >= NumberedWrites.DIGITS,
+        "--value-bytes must be at least " + NumberedWrites.DIGITS);
+  }
+
+  @Override
+  protected String report() {
+    return table.markdown(heading());
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
     try (ThrottledVolume volume = new ThrottledVolume(compiler)) {
-      for (Contender contender : contenders) {
-        measure(contender, volume, table);
+      for (Contender contender : lineup.all()) {
+        measure(contender, volume);
+        if (lineup.ours().contains(contender)) {
+          String title = contender.title() + ", aof-write-before-reply yes";
+          measure(contender.with(title, List.of("--aof-write-before-reply", "yes")), volume);
+        }
       }
     }
-    contest.print(table.markdown(heading()));
-    return 0;
   }
 
-  private void check() {
-    contest.requirePositive("--fsync-seconds", fsyncSeconds);
-    contest.requirePositive("--seconds", seconds);
-    contest.requirePositive("--kills", kills);
-    contest.requirePositive("--warm-seconds", warmSeconds);
-    contest.requirePositive("--rate", rate);
-    contest.requirePositive("--keys", keys);
-    contest.requirePositive("--connections", contest.connections());
-    if (!(volumeMegabytes >= 0)) {
-      throw contest.usageError("--volume-megabytes must not be negative");
-    }
-    if (valueBytes < NumberedWrites.DIGITS) {
-      throw contest.usageError("--value-bytes must be at least " + NumberedWrites.DIGITS);
-    }
-  }
-
-  private void measure(Contender contender, ThrottledVolume volume, Table table)
+  private void measure(Contender contender, ThrottledVolume volume)
       throws IOException, InterruptedException {
     List<WritePeak.Outcome> peaks = new ArrayList<>();
     long delayedFsyncs = 0;
@@ -128,8 +128,8 @@ final class SlowVolume implements Callable<Integer> {
     }
     table.contender(contender.title());
     double measuredSeconds = peaks.stream().mapToLong(WritePeak.Outcome::nanos).sum() / 1e9;
-    reportClients(peaks, measuredSeconds, table);
-    reportLosses(peaks, table);
+    reportClients(peaks, measuredSeconds);
+    reportLosses(peaks);
     table.count("delayed fsyncs", delayedFsyncs);
     if (volumeMegabytes > 0) {
       table.megabytes("written to the volume, MB/s", (long) (limitedBytes / measuredSeconds));
@@ -142,16 +142,16 @@ final class SlowVolume implements Callable<Integer> {
 
   private WritePeak.Outcome peak(Contender contender, ThrottledVolume volume, double peakSeconds)
       throws IOException, InterruptedException {
-    WritePeak.Load load = new WritePeak.Load(contest.connections(), rate, keys, valueBytes);
-    try (MeasuredServer server =
-            contest.startWithDefaults(contender, volume.prepare(), APPEND_ONLY);
+    WritePeak.Load load = new WritePeak.Load(connections, rate, keys, valueBytes);
+    try (MeasuredServer server = new MeasuredServer(contender, volume.prepare(), APPEND_ONLY);
         WritePeak peak = new WritePeak(server.port(), load)) {
-      Thread.sleep(Duration.ofNanos(Contest.nanos(warmSeconds)));
-      contest.log("%s: writing to the slow volume for %.1f s", contender.title(), peakSeconds);
-      volume.throttle(
-          Contest.nanos(fsyncSeconds), (long) Math.ceil(volumeMegabytes * Contest.MEGABYTE));
+      Thread.sleep(Duration.ofNanos((long) (warmSeconds * 1e9)));
+      progress.println(
+          Markdown.format(
+              "%s: writing to the slow volume for %.1f s", contender.title(), peakSeconds));
+      volume.throttle((long) (fsyncSeconds * 1e9), (long) Math.ceil(volumeMegabytes * 1e6));
       peak.beginMeasuring();
-      Thread.sleep(Duration.ofNanos(Contest.nanos(peakSeconds)));
+      Thread.sleep(Duration.ofNanos((long) (peakSeconds * 1e9)));
       if (!server.process().isAlive()) {
         throw new IOException(
             contender.title() + " exited during the peak:\n" + server.lastLines());
@@ -179,7 +179,7 @@ final class SlowVolume implements Callable<Integer> {
     }
     // Count only the writes that certainly reached the disk while it was throttled. Each client's
     // first pipeline may have been written earlier, so leave it out.
-    long inFlight = (long) contest.connections() * NumberedWrites.PIPELINE;
+    long inFlight = (long) connections * NumberedWrites.PIPELINE;
     long recoveredBytes = (peak.acknowledged() - peak.lost() - inFlight) * valueBytes;
     if (volumeMegabytes > 0 && volume.limitedBytes() < recoveredBytes / 2) {
       throw new IOException(
@@ -193,7 +193,7 @@ final class SlowVolume implements Callable<Integer> {
     }
   }
 
-  private void reportClients(List<WritePeak.Outcome> peaks, double measuredSeconds, Table table) {
+  private void reportClients(List<WritePeak.Outcome> peaks, double measuredSeconds) {
     Histogram reads = peaks.getFirst().readMicros().copy();
     peaks.stream().skip(1).forEach(peak -> reads.add(peak.readMicros()));
     double writes = peaks.stream().mapToLong(WritePeak.Outcome::acknowledged).sum();
@@ -207,7 +207,7 @@ final class SlowVolume implements Callable<Integer> {
     table.decimal("readers' max latency, ms", reads.getMaxValue() / 1000.0);
   }
 
-  private static void reportLosses(List<WritePeak.Outcome> peaks, Table table) {
+  private void reportLosses(List<WritePeak.Outcome> peaks) {
     table.put(
         "acknowledged writes lost by each kill -9",
         peaks.stream()
@@ -226,12 +226,12 @@ final class SlowVolume implements Callable<Integer> {
         "Every fsync takes %.1f s longer%s. %d writers offer %,.0f SETs/s of %,d bytes to %,d keys"
             + " in pipelines of %d, and one reader sends %d GETs/s. Each server is killed after"
             + " %s s. Latency is measured from each request's"
-            + " scheduled time. %s",
+            + " scheduled time. Settings: each server's defaults, with appendonly yes.",
         fsyncSeconds,
         volumeMegabytes > 0
             ? String.format(Locale.ROOT, ", and files are written at %,.1f MB/s", volumeMegabytes)
             : "",
-        contest.connections(),
+        connections,
         rate,
         valueBytes,
         keys,
@@ -239,7 +239,6 @@ final class SlowVolume implements Callable<Integer> {
         WritePeak.READS_PER_SECOND,
         IntStream.range(0, kills)
             .mapToObj(i -> String.format(Locale.ROOT, "%.1f", peakSeconds(i)))
-            .collect(Collectors.joining(" s and, in a new peak, after ")),
-        contest.describeSettings(List.of("appendonly=yes")));
+            .collect(Collectors.joining(" s and, in a new peak, after ")));
   }
 }

@@ -70,8 +70,7 @@ final class SustainedPeak extends ReplicaComparison {
 
   @Option(
       names = "--rare-rounds",
-      description =
-          "Rounds in which the peers also run with rewrites as rare as the first server's.")
+      description = "Rounds in which the first peer also runs with auto-aof-rewrite-min-size 1gb.")
   private int rareRounds;
 
   @Option(names = "--chart", description = "Draw the rates of all loads in this SVG file.")
@@ -108,12 +107,7 @@ final class SustainedPeak extends ReplicaComparison {
 
   private void measureApplication(PeakLoad load, Application application)
       throws InterruptedException {
-    ValueDraw draw = new ValueDraw();
-    try (PreparedRequests requests =
-        new PreparedRequests(
-            application.operations(),
-            application.pipeline(),
-            i -> application.operation().commands(i, draw))) {
+    try (PreparedRequests requests = application.prepare()) {
       measureRounds(load, requests::connect);
     }
   }
@@ -143,8 +137,8 @@ final class SustainedPeak extends ReplicaComparison {
       Length asked = new Length(warmUpSeconds, seconds, rewrites);
       Optional<PeakRun> first = tryRun(load, writers, lineup.all().getFirst(), round, asked);
       List<Contender> rest = new ArrayList<>(lineup.all().stream().skip(1).toList());
-      if (round <= rareRounds && first.isPresent()) {
-        lineup.peers().forEach(peer -> rest.add(withRareRewrites(peer, first.get())));
+      if (round <= rareRounds && !lineup.peers().isEmpty()) {
+        rest.add(withRareRewrites(lineup.peers().getFirst()));
       }
       int lasted = first.map(run -> (int) run.get(PeakFigure.SECONDS)).orElse(seconds);
       for (Contender each : rest) {
@@ -154,10 +148,9 @@ final class SustainedPeak extends ReplicaComparison {
   }
 
   /** The save points go too, because Millrace does not use them while it has an AOF. */
-  private static Contender withRareRewrites(Contender peer, PeakRun like) {
+  private Contender withRareRewrites(Contender peer) {
     return peer.with(
-        peer.title() + ", rare rewrites",
-        List.of("--auto-aof-rewrite-min-size", Long.toString(like.aofBytesMax()), "--save", ""));
+        results.rareRewriter(), List.of("--auto-aof-rewrite-min-size", "1gb", "--save", ""));
   }
 
   /** Records and prints a run or its failure, which does not end the others. */

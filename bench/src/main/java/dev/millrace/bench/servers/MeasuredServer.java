@@ -86,9 +86,9 @@ public final class MeasuredServer extends ServerProcess {
     super.close();
   }
 
-  /** Returns the total size of the files in the data directory. */
+  /** The total size of the running server's files, also on a {@link SizedVolume}. */
   public long diskBytes() {
-    return bytesOf(directory.toFile());
+    return bytesOf(new File("/proc/" + process().pid() + "/root", directory.toString()));
   }
 
   /**

@@ -10,6 +10,7 @@ import java.util.List;
 /** Adds a TLS port to servers. The plaintext port is still used for setup and INFO. */
 public final class TlsServers {
   private static final String PORT = "--tls-port";
+  private static final String REPLICATION = "--tls-replication";
 
   private TlsServers() {}
 
@@ -35,9 +36,42 @@ public final class TlsServers {
     return all;
   }
 
+  /**
+   * Gives the server a TLS port for its replicas. Both sides check each other's certificate, as
+   * they do by default.
+   */
+  public static Contender forReplication(Contender server)
+      throws IOException, InterruptedException {
+    Contender secured = of(List.of(server)).getFirst();
+    return secured.with(
+        server.title(),
+        List.of(
+            "--tls-auth-clients",
+            "yes",
+            REPLICATION,
+            "yes",
+            "--tls-ca-cert-file",
+            value(secured, "--tls-cert-file")));
+  }
+
+  public static boolean replicatesByTls(Contender server) {
+    return server.ownDirectives().contains(REPLICATION);
+  }
+
+  /** The same program and settings, but with a TLS port of its own if it needs one. */
+  public static Contender replicaOf(Contender master) {
+    return replicatesByTls(master)
+        ? master.with(master.title(), List.of(PORT, Integer.toString(ServerProcess.freePort())))
+        : master;
+  }
+
   /** Returns the TLS port that {@link #of} assigned to a server. */
   public static int port(Contender server) {
-    return Integer.parseInt(server.ownDirectives().get(server.ownDirectives().indexOf(PORT) + 1));
+    return Integer.parseInt(value(server, PORT));
+  }
+
+  private static String value(Contender server, String directive) {
+    return server.ownDirectives().get(server.ownDirectives().lastIndexOf(directive) + 1);
   }
 
   private static void makeCertificate(Path directory) throws IOException, InterruptedException {

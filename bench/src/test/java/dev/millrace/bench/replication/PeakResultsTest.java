@@ -84,7 +84,9 @@ class PeakResultsTest {
 
     assertThat(tables())
         .contains("| Ours | 1 of 1 |", "| Redis | 1 of 1 (disturbed) |", "| cache (disturbed) |");
-    assertThat(new PeakChart(results).svg()).contains("cache (disturbed)");
+    assertThat(new PeakChart(results).svg())
+        .contains("because of steal: cache")
+        .doesNotContain("<rect");
   }
 
   @Test
@@ -101,9 +103,30 @@ class PeakResultsTest {
     addThreeLoads();
 
     assertThat(new PeakChart(results).svg())
-        .contains("Ours: 50 (0.50 ×)", "first 2 loads: 2.00 ×")
+        .contains("Ours: 50 (0.50 ×)", "2 applications, which pipeline: 2.00 ×")
         .containsOnlyOnce("width=\"420.0\"")
         .containsOnlyOnce("width=\"21.0\"");
+  }
+
+  @Test
+  void aFigureShouldHaveAtMostThreeDigits() {
+    addRound(CACHE, RATE, 145_817, 999.6, 76_540, 10);
+    addRound(LIMITER, MASTER_CPU, 43.39, 5.771, 123.4, 200);
+
+    assertThat(tables())
+        .contains(
+            "| cache | 146,000 | 1,000 | 76,500 | 10 |", "| limiter | 43.4 | 5.77 | 123 | 200 |");
+  }
+
+  @Test
+  void aPeerWithRareRewritesShouldHaveARatioOfItsOwn() {
+    addThreeLoads();
+    results.add(CACHE, "Redis, rare rewrites", run(Map.of(RATE, 200.0)));
+    results.add(LIMITER, "Redis, rare rewrites", run(Map.of(RATE, 200.0)));
+
+    assertThat(results.ratio(CACHE, "Ours", RATE)).isEqualTo(8);
+    assertThat(tables())
+        .contains("| cache | **4.00** |", "| geometric mean of the first 2 | **1.00** |");
   }
 
   private void addThreeLoads() {
@@ -124,7 +147,7 @@ class PeakResultsTest {
     for (PeakFigure figure : PeakFigure.values()) {
       figures.put(figure, given.getOrDefault(figure, 1.0));
     }
-    return new PeakRun(figures, List.of(), 0);
+    return new PeakRun(figures, List.of());
   }
 
   private String tables() {

@@ -35,9 +35,13 @@ class ReplicationRunsTest {
   private static final String REDIS = "Redis";
   private static final String NO_DELAY = "repl-diskless-sync-delay=0";
   private static final String PAIRS = " --contenders millrace,redis7";
+  private static final String SHORT_CATCH_UP =
+      "catch-up --only stream --megabytes 3 --warmup-megabytes 1 --rest-seconds 0 --rounds 1"
+          + PAIRS;
   private static final String SHORT_PEAK =
       "slow-volume --seconds 2.5 --kills 1 --warm-seconds 0.5 --rate 2000 --keys 500"
-          + " --connections 4";
+          + " --connections 4"
+          + PAIRS;
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
@@ -75,6 +79,23 @@ class ReplicationRunsTest {
       }
       assertThat(number(row, "further full syncs")).isZero();
     }
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void aCatchUpShouldBeTimedWithAndWithoutTls() {
+    List<Map<String, String>> rows = rowsOfFirstTable(report(SHORT_CATCH_UP + " --tls stream"));
+
+    assertThat(rows).map(row -> row.get("link")).containsExactly("plain", "plain", "tls", "tls");
+    rows.forEach(row -> assertThat(number(row, "MB/s")).isPositive());
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void aCatchUpThatIsAFullSyncShouldFail() {
+    Contender smallBacklog = Contender.parse("Small=redis-server --repl-backlog-size 16kb");
+
+    assertThat(failure(smallBacklog, SHORT_CATCH_UP)).contains("Small needed a full sync");
   }
 
   @Test
@@ -220,7 +241,9 @@ class ReplicationRunsTest {
     Map<String, String> strict = column(table, "Millrace, aof-write-before-reply yes");
     assertThat(strict).containsEntry(lost, "0");
     assertThat(number(strict, "acknowledged values, MB/s")).isLessThan(1.3);
-    assertThat(number(column(table, REDIS), lost)).isPositive();
+    String redis =
+        table.keySet().stream().filter(title -> title.startsWith(REDIS)).findAny().orElseThrow();
+    assertThat(number(column(table, redis), lost)).isPositive();
     assertThat(table).hasSize(3);
     for (Map<String, String> each : table.values()) {
       assertThat(number(each, "delayed fsyncs")).isPositive();
@@ -365,6 +388,7 @@ class ReplicationRunsTest {
             "outage --seconds 1 --undisturbed-seconds 2",
             "outage --rate 0",
             "race --rounds 0",
+            "catch-up --only plain",
             "sustained --chart /missing/chart.svg",
             "sustained --only cash",
             "outage --also Valkey",

@@ -1,0 +1,195 @@
+package dev.millrace.bench.replication;
+
+import dev.millrace.bench.comparison.Markdown;
+import dev.millrace.bench.comparison.Resources;
+import dev.millrace.bench.comparison.RunningServer;
+import dev.millrace.bench.load.Load;
+import dev.millrace.bench.load.PreparedRequests;
+import dev.millrace.bench.replication.CatchUpResults.Link;
+import dev.millrace.bench.replication.CatchUpResults.Run;
+import dev.millrace.bench.replication.CatchUpResults.Setup;
+import dev.millrace.bench.replication.PeakLoad.Application;
+import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.PlainClient;
+import dev.millrace.bench.servers.ProcessFacts;
+import dev.millrace.bench.servers.Replica;
+import dev.millrace.bench.servers.TlsServers;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Option;
+
+/**
+ * Measures how fast a returning replica catches up with an idle master. Both have an AOF, and a
+ * peer's backlog holds the whole outage.
+ *
+ * <p>Owned by: the main thread.
+ */
+@Command(
+    name = "catch-up",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    showDefaultValues = true,
+    description = "Compare how fast a returning replica catches up, with and without TLS.")
+@SuppressWarnings("NullAway.Init") // readOptions() creates the results
+final class CatchUp extends ReplicaComparison {
+  private static final int OPERATIONS_BETWEEN_CHECKS = 2000;
+
+  /** The default retention covers an outage of this size. */
+  private static final int RETAINED_MEGABYTES = 800;
+
+  /** More frequent INFOs would take a measurable part of the replica's time. */
+  private static final Duration POLL = Duration.ofMillis(50);
+
+  private static final Duration PATIENCE = Duration.ofMinutes(20);
+
+  @Option(names = "--only", split = ",", description = "The loads.")
+  private List<PeakLoad> loads =
+      List.of(
+          PeakLoad.EXPIRING,
+          PeakLoad.DOCUMENTS,
+          PeakLoad.SESSIONS,
+          PeakLoad.STREAM,
+          PeakLoad.RANKING);
+
+  @Option(names = "--tls", split = ",", description = "Those of them that also run over TLS.")
+  private List<PeakLoad> tlsLoads = List.of();
+
+  @Option(names = "--megabytes", description = "What the replica misses.")
+  private int megabytes = 400;
+
+  @Option(names = "--warmup-megabytes", description = "What it applies before the outage.")
+  private int warmUpMegabytes = 50;
+
+  @Option(names = "--rest-seconds", description = "The master's idle time before the return.")
+  private int restSeconds = 5;
+
+  @Option(names = "--rounds", description = "Runs of each load on each server, in turn.")
+  private int rounds = 3;
+
+  private CatchUpResults results;
+
+  CatchUp(Contender millrace) {
+    super(millrace);
+  }
+
+  @Override
+  protected void readOptions() {
+    requirePositive("--megabytes", "--warmup-megabytes", "--rounds");
+    require(loads.containsAll(tlsLoads), "--tls names a load that is not in --only");
+    for (PeakLoad load : loads) {
+      // A peer's backlog would count against maxmemory.
+      require(
+          load.isApplication() && load.directives.isEmpty(),
+          "--only: " + load + " is only for sustained");
+    }
+    results = new CatchUpResults(lineup);
+  }
+
+  @Override
+  protected void measure() throws IOException, InterruptedException {
+    progress.println(CatchUpResults.HEAD);
+    for (PeakLoad load : loads) {
+      try (PreparedRequests requests = ((Application) load.writes).prepare()) {
+        for (int round = 0; round < rounds; round++) {
+          measureRound(load, Link.PLAIN, requests);
+          if (tlsLoads.contains(load)) {
+            measureRound(load, Link.TLS, requests);
+          }
+        }
+      }
+    }
+  }
+
+  private void measureRound(PeakLoad load, Link link, PreparedRequests requests)
+      throws IOException, InterruptedException {
+    for (Contender each : lineup.all()) {
+      Setup setup = new Setup(load, link, each.title());
+      Run run = run(load, link == Link.TLS ? TlsServers.forReplication(each) : each, requests);
+      results.add(setup, run);
+      progress.println(CatchUpResults.row(setup, run));
+    }
+  }
+
+  private Run run(PeakLoad load, Contender contender, PreparedRequests requests)
+      throws IOException, InterruptedException {
+    try (Resources resources = new Resources()) {
+      RunningServer master = start(contender, settings(contender), resources);
+      PlainClient client = master.client();
+      load.setUp(client);
+      try (Replica replica = master.attach(master.startEmpty());
+          Load writer = requests.connect(master.plainPort())) {
+        write(writer, client, warmUpMegabytes);
+        master.awaitCaughtUp(replica);
+        ProcessFacts replicaProcess = replica.facts();
+        long fullSyncs = client.info("stats", "sync_full");
+        replica.pauseAndDisconnect(client);
+        long leftAt = offset(client);
+        write(writer, client, megabytes);
+        Thread.sleep(Duration.ofSeconds(restSeconds));
+        Run run = timeReturn(master, replica, replicaProcess, leftAt);
+        if (client.info("stats", "sync_full") != fullSyncs) {
+          throw new IOException(master.title() + " needed a full sync");
+        }
+        return run;
+      }
+    }
+  }
+
+  private List<String> settings(Contender contender) {
+    List<String> all = new ArrayList<>(List.of("--appendonly", "yes", "--repl-timeout", "3600"));
+    if (lineup.runsPeer(contender)) {
+      all.addAll(List.of("--repl-backlog-size", 2L * megabytes + "mb"));
+      all.addAll(List.of("--client-output-buffer-limit", "replica", "0", "0", "0"));
+    } else if (megabytes > RETAINED_MEGABYTES) {
+      all.addAll(List.of("--aof-retention-size", 2L * megabytes + "mb"));
+    }
+    return all;
+  }
+
+  private static void write(Load writer, PlainClient master, long megabytes)
+      throws IOException, InterruptedException {
+    long end = offset(master) + (megabytes << 20);
+    while (offset(master) < end) {
+      var _ = writer.run(Long.MAX_VALUE, OPERATIONS_BETWEEN_CHECKS);
+    }
+  }
+
+  private static Run timeReturn(
+      RunningServer master, Replica replica, ProcessFacts replicaProcess, long leftAt)
+      throws IOException, InterruptedException {
+    ProcessFacts masterProcess = master.facts();
+    long end = offset(master.client());
+    long masterCpu = masterProcess.cpuMicrosWithChildren();
+    long replicaCpu = replicaProcess.cpuMicrosWithChildren();
+    long start = System.nanoTime();
+    replica.resume();
+    while (replica.offset() < end) {
+      if (System.nanoTime() - start > PATIENCE.toNanos()) {
+        throw new IOException("a replica did not catch up with " + master.title());
+      }
+      Thread.sleep(POLL);
+    }
+    double seconds = (System.nanoTime() - start) / 1e9;
+    return new Run(
+        seconds,
+        (end - leftAt) / seconds / (1 << 20),
+        (masterProcess.cpuMicrosWithChildren() - masterCpu) / 1e6,
+        (replicaProcess.cpuMicrosWithChildren() - replicaCpu) / 1e6,
+        replicaProcess.residentPeakBytes() / (double) (1 << 20));
+  }
+
+  private static long offset(PlainClient master) throws IOException {
+    return master.info("replication", "master_repl_offset");
+  }
+
+  @Override
+  protected String report() {
+    return Markdown.format(
+            "A replica applies %,d MB, misses %,d MB, and returns. Medians of %d runs.\n",
+            warmUpMegabytes, megabytes, rounds)
+        + results.markdown();
+  }
+}
