@@ -21,7 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of docs/backup.md, in order, with this test's directories and server. */
+/**
+ * Runs the commands of backup.md, restore.md and buckets.md, in order, with this test's directories
+ * and server.
+ */
 @Timeout(120)
 @Tag("server")
 class BackupPageTest {
@@ -94,21 +97,13 @@ class BackupPageTest {
   }
 
   private static Stream<String> commands() throws IOException {
-    return page()
-        .replace(stockSection(), "")
+    return (page("backup") + page("restore") + page("buckets"))
         .lines()
         .filter(line -> line.startsWith("./millrace "));
   }
 
-  static String page() throws IOException {
-    return Files.readString(Path.of("../docs/backup.md"));
-  }
-
-  /** The section whose commands {@link StockBackupTest} runs. */
-  static String stockSection() throws IOException {
-    String page = page();
-    int start = page.indexOf("## Backing up Redis or Valkey");
-    return page.substring(start, page.indexOf("\n## ", start));
+  static String page(String name) throws IOException {
+    return Files.readString(Path.of("../docs", name + ".md"));
   }
 
   static List<String> words(String command, Map<String, String> replacements) {

@@ -34,7 +34,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 
 /**
  * A backup does a stock master no harm, and the master's own program loads what it restores. Runs
- * the commands of "Backing up Redis or Valkey" in docs/backup.md, with the documented ACL.
+ * the commands of docs/backup-of-redis.md, with the documented ACL.
  */
 @Timeout(300)
 @Tag("server")
@@ -98,7 +98,7 @@ class StockBackupTest {
 
   private void backUpAndRestore(String version) throws Exception {
     List<String> commands =
-        BackupPageTest.stockSection()
+        BackupPageTest.page("backup-of-redis")
             .lines()
             .filter(line -> line.matches("(\\./millrace|redis-server) .*"))
             .toList();
@@ -159,7 +159,7 @@ class StockBackupTest {
   private RealRedis startSource() throws IOException {
     String rules =
         Pattern.compile("A backup needs `([^`]*)`")
-            .matcher(BackupPageTest.page())
+            .matcher(BackupPageTest.page("backup"))
             .results()
             .findFirst()
             .orElseThrow()
