@@ -12,9 +12,10 @@ import java.util.concurrent.TimeUnit;
  * aof-write-before-reply}).
  *
  * <p>Replicas are sent only what is in the AOF, so waiting for their sockets gives the whole order.
- * That wait must not turn a slow disk into slow replies, so it is suspended while writes take more
- * than {@value #LATE_MILLIS} ms to get there. Only {@code yes} waits for the AOF itself, however
- * long that takes. Under {@code auto} the reply to RESTORE does too ({@link #lacks}).
+ * Under {@code auto} that wait must not turn a slow disk into slow replies, so it is suspended
+ * while writes take more than {@value #LATE_MILLIS} ms to get there. Only {@code yes} waits for the
+ * AOF itself, however long that takes. Under {@code auto} the reply to RESTORE does too ({@link
+ * #lacks}).
  *
  * <p>Owned by: executor thread; any thread may call {@link #advanced}.
  */
@@ -123,12 +124,13 @@ public final class ReplyOrder {
 
   /** Decides what replies wait for. Call before they are sent. */
   void update() {
-    boolean file = setting() == WriteBeforeReply.YES && aof.isReadAtStart();
+    boolean isGuaranteed = setting() == WriteBeforeReply.YES;
+    boolean file = isGuaranteed && aof.isReadAtStart();
     boolean hasRecipients = hasRecipients();
     if (!hasRecipients || recipients.handedOffset() >= watchedOffset) {
       watchedOffset = NOT_WATCHING;
     }
-    boolean sockets = hasRecipients && (isPrompt(environment.nanoTime()) || file);
+    boolean sockets = hasRecipients && (isPrompt(environment.nanoTime()) || isGuaranteed);
     if (file != awaitsAof || sockets != awaitsRecipients) {
       awaitsAof = file;
       awaitsRecipients = sockets;

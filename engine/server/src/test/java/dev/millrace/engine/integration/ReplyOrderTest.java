@@ -3,6 +3,8 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.RespClient;
 import java.nio.charset.StandardCharsets;
@@ -74,6 +76,25 @@ class ReplyOrderTest {
       }
       assertThat(master.infoNumber("replication", "connected_slaves")).isEqualTo(1);
     }
+  }
+
+  @Test
+  @Simulated
+  void underYesAReplyShouldFollowTheReplicaAlsoWhileTheAofLacksItsFirstBase() {
+    SimulatedServer master = SimulatedServer.start("appendonly no", "aof-write-before-reply yes");
+    SimulatedServer replica = SimulatedServer.start();
+    master.client().text("SET", "first", "v");
+    replica.follow(master);
+    SimulatedServer.sleepMillis(2000);
+    master.client().text("CONFIG", "SET", "rdb-key-save-delay", 10_000_000, "appendonly", "yes");
+    SimulatedServer.sleepMillis(1000);
+    master.disk.device().hangAfter(0);
+
+    master.client().text("SET", "k", "acknowledged");
+    SimulatedServer.sleepMillis(20);
+
+    assertThat(replica.client().text("GET", "k")).isEqualTo("acknowledged");
+    master.disk.device().repair();
   }
 
   @Test
