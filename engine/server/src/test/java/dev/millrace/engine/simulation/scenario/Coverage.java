@@ -14,6 +14,7 @@ final class Coverage {
   enum Mechanism {
     EXPIRY("expired_keys"),
     FIELD_EXPIRY("expired_subkeys"),
+    FIELD_EXPIRY_ON_ACCESS,
     EVICTION("evicted_keys"),
     // Eviction under each kind of policy.
     EVICTION_OF_ANY_KEY,
@@ -91,6 +92,7 @@ final class Coverage {
     AGE_OF_OLD_DATA,
     REPLACED_DATASET("keys that its full sync replaces"),
     ROLLBACK("which the master never had"),
+    PROMOTION_IN_A_CHAIN,
     FAILOVER("FAILOVER completed");
 
     private final String marker;

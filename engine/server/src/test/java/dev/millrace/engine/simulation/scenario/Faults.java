@@ -115,7 +115,7 @@ final class Faults {
   }
 
   /** Writers soon wait for a hung disk, so few other writes run while it hangs. */
-  private void hangMasterAtWrite() {
+  void hangMasterAtWrite() {
     Member master = deployment.master();
     master.disk.device().hangAfter(0);
     var _ = world.spawn("write", () -> master.call("INCR", "hangs"));

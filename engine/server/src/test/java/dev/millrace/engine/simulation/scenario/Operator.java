@@ -148,10 +148,17 @@ final class Operator {
   }
 
   private void promote() {
-    if (deployment.replicas().isEmpty()) {
-      return;
+    if (!deployment.replicas().isEmpty()) {
+      replaceMasterBy(draw.of(deployment.replicas()));
     }
-    Member replica = draw.of(deployment.replicas());
+  }
+
+  void move(Member replica, Member master) {
+    replica.masterAddress(master.address());
+    changeRoles(ROLE_CHANGE);
+  }
+
+  void replaceMasterBy(Member replica) {
     replica.trace("is promoted");
     if (replica.settings.isDelayed()) {
       witness.resetGuarantees();
@@ -270,8 +277,8 @@ final class Operator {
   }
 
   private void shutDown() {
-    Member member = anyMember();
-    String command =
+    shutDown(
+        anyMember(),
         draw.of(
             "SIGTERM",
             "SHUTDOWN",
@@ -279,7 +286,10 @@ final class Operator {
             "SHUTDOWN NOW",
             "SHUTDOWN SAVE",
             "SHUTDOWN NOSAVE",
-            "SHUTDOWN FORCE");
+            "SHUTDOWN FORCE"));
+  }
+
+  void shutDown(Member member, String command) {
     List<Event> events = new ArrayList<>(List.of(SHUTDOWN));
     if (command.endsWith("NOSAVE") || command.endsWith("FORCE")) {
       events.add(UNSAVED_SHUTDOWN);

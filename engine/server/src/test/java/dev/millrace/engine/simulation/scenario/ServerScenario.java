@@ -86,21 +86,22 @@ final class ServerScenario {
     Pacer pacer = new Pacer(world, duration.toNanos());
     Operator operator = new Operator(world, deployment, witness, draw.split());
     List<Future<?>> tasks = new ArrayList<>();
-    for (List<List<Runnable>> groups :
-        List.of(
-            new Faults(world, deployment, witness, draw.split(), pacer, checks.coverage()).groups(),
-            operator.groups())) {
+    Faults faults = new Faults(world, deployment, witness, draw.split(), pacer, checks.coverage());
+    List<Runnable> disturbances = new ArrayList<>();
+    for (List<List<Runnable>> groups : List.of(faults.groups(), operator.groups())) {
       for (List<Runnable> group : draw.someOf(groups)) {
         List<Runnable> actions = draw.someOf(group);
         Draw own = draw.split();
-        tasks.add(world.spawn("disturbance", () -> pacer.repeat(actions, own)));
+        disturbances.add(() -> pacer.repeat(actions, own));
       }
     }
     tasks.addAll(startClients(duration, pacer));
     Future<?> writing = world.spawn("witness", witness::run);
-    world.sleep(duration);
-
     Ending ending = new Ending(world, deployment, draw);
+    new Opening(world, deployment, checks.coverage(), draw.split()).play(operator, faults, ending);
+    disturbances.forEach(each -> tasks.add(world.spawn("disturbance", each::run)));
+    pacer.sleep(duration);
+
     ending.await(
         "the operator's commands have returned", () -> tasks.stream().allMatch(Future::isDone));
     world.trace("the faults have ended");
@@ -136,6 +137,10 @@ final class ServerScenario {
     }
     if (settings.postponesRewrites()) {
       tasks.add(world.spawn("peak", () -> surges.writePeak(pacer)));
+    }
+    if (draw.oneIn(5)) {
+      ExpiredFields fields = new ExpiredFields(world, deployment, checks.coverage(), draw.split());
+      tasks.add(repeat("expired fields", fields::use, pacer, duration.dividedBy(6)));
     }
     return tasks;
   }

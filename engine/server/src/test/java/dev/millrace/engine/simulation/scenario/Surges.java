@@ -6,6 +6,7 @@ import dev.millrace.engine.simulation.scenario.Coverage.Mechanism;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 
 /** Loads that need more memory or bandwidth than a run could afford all the time. */
@@ -56,6 +57,13 @@ record Surges(World world, Deployment deployment, Coverage coverage, Draw draw) 
         coverage.add(Mechanism.POSTPONED_REWRITE);
       }
     }
+  }
+
+  /** A replica cannot add a SELECT to these segments, so Redis would misread them. */
+  void fillSegmentsInAnotherDatabase() {
+    List<List<String>> commands = new ArrayList<>(List.of(List.of("SELECT", "1")));
+    commands.addAll(Collections.nCopies(12, List.of("SET", "elsewhere", "e".repeat(8 << 10))));
+    send(commands);
   }
 
   private static boolean hasWaitingRewrite(Info info) {
