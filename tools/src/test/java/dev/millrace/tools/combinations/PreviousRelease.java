@@ -8,20 +8,18 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
 
-/** The last release, which is built from the repository's history once and then cached. */
+/** An earlier release, which is built from the repository's history once and then cached. */
 final class PreviousRelease implements Release {
-  private static final String VERSION = "0.5.0";
-  private static final String COMMIT = "ff455bd6";
+  private static final Map<String, String> COMMITS =
+      Map.of("0.5.0", "ff455bd6", "0.6.0", "75dfc12bb");
 
   private final Path home;
 
-  PreviousRelease() throws IOException {
-    this(VERSION, COMMIT);
-  }
-
-  /** A certain release instead of the last one. */
-  PreviousRelease(String version, String commit) throws IOException {
+  PreviousRelease(String version) throws IOException {
+    String commit = Objects.requireNonNull(COMMITS.get(version));
     home = Path.of(System.getenv("HOME"), ".cache/millrace/checkout-" + commit);
     if (!Files.exists(home)) {
       Path draft = Files.createTempDirectory(Files.createDirectories(home.getParent()), "checkout");

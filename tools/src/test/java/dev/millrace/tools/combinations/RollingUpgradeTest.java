@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
- * Tests a rolling upgrade from the previous release, and the downgrade back, while clients write.
+ * Tests a rolling upgrade from an earlier release, and the downgrade back, while clients write.
  * Follows the procedure in the changelog.
  */
 @Tag("server")
@@ -34,23 +34,31 @@ class RollingUpgradeTest {
   private final Story trace = new Story();
 
   @ParameterizedTest
-  @EnumSource(names = {"SENTINEL", "CLUSTER", "VOTERS"})
+  @CsvSource({
+    "0.5.0, SENTINEL",
+    "0.5.0, CLUSTER",
+    "0.5.0, VOTERS",
+    "0.6.0, SENTINEL",
+    "0.6.0, CLUSTER",
+    "0.6.0, VOTERS"
+  })
   @Timeout(value = 15, unit = TimeUnit.MINUTES)
-  void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(Kind kind) throws Exception {
+  void upgradeAndDowngradeShouldLoseNoAcknowledgedWrite(String version, Kind kind)
+      throws Exception {
     Plan plan = new Plan(0, kind, Set.of(Feature.ACL_USERS, Feature.CONSUMER), List.of());
     try (Site site = new Site(plan, new Jvm(), root);
         LiveServer scratch =
             new LiveServer(Files.createDirectory(root.resolve("scratch")), "--appendonly", "no")) {
       try {
-        run(site, scratch.port());
+        run(new PreviousRelease(version), site, scratch.port());
       } catch (Exception | AssertionError e) {
         throw new AssertionError(trace + "\n" + e + site.logs(), e);
       }
     }
   }
 
-  private void run(Site site, int scratchPort) throws Exception {
-    PreviousRelease previous = new PreviousRelease();
+  private void run(PreviousRelease previous, Site site, int scratchPort) throws Exception {
+
     SplittableRandom random = new SplittableRandom(site.plan.seed());
     site.install(previous);
     Deployment deployment = Deployment.of(site);

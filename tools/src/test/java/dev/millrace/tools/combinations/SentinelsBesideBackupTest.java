@@ -44,7 +44,7 @@ class SentinelsBesideBackupTest {
         case REDIS_8 -> command(List.of(LaterPeers.REDIS_8.server()), role, file);
         case VALKEY_9 -> command(List.of(LaterPeers.VALKEY_9.server()), role, file);
         case OURS -> command(LiveServer.program(), role, file);
-        case OURS_0_6 -> new PreviousRelease("0.6.0", "75dfc12b").server(role, file);
+        case OURS_0_6 -> new PreviousRelease("0.6.0").server(role, file);
       };
     }
 
