@@ -173,11 +173,15 @@ final class Move implements Runnable {
     SourceControl open = control;
     control = null;
     if (open != null) {
-      try {
-        open.close();
-      } catch (IOException e) {
-        LOG.debug("Error closing the connection to the migration source: {}", e.toString());
-      }
+      close(open);
+    }
+  }
+
+  private static void close(SourceControl connection) {
+    try {
+      connection.close();
+    } catch (IOException e) {
+      LOG.debug("Error closing the connection to the migration source: {}", e.toString());
     }
   }
 
@@ -361,12 +365,16 @@ final class Move implements Runnable {
     while (!awaitCondition(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
       task.waitsFor("the source has not confirmed that it has given up the slots");
       long sent = nowMillis();
+      // A silent source must not delay the report of an outcome that was decided without it.
+      CompletableFuture<Void> interruption = decided.thenRun(() -> close(connection));
       try {
         connection.extendPause(PAUSE_MILLIS);
         pausedUntil = nowMillis() <= pausedUntil ? sent + PAUSE_MILLIS : pausedUntil;
       } catch (IOException e) {
         LOG.debug("Cannot extend the source's write pause: {}", e.toString());
         Outcome _ = decided.join();
+      } finally {
+        interruption.cancel(false);
       }
     }
     return pausedUntil;

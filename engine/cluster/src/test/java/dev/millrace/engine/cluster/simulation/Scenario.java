@@ -16,6 +16,7 @@ public enum Scenario implements LongFunction<Trace> {
   IMPORTS_WITH_REPLICAS(1, world -> new SlotImports(world, 1).play()),
   IMPORT_WITH_A_LATE_AOF(2, world -> new SlotImports(world, 0).loseImporterWhoseAofLags()),
   IMPORT_WITH_SLOW_FSYNCS(1, world -> new SlotImports(world, 0).importOntoSlowDisk()),
+  IMPORT_FROM_A_SILENT_SOURCE(2, world -> new SlotImports(world, 1).silenceSourceAtTheClaim()),
   SHUFFLED_ADDRESSES(Replacements::shuffleAddresses),
   EXCHANGED_ADDRESSES(Replacements::exchangeAddresses),
   LOST_VOLUME(Replacements::loseVolume),

@@ -5,6 +5,7 @@ import static dev.millrace.engine.simulation.InvariantViolation.unless;
 import dev.millrace.engine.simulation.machine.World;
 import java.time.Duration;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -77,6 +78,31 @@ final class SlotImports extends Run implements Member.Observer {
     target.service.disk.device().repair();
     cluster.await("the import does not complete", () -> target.self().slots().get(slot));
     recover();
+  }
+
+  /** The import is reported as completed as soon as its source is declared failed. */
+  void silenceSourceAtTheClaim() {
+    Member target = nodes.getFirst();
+    Member source = nodes.get(MASTERS - 1);
+    AtomicBoolean hasFailed = new AtomicBoolean();
+    cluster.observers.add(
+        new Member.Observer() {
+          @Override
+          public void logged(Member node, String line) {
+            if (line.contains("Claiming ")) {
+              faults.cut(List.of(source), nodes, 20_000);
+            } else if (node == target && line.matches(".*(as failing|FAIL message).*")) {
+              hasFailed.set(true);
+            }
+          }
+        });
+
+    startImport(target, source.self().slots().nextSetBit(0));
+    cluster.await("the source is not declared failed", hasFailed::get);
+    cluster.sleep(300);
+
+    String status = target.call("CLUSTER MIGRATION STATUS ALL").toString();
+    unless(status.contains("completed"), "the import still waits for its source: %s", status);
   }
 
   private void startWriters(int pauseMillisMax) {
