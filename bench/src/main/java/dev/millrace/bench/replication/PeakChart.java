@@ -91,6 +91,6 @@ final class PeakChart {
             .toList();
     return omitted.isEmpty()
         ? caption
-        : caption + " Not shown, because of steal: " + String.join(", ", omitted) + ".";
+        : caption + " Counted but not shown, because of steal: " + String.join(", ", omitted) + ".";
   }
 }

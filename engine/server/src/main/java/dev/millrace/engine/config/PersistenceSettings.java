@@ -27,9 +27,9 @@ public final class PersistenceSettings {
     NO
   }
 
-  /** Whether an automatic rewrite waits for the end of a write peak. */
+  /** Whether an automatic rewrite waits for the end of a write peak or a catch-up. */
   public enum PostponeRewrite {
-    /** While the percentage and the minimum size have their defaults. */
+    /** In a catch-up, and while the percentage and the minimum size have their defaults. */
     AUTO,
     YES,
     NO

@@ -68,14 +68,16 @@ record DueSnapshots(
     long rate = peak.bytesPerSecond();
     // The next check is a second from now.
     return rate > 0
-        && (waitsForCatchUp(nowMillis) || waitsForPeak(log))
+        && (waitsForCatchUp(log, nowMillis) || waitsForPeak(log))
         && bytesSinceBase + rate < log.retention().baseIntervalBytesMax(rate);
   }
 
-  /** Needs no spare room, because {@link CatchUpSpace} starts a base in time. */
-  private boolean waitsForCatchUp(long nowMillis) {
+  /** While the expected base fits, {@link CatchUpSpace} starts it in time. */
+  private boolean waitsForCatchUp(SegmentedLog log, long nowMillis) {
+    long total = store.log().bytesToRead(store.position().offset());
     return catchUp.isCatchingUp(nowMillis)
-        && settings.autoAofRewritePostpone.value() != PostponeRewrite.NO;
+        && settings.autoAofRewritePostpone.value() != PostponeRewrite.NO
+        && log.retention().roomBytes() > BaseRule.nextBaseBytes(total, snapshots.datasetBytes());
   }
 
   private boolean waitsForPeak(SegmentedLog log) {

@@ -365,8 +365,13 @@ final class Move implements Runnable {
     while (!awaitCondition(nowMillis() + PAUSE_MILLIS / 4, decided::isDone)) {
       task.waitsFor("the source has not confirmed that it has given up the slots");
       long sent = nowMillis();
-      // A silent source must not delay the report of an outcome that was decided without it.
-      CompletableFuture<Void> interruption = decided.thenRun(() -> close(connection));
+      // A silent source must not delay the report of success. After a loss it must still resume.
+      CompletableFuture<Void> interruption =
+          decided.thenAccept(outcome -> {
+            if (outcome == Outcome.OWNED) {
+              close(connection);
+            }
+          });
       try {
         connection.extendPause(PAUSE_MILLIS);
         pausedUntil = nowMillis() <= pausedUntil ? sent + PAUSE_MILLIS : pausedUntil;
