@@ -126,7 +126,7 @@ final class CatchUp extends ReplicaComparison {
         ProcessFacts replicaProcess = replica.facts();
         long fullSyncs = client.info("stats", "sync_full");
         replica.pauseAndDisconnect(client);
-        long leftAt = offset(client);
+        long leftAt = Replica.masterOffset(client);
         write(writer, client, megabytes);
         Thread.sleep(Duration.ofSeconds(restSeconds));
         Run run = timeReturn(master, replica, replicaProcess, leftAt);
@@ -151,8 +151,8 @@ final class CatchUp extends ReplicaComparison {
 
   private static void write(Load writer, PlainClient master, long megabytes)
       throws IOException, InterruptedException {
-    long end = offset(master) + (megabytes << 20);
-    while (offset(master) < end) {
+    long end = Replica.masterOffset(master) + (megabytes << 20);
+    while (Replica.masterOffset(master) < end) {
       var _ = writer.run(Long.MAX_VALUE, OPERATIONS_BETWEEN_CHECKS);
     }
   }
@@ -161,7 +161,7 @@ final class CatchUp extends ReplicaComparison {
       RunningServer master, Replica replica, ProcessFacts replicaProcess, long leftAt)
       throws IOException, InterruptedException {
     ProcessFacts masterProcess = master.facts();
-    long end = offset(master.client());
+    long end = Replica.masterOffset(master.client());
     long masterCpu = masterProcess.cpuMicrosWithChildren();
     long replicaCpu = replicaProcess.cpuMicrosWithChildren();
     long start = System.nanoTime();
@@ -179,10 +179,6 @@ final class CatchUp extends ReplicaComparison {
         (masterProcess.cpuMicrosWithChildren() - masterCpu) / 1e6,
         (replicaProcess.cpuMicrosWithChildren() - replicaCpu) / 1e6,
         replicaProcess.residentPeakBytes() / (double) (1 << 20));
-  }
-
-  private static long offset(PlainClient master) throws IOException {
-    return master.info("replication", "master_repl_offset");
   }
 
   @Override

@@ -117,7 +117,8 @@ public final class Replica implements AutoCloseable {
     return PlainClient.number(replication, "slave_repl_offset");
   }
 
-  private static long masterOffset(PlainClient master) throws IOException {
+  /** The offset that a replica of this master has to reach. */
+  public static long masterOffset(PlainClient master) throws IOException {
     return master.info("replication", "master_repl_offset");
   }
 

@@ -48,7 +48,7 @@ record DueSnapshots(
     if (log.isInMemory() || !hasGrown(log, baseBytes, total)) {
       return;
     }
-    if (mayWait(log, total - baseBytes, nowMillis)) {
+    if (mayWait(log, baseBytes, total, nowMillis)) {
       requests.postponeGrowth(true);
       return;
     }
@@ -64,17 +64,16 @@ record DueSnapshots(
    * Whether a rewrite may wait for the end of a catch-up or a write peak. Retention keeps the
    * segments anyway, so it would only shorten the next restart.
    */
-  private boolean mayWait(SegmentedLog log, long bytesSinceBase, long nowMillis) {
+  private boolean mayWait(SegmentedLog log, long baseBytes, long total, long nowMillis) {
     long rate = peak.bytesPerSecond();
     // The next check is a second from now.
     return rate > 0
-        && (waitsForCatchUp(log, nowMillis) || waitsForPeak(log))
-        && bytesSinceBase + rate < log.retention().baseIntervalBytesMax(rate);
+        && (waitsForCatchUp(log, total, nowMillis) || waitsForPeak(log))
+        && total - baseBytes + rate < log.retention().baseIntervalBytesMax(rate);
   }
 
   /** While the expected base fits, {@link CatchUpSpace} starts it in time. */
-  private boolean waitsForCatchUp(SegmentedLog log, long nowMillis) {
-    long total = store.log().bytesToRead(store.position().offset());
+  private boolean waitsForCatchUp(SegmentedLog log, long total, long nowMillis) {
     return catchUp.isCatchingUp(nowMillis)
         && settings.autoAofRewritePostpone.value() != PostponeRewrite.NO
         && log.retention().roomBytes() > BaseRule.nextBaseBytes(total, snapshots.datasetBytes());

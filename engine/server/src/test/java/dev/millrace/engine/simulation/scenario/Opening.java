@@ -42,7 +42,9 @@ record Opening(World world, Deployment deployment, Coverage coverage, Draw draw)
       coverage.add(Mechanism.PROMOTION_IN_A_CHAIN);
     }
     operator.replaceMasterBy(middle);
-    ending.await(last + " has the new replication ID", () -> idOf(last).equals(idOf(middle)));
+    ending.await(
+        last + " has the new replication ID",
+        () -> idOf(last).isPresent() && idOf(last).equals(idOf(middle)));
   }
 
   private static Optional<String> idOf(Member member) {
