@@ -72,11 +72,15 @@ record DueSnapshots(
         && total - baseBytes + rate < log.retention().baseIntervalBytesMax(rate);
   }
 
-  /** While the expected base fits, {@link CatchUpSpace} starts it in time. */
+  /**
+   * Needs spare room: the stream does not pause for a late base behind a save or a stock master.
+   */
   private boolean waitsForCatchUp(SegmentedLog log, long total, long nowMillis) {
     return catchUp.isCatchingUp(nowMillis)
         && settings.autoAofRewritePostpone.value() != PostponeRewrite.NO
-        && log.retention().roomBytes() > BaseRule.nextBaseBytes(total, snapshots.datasetBytes());
+        && log.retention().roomBytes()
+            > log.retention().autoBytes()
+                + 2 * BaseRule.nextBaseBytes(total, snapshots.datasetBytes());
   }
 
   private boolean waitsForPeak(SegmentedLog log) {

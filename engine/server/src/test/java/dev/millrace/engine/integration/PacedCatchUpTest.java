@@ -100,21 +100,28 @@ class PacedCatchUpTest {
 
   @ParameterizedTest
   @CsvSource({
-    "auto-aof-rewrite-postpone auto, true",
-    "auto-aof-rewrite-postpone no, false",
-    "aof-retention-size 16mb, false"
+    "auto-aof-rewrite-postpone auto, 2048, true",
+    "auto-aof-rewrite-postpone auto, 1024, false",
+    "auto-aof-rewrite-postpone no, 2048, false",
+    "aof-retention-size 16mb, 2048, false"
   })
   @Simulated
-  void aRewriteShouldWaitForTheEndOfACatchUpUnlessASettingForbidsIt(
-      String directive, boolean waits) {
+  void aRewriteShouldWaitForTheEndOfACatchUpUnlessASettingOrTheVolumeForbidsIt(
+      String directive, long volumeMegabytes, boolean waits) {
     SimulatedServer master = start("repl-transfer-max-rate 8mb", "min-replicas-max-lag 1");
-    SimulatedServer replica = follow(master, start("auto-aof-rewrite-min-size 8mb", directive));
+    SimulatedServer replica =
+        follow(master, start(volumeMegabytes * MB, "auto-aof-rewrite-min-size 8mb", directive));
     long before = replica.infoNumber("persistence", "aof_rewrites");
     replica.routeTo(master).stall();
     write(master, 40);
     sleepMillis(5000);
 
     miss(master, replica, 0);
+    eventually(() -> replica.offset() > 20 * MB);
+    // A short lull does not end the catch-up.
+    replica.routeTo(master).stall();
+    sleepMillis(2100);
+    replica.routeTo(master).resume();
     eventually(() -> replica.offset() > 32 * MB);
 
     assertThat(replica.infoNumber("persistence", "aof_rewrites") == before).isEqualTo(waits);
