@@ -157,7 +157,7 @@ final class Peak extends LatencyCommand {
     String head =
         format(
             """
-            ## A write peak with AOF rewrites, save points and a replica
+            ## A write peak with AOF rewrites and a replica
 
             Latency is counted from each request's scheduled time. CPU time and disk writes include \
             the server's forks, but not the replica. Lower is better.
