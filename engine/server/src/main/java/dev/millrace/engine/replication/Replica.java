@@ -1,6 +1,7 @@
 package dev.millrace.engine.replication;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.command.Client;
 import dev.millrace.engine.config.ReplicaOf;
@@ -127,6 +128,7 @@ public final class Replica {
   private long inputSeen;
   private @Nullable ReplicaSender sender;
   private ResyncAudit.@Nullable Entry resync;
+  private @Nullable ResyncDecision pendingFullSync;
 
   Replica(Client client) {
     this.client = client;
@@ -469,6 +471,15 @@ public final class Replica {
 
   void resync(ResyncAudit.@Nullable Entry value) {
     this.resync = value;
+  }
+
+  /** Why this connection got +DUALCHANNELSYNC; null once the second one has asked for the RDB. */
+  @Nullable ResyncDecision pendingFullSync() {
+    return pendingFullSync;
+  }
+
+  void pendingFullSync(@Nullable ResyncDecision value) {
+    pendingFullSync = value;
   }
 
   /**

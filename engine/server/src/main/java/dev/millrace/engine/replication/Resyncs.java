@@ -168,6 +168,7 @@ final class Resyncs {
     if (usesValkeyDualChannel(replica)) {
       // Do not record the resync yet. It is recorded when the replica requests the RDB over its
       // second connection.
+      replica.pendingFullSync(decision);
       replica.client().reply().simple("DUALCHANNELSYNC");
       return;
     }
@@ -280,7 +281,7 @@ final class Resyncs {
     BaseFile rest = null;
     if (channel.main() == null) {
       BaseResumptions.Result answer =
-          resumptions.decide(channel, decide(connection, null, -1), sources());
+          resumptions.decide(channel, takeDecisionFor(channel, connection), sources());
       rest = answer.rest();
       countUnlessResumed(rest);
       recordDecision(channel, answer.decision());
@@ -295,6 +296,20 @@ final class Resyncs {
     channel.resetTimeout(nowMillis);
     channel.client().replyMode(Client.ReplyMode.STREAM);
     rdbChannels.serve(channel, sender, announcement, rest);
+  }
+
+  /** Valkey pairs its connections only later, so the first is found by its announced address. */
+  private ResyncDecision takeDecisionFor(Replica channel, Connection connection) {
+    ResyncDecision decision = decide(connection, null, -1);
+    for (Client client : clients.all()) {
+      if (client.replica() instanceof Replica main
+          && main.pendingFullSync() != null
+          && main.name().equals(channel.name())) {
+        decision = main.pendingFullSync();
+        main.pendingFullSync(null);
+      }
+    }
+    return decision;
   }
 
   private ResyncDecision decide(Connection connection, @Nullable ReplicationId id, long start) {

@@ -72,7 +72,7 @@ class DualChannelTest {
   }
 
   @Test
-  void aFullSyncThatIsChosenAfterReadingTheAofShouldBeAnnounced() {
+  void aFullSyncThatIsChosenAfterReadingTheAofShouldBeAnnouncedAndRecordedWithItsReason() {
     try (InProcessServer master = InProcessServer.start();
         RespClient first = RespClient.connect(master.port())) {
       master.client().text("CONFIG", "SET", "repl-backlog-size", "16kb");
@@ -86,6 +86,10 @@ class DualChannelTest {
       String id = master.infoField("replication", "master_replid");
       String withinACommand = "1000";
       assertThat(first.text("PSYNC", id, withinACommand)).isEqualTo("DUALCHANNELSYNC");
+      try (RespClient second = RespClient.connect(master.port())) {
+        requestRdb(second);
+        assertThat(resyncs(master)).contains(id).doesNotContain("first-sync");
+      }
     }
   }
 
@@ -259,6 +263,7 @@ class DualChannelTest {
   }
 
   private static void handshake(RespClient first) {
+    assertThat(first.text("REPLCONF", "listening-port", "7001")).isEqualTo("OK");
     assertThat(first.text("REPLCONF", "capa", "eof", "capa", "psync2", "capa", "dual-channel"))
         .isEqualTo("OK");
     assertThat(first.text("REPLCONF", "version", "8.0.1")).isEqualTo("OK");
