@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.millrace.aof.retention.BaseClaim;
+import dev.millrace.aof.retention.BaseClaims;
 import dev.millrace.aof.retention.Claim;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -138,5 +139,17 @@ class BaseClaimsTest {
     fixture.log.retire();
 
     assertThat(offsets(fixture.log)).containsExactly(newest, claimed);
+  }
+
+  @Test
+  void aClaimShouldBeDurableBeforeTheNextRewrite() throws IOException {
+    long claimed = rewriteAndClaim();
+    fixture.log.retire();
+
+    for (long seed = 0; seed < 20; seed++) {
+      assertThat(BaseClaims.markedIn(fixture.store.afterPowerCut(new SplittableRandom(seed))))
+          .map(BaseClaim::offset)
+          .containsExactly(claimed);
+    }
   }
 }

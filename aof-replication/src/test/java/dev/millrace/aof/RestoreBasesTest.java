@@ -12,6 +12,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -134,5 +135,48 @@ class RestoreBasesTest {
     assertThat(log.bases()).hasSize(2);
     assertThat(log.held().start()).isZero();
     assertThat(recordedLimit()).isEqualTo(RetentionLimit.VOLUME);
+  }
+
+  @Test
+  void aBaseAtOffsetZeroShouldOutweighALedgerThatRecordsAnEmptyStart() throws IOException {
+    rewrite(1, 100);
+    fixture.store.put(new BaseName(0).fileName(), new byte[10]);
+
+    assertThat(restarted(fixture.ledger.reopened()).startsEmpty()).isFalse();
+  }
+
+  @Test
+  void withoutHistoryTheRestorablePeriodShouldBeginAtTheOnlyBase() throws IOException {
+    log.configure(OPTIONS.withRetention(0, 0));
+    rewrite(3, 100);
+
+    assertThat(log.oldestRestorableOffset()).isEqualTo(3 * SEGMENT_BYTES);
+  }
+
+  @Test
+  void basesThatJustFitShouldBeSpreadOverTheSegments() {
+    List<BaseInfo> spare =
+        LongStream.range(0, 10)
+            .mapToObj(i -> new BaseInfo(i * 1000, Path.of("base"), 100))
+            .toList();
+    Segment[] segments = {new Segment(new SegmentName(0))};
+
+    List<BaseInfo> surplus = RestoreBases.surplus(spare, segments, 10_000, 300);
+
+    assertThat(spare)
+        .filteredOn(base -> !surplus.contains(base))
+        .map(BaseInfo::offset)
+        .containsExactly(0L, 4000L, 8000L);
+  }
+
+  @Test
+  void aRewriteShouldWaitForAtMostAnEighthOfAnExplicitLimit() {
+    LogOptions auto = OPTIONS.withRetention(LogOptions.AUTO_RETENTION, Long.MAX_VALUE);
+    LogOptions eightySeconds = OPTIONS.withRetention(LogOptions.AUTO_RETENTION, 80_000);
+
+    assertThat(RestoreBases.intervalBytesMax(List.of(), auto, 500)).isEqualTo(1 << 30);
+    assertThat(RestoreBases.intervalBytesMax(List.of(), OPTIONS, 500))
+        .isEqualTo(RETENTION_BYTES / 8);
+    assertThat(RestoreBases.intervalBytesMax(List.of(), eightySeconds, 500)).isEqualTo(10 * 500);
   }
 }

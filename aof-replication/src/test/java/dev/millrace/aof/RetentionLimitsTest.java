@@ -160,4 +160,20 @@ class RetentionLimitsTest {
     }
     assertThat(deleted).isGreaterThan(1000);
   }
+
+  @ParameterizedTest
+  @CsvSource({"64, 1999, true", "65, 0, false", "1, 2000, false"})
+  void anAofInMemoryShouldKeepTwoSecondsUpToItsSize(long heldMb, long ageMillis, boolean isKept) {
+    Segment[] segments = {new Segment(new SegmentName(GB)), new Segment(new SegmentName(GB + MB))};
+    segments[0].seal(GB + MB, 0, 0, 0);
+
+    assertThat(Retention.reasonToRetireInMemory(segments, GB + heldMb * MB, ageMillis) == null)
+        .isEqualTo(isKept);
+  }
+
+  @Test
+  void anAofInMemoryShouldKeep256MegabytesForAConnectedReplica() {
+    assertThat(Retention.exceedsMemoryLimit(GB, GB + 256 * MB)).isFalse();
+    assertThat(Retention.exceedsMemoryLimit(GB, GB + 256 * MB + 1)).isTrue();
+  }
 }

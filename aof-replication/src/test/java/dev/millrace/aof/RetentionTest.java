@@ -16,6 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /**
  * Tests which files retention deletes. Also checks that corrupt segments are never sent to
@@ -363,5 +365,32 @@ class RetentionTest {
     assertThat(fixture.log.held().start()).isEqualTo(second.range().end());
     assertThat(fixture.log.openTransfer(second.range().start())).isNull();
     assertThat(fixture.log.segments().get(1).corrupt()).isTrue();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 2", "2, 0", "3, 0"})
+  void aCorruptSegmentShouldCostOnlyTheHistoryUpToItAndNothingThatARestartNeeds(
+      int corrupt, int firstKept) throws IOException {
+    LogFixture fixture = filled(new TestStream(1), LogFixture.OPTIONS);
+    List<Long> starts = fixture.log.segments().stream().map(each -> each.range().start()).toList();
+    adoptBase(fixture, starts.get(2));
+    fixture.log.checks().markBad(fixture.log.requireSegmentAt(starts.get(corrupt)), "is corrupt");
+
+    fixture.log.retire();
+
+    assertThat(fixture.log.segments().getFirst().range().start()).isEqualTo(starts.get(firstKept));
+  }
+
+  @Test
+  void earlierDeletionsShouldNotCountAsFreeSpaceAgain() throws IOException {
+    TestStream stream = new TestStream(1);
+    LogFixture fixture = filled(stream, NOTHING_KEPT);
+    adoptBase(fixture, stream.end());
+    fixture.store.setCapacity(fixture.store.used() + 1000);
+
+    fixture.log.retire();
+
+    assertThat(fixture.log.retention().roomBytes()).isEqualTo(1000);
+    assertThat(fixture.log.retention().roomBytesAt(stream.end() + 300)).isEqualTo(700);
   }
 }

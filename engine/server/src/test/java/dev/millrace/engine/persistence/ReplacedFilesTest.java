@@ -13,6 +13,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -51,6 +52,17 @@ class ReplacedFilesTest {
       kept.retainAll(intact(kept));
     }
     assertThat(intact(unrelated)).isEqualTo(unrelated);
+  }
+
+  @Test
+  void aFileShouldGoOnlyIfThatFreesSpaceOnTheVolumeThatLacksIt() throws IOException {
+    ReplacedFiles files = new ReplacedFiles(() -> directory.resolve("dump.rdb"));
+    List<Saved> saved = List.of(save("dump.rdb", 10, 1), save("dump.rdb", 20, 2));
+    Path otherVolume = Path.of("/proc");
+
+    assertThat(files.deleteOne(otherVolume)).isZero();
+    assertThat(intact(saved)).isEqualTo(saved);
+    assertThat(files.deleteOne(directory)).isEqualTo(10);
   }
 
   private Saved save(String suffix, int bytes, int second) throws IOException {
