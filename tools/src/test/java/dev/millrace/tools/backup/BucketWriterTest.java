@@ -125,6 +125,24 @@ class BucketWriterTest {
   }
 
   @Test
+  void anUploadThatIsNotInTheCatalogShouldGoOnlyIfItsWriterWasReplaced() throws IOException {
+    String unlisted = names("/base-").getFirst().substring(1).replace("/base-", "/base-999");
+    for (int generation = 1; generation <= 3; generation++) {
+      bucket.put(generation + unlisted, new byte[1], ObjectStore.Condition.NONE);
+    }
+
+    try (SteppedBackup second = new SteppedBackup(master, bucket, work, 2)) {
+      follow(second, 3);
+      second.takeBase();
+      follow(second, 3);
+      second.prune("--keep-for", "1s");
+      follow(second, 12);
+    }
+
+    assertThat(names(unlisted)).containsExactly(2 + unlisted, 3 + unlisted);
+  }
+
+  @Test
   void aFencedBackupProcessShouldStayFencedAfterItsUploadsArePruned() throws IOException {
     try (SteppedBackup second = new SteppedBackup(master, bucket, work, 2)) {
       follow(second, 3);
