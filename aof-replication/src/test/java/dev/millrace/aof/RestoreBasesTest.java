@@ -11,7 +11,9 @@ import dev.millrace.aof.retention.RetentionLimit;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
@@ -77,6 +79,27 @@ class RestoreBasesTest {
     assertThat(restarted(fixture.ledger.reopened()).oldestRestorableOffset()).isZero();
     assertThat(restarted(new MemoryLedger(List.of())).oldestRestorableOffset())
         .isEqualTo(SEGMENT_BYTES);
+  }
+
+  @Test
+  void theEmptyStartShouldSurviveAPowerCutAtAnyStepOfTheFirstRewrite() throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    List<Long> restorableFrom = new ArrayList<>();
+    fixture.store.observer =
+        _ -> {
+          for (int i = 0; i < 8; i++) {
+            SegmentedLog again =
+                LogFixture.open(
+                    fixture.store.afterPowerCut(random),
+                    fixture.ledger.afterPowerCut(random),
+                    OPTIONS);
+            restorableFrom.add(again.oldestRestorableOffset());
+          }
+        };
+
+    rewrite(1, 100);
+
+    assertThat(restorableFrom).containsOnly(0L);
   }
 
   @Test

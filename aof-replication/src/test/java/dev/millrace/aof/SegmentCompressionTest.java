@@ -191,6 +191,21 @@ class SegmentCompressionTest {
     assertThat(log.segments().getFirst().isCompressed()).isTrue();
   }
 
+  /** Readers do not take the AOF's lock, so one can arrive after the job's last check. */
+  @Test
+  @SuppressWarnings("NullAway") // an exchange involves no base
+  void l3_aReaderThatArrivesJustBeforeTheExchangeKeepsThePlainSegment() throws IOException {
+    segment(SMALL);
+    Segment plain = log.requireSegmentAt(0);
+    HeldSegments held =
+        new HeldSegments(store, ledger, () -> 0, null, new PendingDeletions(), List.of(plain));
+
+    assertThat(held.addReader(0)).isSameAs(plain);
+
+    assertThat(held.exchangeUnlessRead(plain, plain.compressed(100))).isFalse();
+    assertThat(held.all()).containsExactly(plain);
+  }
+
   @Test
   void retentionCanDeleteASegmentDuringCompression() throws IOException {
     segment(SMALL);

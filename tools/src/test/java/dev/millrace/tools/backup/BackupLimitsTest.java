@@ -109,6 +109,40 @@ class BackupLimitsTest {
     assertBeginsAt(baseSeconds.last());
   }
 
+  @ParameterizedTest
+  @EnumSource
+  void aPrunedBackupShouldResumeWithoutANewBase(Place where) throws IOException {
+    place = where;
+    start();
+    follow(2);
+    follow(2);
+    backup.takeBase();
+    baseSeconds.add(master.second());
+    follow(2);
+    backup.disconnect();
+    prune("--keep-size", 1L);
+
+    follow(2);
+    backup.disconnect();
+    sweep();
+
+    assertBeginsAt(baseSeconds.first());
+  }
+
+  @ParameterizedTest
+  @EnumSource
+  void keepForShouldKeepARecentBranchThatHasNoTimestamps(Place where) throws IOException {
+    place = where;
+    start();
+    backup.step();
+    master.restartEmpty();
+    follow(2);
+
+    backup.prune("--keep-for", "1d");
+
+    assertThat(backup.target.branches()).hasSize(2);
+  }
+
   @Test
   void aRestoreShouldHaveAllOfDeleteAfterEvenIfTheWriterRestarts() throws IOException {
     record(Place.BUCKET);

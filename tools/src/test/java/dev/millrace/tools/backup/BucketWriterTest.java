@@ -125,6 +125,18 @@ class BucketWriterTest {
   }
 
   @Test
+  void aTakeoverShouldDeleteNothingThatTheBackupStillUses() throws IOException {
+    backup.close();
+
+    backup = new SteppedBackup(master, bucket, work, 2);
+    follow(backup, 3 * (int) SteppedBackup.GRACE.toSeconds());
+    backup.disconnect();
+    backup.target.flush();
+
+    assertRestoresEverySecondUpTo(master.second());
+  }
+
+  @Test
   void anUploadThatIsNotInTheCatalogShouldGoOnlyIfItsWriterWasReplaced() throws IOException {
     String unlisted = names("/base-").getFirst().substring(1).replace("/base-", "/base-999");
     for (int generation = 1; generation <= 3; generation++) {

@@ -60,6 +60,41 @@ class LeftoverFilesTest {
   }
 
   @Test
+  void shouldKeepAnOperatorsFilesWhoseNamesResembleLeftovers() throws IOException {
+    List<Path> files =
+        Stream.of("temp-202701021200", "appendonlydir-replicas.saved/dump.rdb")
+            .map(directory::resolve)
+            .toList();
+    for (Path file : files) {
+      Files.createDirectories(file.getParent());
+      Files.writeString(file, "data");
+    }
+
+    InProcessServer.start(directory).close();
+
+    assertThat(files).allSatisfy(file -> assertThat(file).hasContent("data"));
+  }
+
+  @Test
+  void aStartWithoutAnAofShouldDeleteOnlyTheTemporaryFilesOfAnEarlierAof() throws IOException {
+    try (InProcessServer earlier = InProcessServer.start(directory)) {
+      earlier.client().call("SET", "k", "v");
+      earlier.client().call("BGREWRITEAOF");
+      await()
+          .until(() ->
+              earlier.infoNumber("persistence", "aof_rewrites") == 1
+                  && earlier.infoNumber("persistence", "aof_rewrite_in_progress") == 0);
+    }
+    Path aof = directory.resolve("appendonlydir");
+    String[] files = aof.toFile().list();
+    Files.createFile(aof.resolve("temp-base.rdb"));
+
+    InProcessServer.start(directory, "--appendonly", "no", "--save", "").close();
+
+    assertThat(aof.toFile().list()).containsExactlyInAnyOrder(files);
+  }
+
+  @Test
   void shouldKeepTheFileOfAServerThatIsSaving() throws IOException {
     try (InProcessServer saving =
         InProcessServer.start(directory, "--appendonly", "no", "--rdb-key-save-delay", "1000000")) {
