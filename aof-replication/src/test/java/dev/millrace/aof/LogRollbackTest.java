@@ -97,7 +97,9 @@ class LogRollbackTest {
     assertThat(fixture.log.openSegmentStart()).isEqualTo(fork.offset());
     assertThat(LogFixture.replayed(fixture.log, 0)).isEqualTo(stream.bytes(0, fork.offset()));
     assertThat(discardedBytes(fixture.store)).isEqualTo(stream.bytes(fork.offset(), stream.end()));
-    assertThat(fixture.log.bases()).allMatch(base -> base.offset() <= fork.offset());
+    assertThat(fixture.log.bases())
+        .map(BaseInfo::offset)
+        .isEqualTo(fork.offset() >= last ? List.of(last, middle) : List.of(middle));
     assertThat(fixture.log.history().idIsOwn()).isFalse();
 
     // Append the new master's writes. A restart must recover them, together with the data from
@@ -114,6 +116,7 @@ class LogRollbackTest {
     assertThat(again.recovery().report()).noneMatch(line -> line.contains("torn"));
     assertThat(again.recovery().end()).isEqualTo(fork.offset() + masterStream.end());
     long from = again.recovery().replayFrom();
+    assertThat(from).isEqualTo(fork.offset() >= last ? last : middle);
     ByteArrayOutputStream expected = new ByteArrayOutputStream();
     expected.writeBytes(stream.bytes(from, fork.offset()));
     expected.writeBytes(masterStream.bytes());

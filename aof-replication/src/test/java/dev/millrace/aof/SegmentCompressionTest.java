@@ -337,6 +337,16 @@ class SegmentCompressionTest {
   }
 
   @Test
+  void recoveryFromAnOlderSnapshotKeepsCompressedSegmentsEvenWithoutTheLedger() throws IOException {
+    compressedHistory(SMALL);
+
+    SegmentedLog started =
+        LogFixture.open(withoutNewestBase(), new MemoryLedger(List.of()), OPTIONS);
+
+    assertThat(read(started, 0)).isEqualTo(stream.bytes());
+  }
+
+  @Test
   void recoveryFromAnOlderSnapshotDecompressesLaterSegments() throws IOException {
     compressedHistory(SMALL);
     MemoryStore disk = withoutNewestBase();
