@@ -128,6 +128,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: 'The absent replica {{ $labels.slave_ip }}:{{ $labels.slave_port }} will need a full sync within 15 minutes.'
+      - alert: MillraceReplicaLacksHistory
+        expr: millrace_log_covers_replicas == 0 and on (job, instance) redis_slave_priority > 0
+        for: 30m
+        labels: {severity: warning}
+        annotations:
+          summary: 'If {{ $labels.instance }} were promoted, a replica that is absent or lags would need a full sync. See log_fetch_state in its INFO.'
       # Replace 3600 by the longest outage, in seconds, after which a replica must resume without a full sync.
       - alert: MillraceRetentionTooShort
         expr: millrace_log_retention_seconds < 3600

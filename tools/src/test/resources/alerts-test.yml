@@ -158,6 +158,22 @@ tests:
         eval_time: 20m
         exp_samples: [{labels: '{instance="a"}', value: 1}]
 
+  - name: a replica that lacks history alerts (a), but not while it fetches briefly (b), if it is never promoted (c), or behind a stock master (d)
+    interval: 1m
+    input_series:
+      - {series: 'millrace_log_covers_replicas{job="millrace",instance="a"}', values: 0+0x35}
+      - {series: 'redis_slave_priority{job="millrace",instance="a"}', values: 100+0x35}
+      - {series: 'millrace_log_covers_replicas{job="millrace",instance="b"}', values: 1+0x24 0+0x10}
+      - {series: 'redis_slave_priority{job="millrace",instance="b"}', values: 100+0x35}
+      - {series: 'millrace_log_covers_replicas{job="millrace",instance="c"}', values: 0+0x35}
+      - {series: 'redis_slave_priority{job="millrace",instance="c"}', values: 0+0x35}
+      - {series: 'millrace_log_covers_replicas{job="millrace",instance="d"}', values: -1+0x35}
+      - {series: 'redis_slave_priority{job="millrace",instance="d"}', values: 100+0x35}
+    promql_expr_test:
+      - expr: count by (instance) (ALERTS{alertstate="firing"})
+        eval_time: 35m
+        exp_samples: [{labels: '{instance="a"}', value: 1}]
+
   - name: a leader alerts for a missing copy (a), and for having no node and no voter to spare (b); a follower (c) and a whole group (d) do not
     interval: 1m
     input_series:

@@ -74,6 +74,11 @@ final class HeldBases {
     return beganAt;
   }
 
+  /** Records that the AOF has got an older segment. */
+  void extendedTo(long offset) {
+    beganAt = Math.min(beganAt, offset);
+  }
+
   /** Takes the bases of an AOF that was replaced on disk. */
   void replace(RecoveredLog found) {
     beganEmpty = found.beganEmpty() && found.bases().stream().allMatch(base -> base.start() > 0);

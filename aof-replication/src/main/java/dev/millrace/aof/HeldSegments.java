@@ -10,13 +10,16 @@ import dev.millrace.aof.retention.Headroom;
 import dev.millrace.aof.retention.Pin;
 import dev.millrace.aof.retention.PinSet;
 import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.backlog.Check;
 import dev.millrace.backlog.OffsetRange;
 import java.io.IOException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,11 +31,12 @@ import org.slf4j.LoggerFactory;
  * <p>Pinning is lock-free. It relies on {@code firstHeld}, the lowest offset that may still be
  * pinned. {@link #retireNext} raises that offset and then checks the pins, while {@link #pin} adds
  * its pin and then checks the offset. In a race, at least one thread sees the other's write, so no
- * pin is granted on a segment that is being deleted.
+ * pin is granted on a segment that is being deleted. {@link #prepend} lowers the offset only after
+ * it has listed the segment, so a pin that is granted always finds its segment.
  *
  * <p>Owned by: the holder of {@link SegmentedLog}'s lock, for {@link #replace}, {@link
- * #resetFirstHeld}, {@link #exchange} and the {@code retire…} methods. The other methods are
- * thread-safe and never block.
+ * #resetFirstHeld}, {@link #exchange}, {@link #prepend} and the {@code retire…} methods. The other
+ * methods are thread-safe and never block.
  */
 final class HeldSegments {
   private static final Logger LOG = LoggerFactory.getLogger(HeldSegments.class);
@@ -53,6 +57,7 @@ final class HeldSegments {
   // raised before a segment is deleted.
   private volatile long firstHeld;
   private volatile long roomBytes = Long.MAX_VALUE;
+  private final AtomicLong generation = new AtomicLong();
   private volatile long fullOffset = Long.MAX_VALUE;
   private volatile RetentionLimit lastLimit = RetentionLimit.SIZE;
 
@@ -240,6 +245,41 @@ final class HeldSegments {
     segments = all;
   }
 
+  /** Adds a sealed segment that ends where the first one begins (law L2). */
+  synchronized void prepend(Segment older) {
+    Check.that(
+        older.end(0) == segments[0].start(),
+        "a gap after a segment: found %d, expected %d",
+        older.end(0),
+        segments[0].start());
+    segments = withOlder(older);
+    firstHeld = older.start();
+    bases.extendedTo(older.start());
+  }
+
+  private Segment[] withOlder(Segment older) {
+    return Stream.concat(Stream.of(older), Arrays.stream(segments)).toArray(Segment[]::new);
+  }
+
+  /** The limit for which retention would delete a segment after {@link #prepend}, or null. */
+  @Nullable RetentionLimit limitAgainst(
+      Segment older, long written, LogOptions options, long freeBytes) {
+    Retention.Reason reason =
+        reason(
+            withOlder(older),
+            spareBases(written, options),
+            written,
+            neededFrom(written, options),
+            freeBytes,
+            options);
+    return reason == null ? null : reason.limit();
+  }
+
+  /** How often {@link #replace} has run. */
+  long generation() {
+    return generation.get();
+  }
+
   /**
    * Finds the segment at the offset and registers a reader. A segment with readers is not
    * compressed.
@@ -276,6 +316,7 @@ final class HeldSegments {
    * #resetFirstHeld}.
    */
   void replace(List<Segment> found) {
+    generation.incrementAndGet();
     segments = found.toArray(Segment[]::new);
   }
 
@@ -314,7 +355,7 @@ final class HeldSegments {
     long neededFrom = neededFrom(written, limits);
     List<BaseInfo> spare = spareBases(written, limits);
     Retention.Reason reason =
-        reason(spare, written, neededFrom, free < reservedBytes ? 0 : free, limits);
+        reason(segments, spare, written, neededFrom, free < reservedBytes ? 0 : free, limits);
     if (reason == null) {
       return false;
     }
@@ -393,19 +434,24 @@ final class HeldSegments {
   }
 
   private Retention.@Nullable Reason reason(
-      List<BaseInfo> spare, long written, long neededFrom, long freeBytes, LogOptions options) {
+      Segment[] all,
+      List<BaseInfo> spare,
+      long written,
+      long neededFrom,
+      long freeBytes,
+      LogOptions options) {
     long nowMillis = options.environment().monotonicMillis();
     // Spare bases count towards the free-space limit, but not towards the retention size.
     long spareBytes = spare.stream().mapToLong(BaseInfo::bytes).sum();
     return store.isInMemory()
-        ? Retention.reasonToRetireInMemory(segments, written, nowMillis)
+        ? Retention.reasonToRetireInMemory(all, written, nowMillis)
         : Retention.reasonToRetire(
-            segments,
+            all,
             basesWithout(spare),
             written,
             neededFrom,
             freeBytes - spareBytes,
-            RestoreBases.needsOldest(segments, bases.all(), written, options)
+            RestoreBases.needsOldest(all, bases.all(), written, options)
                 ? options.withRetention(Long.MAX_VALUE, options.retentionMillis())
                 : options,
             nowMillis);

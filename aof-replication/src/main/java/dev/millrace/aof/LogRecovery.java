@@ -94,6 +94,7 @@ final class LogRecovery {
       }
       SegmentedLog log = new SegmentedLog(options, store, ledger, scanner, clockMillis, found);
       late.add(log::recordPageCache);
+      log.retention().idsBeganAt(state.idsBeganAt());
       log.retention().baseClaims().restore();
       log.checks().readDoubts();
       // Delete old segments now only if disk space is low. We do not know yet which segments the
@@ -196,7 +197,9 @@ final class LogRecovery {
   private RecoveredLog beginFresh() throws IOException {
     ReplicationHistory history = ReplicationHistory.startingWith(ReplicationId.random(random));
     long now = clockMillis.getAsLong();
-    ledger.append(new LedgerRecord.Restarted(0, now));
+    LedgerRecord restarted = new LedgerRecord.Restarted(0, now);
+    ledger.append(restarted);
+    state.apply(restarted);
     ledger.append(new LedgerRecord.HistoryChanged(0, now, history));
     if (hadLedger) {
       // Otherwise a power failure could give the new stream the replication ID of the deleted one
@@ -241,10 +244,14 @@ final class LogRecovery {
       checks.add(SegmentCheck.read(store, link, scanner, link.equals(chain.last())));
     }
     readLedger();
-    if (listed == null && base == null && state.base(0) != null) {
+    long lostBase = listed == null && base == null ? state.indispensableBase() : -1;
+    if (lostBase >= 0) {
       // Without a manifest, the segments from offset 0 would pass for the whole dataset.
       throw new LogDamagedException(
-          new BaseName(0).fileName(), 0, "the base is missing", "restore it from a backup");
+          new BaseName(lostBase).fileName(),
+          lostBase,
+          "the base is missing",
+          "restore it from a backup");
     }
     checkBase(base);
     for (SegmentCheck check : checks.subList(0, checks.size() - 1)) {
@@ -253,7 +260,7 @@ final class LogRecovery {
     SegmentCheck last = checks.getLast();
     long end = last.openEnd(state, scanner, report);
     boolean clean = !ledgerLost && state.cleanStop() == end && end == last.fileEnd();
-    forkAtCleanStop(end);
+    ids().forkAtCleanStop(end);
     if (end < state.durable()) {
       requireLoadTruncated(last.name(), end, state.describeLostTail(end));
     }
@@ -262,23 +269,6 @@ final class LogRecovery {
     }
     markDoubts(ProvisionalSegments.of(files, listed), checks, end);
     return assemble(files, listed, base, chain, checks, end, clean);
-  }
-
-  /**
-   * Assigns a new replication ID to any AOF data past the ledger's final clean-shutdown record (law
-   * L5). Such data means that the ledger lost its later records, so the real ID is unknown. Call
-   * this before appending to the ledger, because a new record could hide the shutdown record.
-   */
-  private void forkAtCleanStop(long end) {
-    ReplicationHistory known = state.history();
-    long stop = state.cleanStop();
-    if (known != null && stop >= 0 && stop < end) {
-      LedgerRecord fork =
-          new LedgerRecord.HistoryChanged(
-              stop, clockMillis.getAsLong(), known.fork(ReplicationId.random(random), stop));
-      ledger.append(fork);
-      state.apply(fork);
-    }
   }
 
   /**
@@ -356,6 +346,10 @@ final class LogRecovery {
     }
     tailLost = true;
     report.add(problem + "; loading the rest because aof-load-truncated is yes");
+  }
+
+  private RecoveredIds ids() {
+    return new RecoveredIds(ledger, state, clockMillis.getAsLong(), random);
   }
 
   private void readLedger() throws IOException {
@@ -488,7 +482,7 @@ final class LogRecovery {
       }
     }
     List<Base> bases = adoptedBases(files, base);
-    ReplicationHistory history = history(bases.isEmpty(), end, clean, now);
+    ReplicationHistory history = ids().continueAt(end, bases.isEmpty(), clean && !terms.asMaster());
     List<SegmentInfo> infos =
         segments.stream()
             .map(s -> s.info(end))
@@ -570,31 +564,5 @@ final class LogRecovery {
       }
     }
     return List.copyOf(kept);
-  }
-
-  private ReplicationHistory history(boolean lacksBase, long end, boolean clean, long now)
-      throws IOException {
-    ReplicationHistory before = state.history();
-    if (clean && before != null && !terms.asMaster()) {
-      ledger.append(new LedgerRecord.Started(end, now));
-      return before;
-    }
-    // Switch to a new replication ID (law L5). Other servers may have more writes under the old ID:
-    // a replica that received writes which we lost, or a server started from a copy of this AOF.
-    // Replicas at or before this offset can still do a partial resync.
-    ReplicationId id = ReplicationId.random(random);
-
-    // If the AOF is empty, forget its old replication IDs. The server may load an RDB file next,
-    // and that file's data was not written under those IDs.
-    boolean isEmpty = lacksBase && end == 0;
-    ReplicationHistory forked =
-        before == null || isEmpty ? ReplicationHistory.startingWith(id) : before.fork(id, end);
-    // Record the new replication ID first, so that a crash in between cannot leave the old ID.
-    ledger.append(new LedgerRecord.HistoryChanged(end, now, forked));
-    ledger.append(new LedgerRecord.Started(end, now));
-    // Even after a clean stop: a power failure could lose the ID but keep a later record, and new
-    // writes would then count as those of the old ID.
-    ledger.sync();
-    return forked;
   }
 }

@@ -19,6 +19,7 @@ public final class LogRetention {
   private final HeldSegments segments;
   private final HeldBases bases;
   private volatile SpareFiles spareFiles = SpareFiles.NONE;
+  private volatile long idsBeganAt;
 
   LogRetention(SegmentedLog log, HeldSegments segments, HeldBases bases) {
     this.log = log;
@@ -80,8 +81,20 @@ public final class LogRetention {
   }
 
   /**
-   * The offset at which this AOF was created, for example by a full sync. No limit is to blame for
-   * the lack of earlier offsets.
+   * The lowest offset from which a replica can resume. After a restore, the AOF also holds writes
+   * whose replication IDs the server does not know.
+   */
+  public long resumableFrom() {
+    return Math.max(log.held().start(), idsBeganAt);
+  }
+
+  void idsBeganAt(long offset) {
+    idsBeganAt = offset;
+  }
+
+  /**
+   * The offset at which this AOF was created, for example by a full sync, or to which a {@link
+   * SegmentImport} has extended it. No limit is to blame for the lack of earlier offsets.
    */
   public long beganAt() {
     return bases.beganAt();

@@ -309,6 +309,7 @@ public final class SegmentedLog implements AutoCloseable {
   public void restart(BaseDraft draft, ReplicationHistory newHistory) throws IOException {
     replace(before -> {
       draft.finish();
+      retention.idsBeganAt(0);
       return LogStart.replaceAll(options, store, ledger, clockMillis, draft, newHistory);
     });
   }
@@ -505,6 +506,18 @@ public final class SegmentedLog implements AutoCloseable {
     }
   }
 
+  /** Runs a step once retention's pending deletions are done, and before it begins another. */
+  void afterDeletions(DiskStep step) throws IOException {
+    deletions.runExclusively(() -> {
+      deletions.finish();
+      step.run();
+    });
+  }
+
+  HeldSegments heldSegments() {
+    return segments;
+  }
+
   void restoreManifest() throws IOException {
     runLocked(manifest::restore);
   }
@@ -558,6 +571,7 @@ public final class SegmentedLog implements AutoCloseable {
         changed.signalAll();
         ledger.close();
         store.delete(CompressionJob.TEMPORARY);
+        store.delete(SegmentImport.TEMPORARY);
         store.close();
       }
     } finally {

@@ -95,6 +95,7 @@ public final class LedgerCodec {
       case LedgerRecord.Shortened r ->
           text(kind(to, 16).putLong(r.offset()).putLong(r.millis()), r.limit().name());
       case LedgerRecord.PageCache r -> text(kind(to, 17).putLong(r.millis()), r.id());
+      case LedgerRecord.IdsBegan r -> kind(to, 18).putLong(r.offset()).putLong(r.millis());
     }
     to.flip();
     to.putInt(0, checksum(to));
@@ -183,6 +184,7 @@ public final class LedgerCodec {
       case 16 ->
           new LedgerRecord.Shortened(in.getLong(), in.getLong(), RetentionLimit.valueOf(text(in)));
       case 17 -> new LedgerRecord.PageCache(in.getLong(), text(in));
+      case 18 -> new LedgerRecord.IdsBegan(in.getLong(), in.getLong());
       default -> throw new IllegalArgumentException("kind " + kind);
     };
   }

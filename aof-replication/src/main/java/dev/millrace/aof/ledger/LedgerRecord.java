@@ -100,6 +100,13 @@ public sealed interface LedgerRecord {
   record HistoryChanged(long offset, long millis, ReplicationHistory history)
       implements LedgerRecord {}
 
+  /**
+   * The server has started from an AOF without replication IDs, such as a restored one.
+   *
+   * @param offset where its first ID begins
+   */
+  record IdsBegan(long offset, long millis) implements LedgerRecord {}
+
   /** The decision on a replica's resync request. */
   record Resync(long millis, ResyncDecision decision) implements LedgerRecord {}
 

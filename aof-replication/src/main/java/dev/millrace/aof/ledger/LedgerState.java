@@ -26,6 +26,7 @@ public final class LedgerState {
   private boolean empty = true;
   private boolean beganEmpty;
   private long restartedAt = -1;
+  private long idsBeganAt;
   private LedgerRecord.@Nullable Shortened shortened;
   private String pageCacheId = "";
 
@@ -57,6 +58,7 @@ public final class LedgerState {
       case LedgerRecord.BaseAdopted b -> bases.put(b.offset(), b);
       case LedgerRecord.BaseRetired b -> bases.remove(b.offset());
       case LedgerRecord.HistoryChanged h -> history = h.history();
+      case LedgerRecord.IdsBegan began -> idsBeganAt = began.offset();
       case LedgerRecord.Cut cut -> cutAt(cut.offset());
       case LedgerRecord.Restarted r -> {
         checkpoints.clear();
@@ -66,6 +68,7 @@ public final class LedgerState {
         durable = 0;
         beganEmpty = false;
         restartedAt = r.offset();
+        idsBeganAt = 0;
         shortened = null;
       }
       case LedgerRecord.StoppedCleanly stop -> {
@@ -88,6 +91,7 @@ public final class LedgerState {
     sealed.values().removeIf(s -> s.end() > offset || s.segment() == offset);
     bases.keySet().removeIf(b -> b > offset);
     durable = Math.min(durable, offset);
+    idsBeganAt = Math.min(idsBeganAt, offset);
   }
 
   /**
@@ -132,9 +136,19 @@ public final class LedgerState {
    */
   public long beganAt(long firstSegment) {
     if (restartedAt >= 0) {
-      return restartedAt;
+      return Math.min(restartedAt, firstSegment);
     }
     return shortened == null ? firstSegment : 0;
+  }
+
+  /** The offset of the base that a replay needs even if the segments reach back to 0, or -1. */
+  public long indispensableBase() {
+    return bases.containsKey(0L) ? 0 : restartedAt > 0 ? restartedAt : -1;
+  }
+
+  /** See {@link LedgerRecord.IdsBegan}; 0 without such a record. */
+  public long idsBeganAt() {
+    return idsBeganAt;
   }
 
   /** The retention limit that made {@code offset} the oldest restorable one, or null. */

@@ -151,6 +151,7 @@ class LedgerTest {
     records.add(new LedgerRecord.BeganEmpty(10));
     records.add(new LedgerRecord.Shortened(80, 11, RetentionLimit.TIME));
     records.add(new LedgerRecord.PageCache(12, "boot and mount"));
+    records.add(new LedgerRecord.IdsBegan(100, 12));
     for (LedgerRecord record : records) {
       assertThat(decode(LedgerCodec.encode(record))).isEqualTo(record);
     }

@@ -80,6 +80,9 @@ abstract class Deployment {
     replica.stop();
   }
 
+  /** Makes Sentinels forget the servers that are down. */
+  void forgetAbsentServers() {}
+
   /** Starts a node that has lost its volume. */
   void startEmpty(Shard shard, Server node) throws Exception {
     node.start();
@@ -127,6 +130,7 @@ abstract class Deployment {
     List<String> lines = new ArrayList<>(directives.apply(node));
     lines.addAll(
         List.of("appendonly yes", "repl-diskless-sync-delay 0", "enable-debug-command yes"));
+    lines.addAll(site.nodeDirectives);
     if (site.plan.has(Feature.HOST_NAMES)) {
       lines.add("replica-announce-ip " + node.host);
     }

@@ -78,7 +78,8 @@ final class PairWithSentinels extends Deployment {
     startSentinel(atSameAddress ? lost : site.newServer(Server.Role.SENTINEL));
   }
 
-  private void forgetAbsentServers() {
+  @Override
+  void forgetAbsentServers() {
     monitors.forEach(sentinel -> sentinel.run("SENTINEL", "RESET", NAME));
   }
 

@@ -82,6 +82,14 @@ final class Server implements AutoCloseable {
     Files.write(directory.resolve("conf"), lines);
   }
 
+  /** Removes from the configuration file what Redis does not know. */
+  void removeOwnDirectives() throws IOException {
+    List<String> lines = new ArrayList<>(Files.readAllLines(directory.resolve("conf")));
+    lines.removeIf(
+        line -> line.matches("(http-port|tls-auto-reload-interval) .*|user .*millrace\\|.*"));
+    Files.write(directory.resolve("conf"), lines);
+  }
+
   void start() throws IOException {
     process =
         new ServerProcess(

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
@@ -16,6 +17,9 @@ final class Site implements AutoCloseable {
   final Access access;
   private final List<Server> servers = new CopyOnWriteArrayList<>();
   private Release release;
+
+  /** What every node gets in its configuration file, besides the directives of its deployment. */
+  final List<String> nodeDirectives = new ArrayList<>();
 
   Site(Plan plan, Jvm jvm, Path root) throws Exception {
     this.plan = plan;
@@ -32,6 +36,12 @@ final class Site implements AutoCloseable {
 
   Server newServer(Server.Role role) throws IOException {
     servers.add(new Server(role, servers.size(), () -> release, access, root));
+    return servers.getLast();
+  }
+
+  /** Adds a server that always runs this release, or another product. */
+  Server newServer(Server.Role role, Release own) throws IOException {
+    servers.add(new Server(role, servers.size(), () -> own, access, root));
     return servers.getLast();
   }
 

@@ -6,6 +6,7 @@ import dev.millrace.engine.cluster.state.SlotRange;
 import dev.millrace.engine.cluster.wire.Address;
 import dev.millrace.engine.cluster.wire.Body;
 import dev.millrace.engine.command.Pauses;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.keyspace.Keyspace;
 import dev.millrace.engine.memory.SlotHashing;
 import dev.millrace.engine.plugin.PluginContext;
@@ -105,6 +106,12 @@ final class ServerHost implements Host {
     if (!isLedByVoters()) {
       server().role().follow(new Directives(server().config()).replicationAddress(master));
     }
+  }
+
+  @Override
+  public void forgot(Address node) {
+    ReplicaOf address = new Directives(server().config()).replicationAddress(node);
+    server().replication().forgetNode(address.text());
   }
 
   @Override

@@ -63,6 +63,7 @@ final class ConsensusNode
   private final BusyWatch busy;
   private final ReplicaAbilities abilities;
   private @Nullable Member member;
+  private @Nullable Group lastGroup;
   private long ticks;
   private long retryAtTick = -1;
 
@@ -154,6 +155,16 @@ final class ConsensusNode
     betweenRounds(this::advance);
   }
 
+  private void forgetRemovedNodes(@Nullable Group group) {
+    if (group == null) {
+      return;
+    }
+    if (lastGroup != null && lastGroup.id().equals(group.id())) {
+      group.roster().forgottenSince(lastGroup.roster()).forEach(server.replication()::forgetNode);
+    }
+    lastGroup = group;
+  }
+
   void betweenRounds(Runnable work) {
     server.executor().execute(work);
   }
@@ -181,6 +192,7 @@ final class ConsensusNode
     // Refresh that offset even if no client is waiting, so that they get the leader's PINGs.
     long _ = server.replication().commit().refresh();
     Group group = current.group();
+    forgetRemovedNodes(group);
     if (group != null && current.state() == Member.State.LEADING) {
       host.leadShard(group);
     } else if (current.state() == Member.State.FOLLOWING) {

@@ -69,6 +69,7 @@ public final class Pauses {
 
   private static final byte[] REPLCONF = "replconf".getBytes(StandardCharsets.US_ASCII);
   private static final byte[] POSITION = "position".getBytes(StandardCharsets.US_ASCII);
+  private static final byte[] OTHER_REPLICAS = "other-replicas".getBytes(StandardCharsets.US_ASCII);
 
   private final ClientScheduler scheduler;
   private final ArrayDeque<Runnable> afterPause = new ArrayDeque<>();
@@ -149,7 +150,9 @@ public final class Pauses {
 
   /** A replica whose {@code REPLCONF position} had to wait would take its data for stale. */
   private static boolean isProbe(Request request) {
-    return request.argc() == 3 && request.is(0, REPLCONF) && request.is(1, POSITION);
+    return request.argc() == 3
+        && request.is(0, REPLCONF)
+        && (request.is(1, POSITION) || request.is(1, OTHER_REPLICAS));
   }
 
   /** The reason why all writes are paused, or NONE. */

@@ -18,6 +18,7 @@ import dev.millrace.engine.following.delay.DelayAtStart;
 import dev.millrace.engine.following.delay.DelayDirectives;
 import dev.millrace.engine.following.delay.LogReread;
 import dev.millrace.engine.following.delay.StreamIntake;
+import dev.millrace.engine.following.history.HistoryFetch;
 import dev.millrace.engine.following.link.CurrentLink;
 import dev.millrace.engine.following.link.MasterCheck;
 import dev.millrace.engine.following.link.MasterLinkSettings;
@@ -98,6 +99,8 @@ public final class Following implements AutoCloseable {
   private final ReplicaRole role;
   private final Failover failover;
   private final AgeWatch ageWatch;
+  private final HistoryFetch historyFetch;
+  private final MasterLinkSettings linkSettings;
   private final ObstacleReport obstacles;
   private final ConditionFile stuckFile;
   private final ConditionFile differsFile;
@@ -122,6 +125,7 @@ public final class Following implements AutoCloseable {
     this.storage = storage;
     this.masterSide = masterSide;
     this.link = link;
+    this.linkSettings = linkSettings;
     Config config = core.config();
     Dataset dataset = core.dataset();
     Clients clients = core.clients();
@@ -131,7 +135,14 @@ public final class Following implements AutoCloseable {
     rollbackProgress = new RollbackProgress(core.environment());
     ageWatch =
         new AgeWatch(
-            config, core.condition().age(), storage, link, linkSettings, executor, core.clock());
+            config,
+            core.condition().age(),
+            storage,
+            replication.replicas(),
+            link,
+            linkSettings,
+            executor,
+            core.clock());
     stuckFile = conditionFile(ConditionFile.Kind.STUCK, core, store, executor);
     differsFile = conditionFile(ConditionFile.Kind.DIFFERS, core, store, executor);
     limitFile =
@@ -209,6 +220,9 @@ public final class Following implements AutoCloseable {
             listeners);
     failover = masterSide.newFailover(role);
     obstacles = new ObstacleReport(link, role);
+    historyFetch =
+        new HistoryFetch(
+            config, storage, replication, link, linkSettings, ownership::wouldKeepHistory);
   }
 
   /**
@@ -340,7 +354,7 @@ public final class Following implements AutoCloseable {
 
   /** The replication commands, for both masters and replicas. */
   public CommandGroup commands() {
-    return masterSide.commands(role, failover, delay::delayedApply);
+    return masterSide.commands(role, failover, delay::delayedApply, linkSettings::ownAddress);
   }
 
   /** The Replication section of INFO. */
@@ -362,6 +376,7 @@ public final class Following implements AutoCloseable {
         out -> {
           facts.write(out, role);
           obstacles.write(out);
+          historyFetch.write(out);
         });
   }
 
@@ -382,12 +397,13 @@ public final class Following implements AutoCloseable {
 
   /**
    * Returns a periodic job that tracks this replica's data age. The job also tells the master
-   * whether this replica could accept writes after a failover.
+   * whether this replica could accept writes after a failover, and fetches older segments.
    */
   public Periodic statusJob() {
     return nowMillis -> {
       ageWatch.tick(nowMillis);
       obstacles.tick(nowMillis);
+      historyFetch.tick(nowMillis);
     };
   }
 
@@ -418,6 +434,7 @@ public final class Following implements AutoCloseable {
   /** Closes the master link at shutdown. Must not be called on the executor thread. */
   public void stop() throws InterruptedException {
     role.stop(executor);
+    executor.run(historyFetch::cancel);
     executor.run(ageWatch::stop);
   }
 
@@ -428,6 +445,7 @@ public final class Following implements AutoCloseable {
     delay.close();
     queue.close();
     ageWatch.close();
+    historyFetch.cancel();
     stuckFile.close();
     differsFile.close();
     limitFile.close();

@@ -1,5 +1,6 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.aof.SegmentImport;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.aof.format.TimeMark;
@@ -13,6 +14,7 @@ import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -22,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * Records when each part of the replication stream was written, for point-in-time recovery. The
  * timestamps are stored outside the stream (law L1), and a dedicated thread does the I/O (law L6).
  *
- * <p>Owned by: executor thread, except for {@link #awaitWritten}.
+ * <p>Owned by: executor thread, except for {@link #prepend} and {@link #awaitWritten}.
  */
 public final class WriteTimes {
   private static final Logger LOG = LoggerFactory.getLogger(WriteTimes.class);
@@ -35,6 +37,10 @@ public final class WriteTimes {
   private final Consumer<Runnable> executor;
   private final WriteBursts bursts;
   private final ExecutorService files;
+  // Held while the file is changed, which the fetching of older segments does too.
+  private final ReentrantLock writing = new ReentrantLock();
+
+  private volatile long servableFrom;
   private long restartsSeen;
   private long restorableSeen = -1;
   private long firstSeen = -1;
@@ -87,7 +93,7 @@ public final class WriteTimes {
     long first = log == null ? -1 : log.retention().firstOffset();
     if (firstSeen != first) {
       firstSeen = first;
-      update((file, open) -> findOldestServable(file, open.held().start()));
+      update(this::findOldestServable);
     }
   }
 
@@ -137,19 +143,51 @@ public final class WriteTimes {
     return oldest == null ? -1 : oldest.millis();
   }
 
-  private void findOldestServable(WriteTimesFile file, long heldFrom) throws IOException {
+  /** Sets the offset before which replicas get a full sync, even if the AOF reaches further. */
+  public void servableFrom(long offset) {
+    TimeMark oldest = oldestServable;
+    boolean isOutdated = offset < servableFrom || (oldest != null && oldest.offset() <= offset);
+    servableFrom = offset;
+    if (isOutdated) {
+      update(this::findOldestServable);
+    }
+  }
+
+  private long firstServable(SegmentedLog log) {
+    return Math.max(log.retention().resumableFrom(), servableFrom);
+  }
+
+  private void findOldestServable(WriteTimesFile file, SegmentedLog log) throws IOException {
     // A mark dates the bytes before its offset.
-    oldestServable = file.firstFrom(heldFrom + 1);
+    oldestServable = file.firstFrom(firstServable(log) + 1);
+  }
+
+  /**
+   * Adds the times of a fetched segment that ends at {@code end}, unless a full sync or a rollback
+   * has replaced the AOF meanwhile. Does I/O; any thread but the executor.
+   */
+  public void prepend(WriteTimesFile.Older times, long end, SegmentedLog log, SegmentImport source)
+      throws IOException {
+    writing.lock();
+    try {
+      if (source.isOfCurrentLog()) {
+        times.prepend(end);
+        findOldestServable(new WriteTimesFile(log.directory()), log);
+      }
+    } finally {
+      writing.unlock();
+    }
   }
 
   private void store(TimeMark mark) {
     update((file, log) -> {
-      long heldFrom = log.held().start();
-      file.append(mark, heldFrom);
+      file.append(mark, log.held().start());
       TimeMark servable = oldestServable;
       // Appending has dropped any marks beyond the new one.
-      if (servable == null || servable.offset() <= heldFrom || servable.offset() > mark.offset()) {
-        findOldestServable(file, heldFrom);
+      if (servable == null
+          || servable.offset() <= firstServable(log)
+          || servable.offset() > mark.offset()) {
+        findOldestServable(file, log);
       }
       TimeMark oldest = oldestRestorable;
       if (oldest == null || oldest.offset() < log.oldestRestorableOffset()) {
@@ -167,10 +205,13 @@ public final class WriteTimes {
     if (log != null && !log.isInMemory()) {
       // The queue is bounded (law L7). During a long disk stall, timestamps are dropped.
       offer(() -> {
+        writing.lock();
         try {
           update.run(new WriteTimesFile(log.directory()), log);
         } catch (IOException e) {
           report(e);
+        } finally {
+          writing.unlock();
         }
       });
     }

@@ -188,24 +188,77 @@ public final class WriteTimesFile implements ReplayTimes {
     return source.around(last.offset() + 1).stream().dropWhile(last::equals).toList();
   }
 
+  /** Begins the records of a segment that is added before the AOF's first one. */
+  public Older older() {
+    return new Older();
+  }
+
+  /** Collects records in a temporary file, which then becomes the start of this one. */
+  public final class Older implements AutoCloseable {
+    private final Path temporary = path.resolveSibling("times.older");
+    private @Nullable FileChannel file;
+    private long count;
+
+    private Older() {}
+
+    /** Adds the next record, in offset order. Any thread. */
+    public void add(TimeMark mark) throws IOException {
+      if (file == null) {
+        file = create(temporary);
+      }
+      write(file, count++, mark);
+    }
+
+    /** Puts the records in place of those before {@code end}. Counts as writing the times. */
+    public void prepend(long end) throws IOException {
+      if (file == null) {
+        return;
+      }
+      file.position(count * RECORD_BYTES);
+      try (FileChannel newer = FileChannel.open(path, StandardOpenOption.READ)) {
+        copyRest(newer, countBefore(newer, end) * RECORD_BYTES, file);
+      } catch (NoSuchFileException _) {
+        // Nothing has been recorded yet.
+      }
+      file.force(false);
+      Files.move(temporary, path, StandardCopyOption.ATOMIC_MOVE);
+    }
+
+    @Override
+    public void close() throws IOException {
+      if (file != null) {
+        file.close();
+        Files.deleteIfExists(temporary);
+      }
+    }
+  }
+
   public void delete() throws IOException {
     Files.deleteIfExists(path);
   }
 
   private void keepFrom(FileChannel file, long position) throws IOException {
     Path shorter = path.resolveSibling("times.new");
-    try (FileChannel copy =
-        FileChannel.open(
-            shorter,
-            StandardOpenOption.CREATE,
-            StandardOpenOption.TRUNCATE_EXISTING,
-            StandardOpenOption.WRITE)) {
-      for (long at = position; at < file.size(); ) {
-        at += file.transferTo(at, file.size() - at, copy);
-      }
+    try (FileChannel copy = create(shorter)) {
+      copyRest(file, position, copy);
       copy.force(false);
     }
     Files.move(shorter, path, StandardCopyOption.ATOMIC_MOVE);
+  }
+
+  private static FileChannel create(Path temporary) throws IOException {
+    return FileChannel.open(
+        temporary,
+        StandardOpenOption.CREATE,
+        StandardOpenOption.TRUNCATE_EXISTING,
+        StandardOpenOption.WRITE);
+  }
+
+  private static void copyRest(FileChannel file, long position, FileChannel copy)
+      throws IOException {
+    for (long at = position; at < file.size(); ) {
+      at += file.transferTo(at, file.size() - at, copy);
+    }
   }
 
   /**

@@ -29,16 +29,19 @@ final class AbsenceWatch {
   // write burst, a replica's offset can drop out of the retained stream within one second.
   private static final long CHECK_BYTES = 256 << 10;
 
+  // A promoted server knows the offsets that replicas had a moment ago. Those that were connected
+  // get this long to connect again, before the server log calls any of them lost.
+  private static final long PROMOTION_MILLIS = 3000;
+
   private final Replication replication;
   private final AbsentReplicas absent;
+  private final InheritedReplicas inherited;
   private final ReplicasOnDisk disk;
   private final BooleanSupplier isLogKept;
   private final LongSupplier backlogBytes;
   private final OutageWindow window;
 
-  // This server's role when its replicas were last connected: true for a master, false for a
-  // replica with sub-replicas.
-  private boolean wasMaster;
+  private long replicaUntilMillis = Long.MIN_VALUE;
   private long checkedMillis;
   private long checkedOffset;
 
@@ -57,6 +60,7 @@ final class AbsenceWatch {
       LongSupplier backlogBytes) {
     this.replication = replication;
     this.absent = replication.replicas().absent();
+    this.inherited = replication.replicas().inherited();
     this.window = window;
     this.disk = disk;
     this.isLogKept = isLogKept;
@@ -74,13 +78,13 @@ final class AbsenceWatch {
       return;
     }
     ReplicasFile.Content found = disk.read();
-    wasMaster = found.wasMaster();
     found.replicas().forEach(absent::add);
     for (AbsentReplica replica : absent.all()) {
       if (replica.reported() != Outlook.State.LOST) {
         absent.grant(Grace.of(replica, replication.offset(), nowMillis));
       }
     }
+    inherited.restore(found, replication.offset(), nowMillis);
     replication.claims().restore(nowMillis);
     replication.claims().update(nowMillis);
   }
@@ -99,26 +103,29 @@ final class AbsenceWatch {
     // Take the role from the configuration, not the link: a replica that is shutting down has
     // already closed its link.
     boolean isMaster = !role.master().isSet();
-    LinkStatus link = role.link();
     if (isMaster) {
-      wasMaster = true;
-    } else if (wasMaster && link != null && link.isConnected()) {
-      // This former master is now a replica, so forget its disconnected replicas. Each of them
-      // either follows the new master or will reconnect to this server.
-      absent.forgetAll();
-      wasMaster = false;
+      // A replica may also become a master by being started as one.
+      replication.promoted();
+    } else {
+      replicaUntilMillis = nowMillis;
     }
     replication.claims().update(nowMillis);
-    boolean isSteppingDown = wasMaster && !isMaster;
-    if (!isSteppingDown && !absent.all().isEmpty() && isCheckDue(nowMillis)) {
+    boolean isSteppingDown = inherited.isOwnList() && !isMaster;
+    boolean isJustPromoted = isMaster && nowMillis < replicaUntilMillis + PROMOTION_MILLIS;
+    if (!isSteppingDown && !isJustPromoted && !absent.all().isEmpty() && isCheckDue(nowMillis)) {
       checkedMillis = nowMillis;
       checkedOffset = replication.offset();
       ResyncSources sources = replication.resyncs().sources();
       absent.update(replica -> report(replica, outlook(replica, sources, nowMillis), sources));
     }
     if (isLogKept.getAsBoolean()) {
-      disk.update(wasMaster, absent.all(), replication.replicas().positions());
+      disk.update(state());
     }
+  }
+
+  private ReplicasOnDisk.State state() {
+    return new ReplicasOnDisk.State(
+        inherited.isOwnList(), absent.all(), replication.replicas().positions(), inherited.all());
   }
 
   private boolean isCheckDue(long nowMillis) {
@@ -169,7 +176,7 @@ final class AbsenceWatch {
   private static String advice(AbsentReplica replica, Outlook lost, ResyncSources sources) {
     boolean isBeforeLog = lost.rule() == ResyncDecision.Rule.BEFORE_LOG;
     if (isBeforeLog && replica.offset() < sources.logBeganAt()) {
-      return " This server's AOF began after its offset, for example with a full sync.";
+      return " This server's AOF began after its offset: with a full sync, with CONFIG SET appendonly yes, or after a promotion with appendonly no.";
     }
     if (isBeforeLog && sources.logLimit() == RetentionLimit.BAD_SEGMENT) {
       return " A segment that it needs is missing or corrupt.";
@@ -220,24 +227,23 @@ final class AbsenceWatch {
   }
 
   /**
-   * Saves the list of replicas now. Requires {@link #isSaved}.
+   * Saves the list of replicas now, if it outlives a restart.
    *
-   * @param then called later with the error, or with null once the list is on disk
+   * @param then called with the error, or with null once the list is on disk
    */
   void save(Consumer<@Nullable String> then) {
-    disk.update(wasMaster, absent.all(), replication.replicas().positions());
-    disk.save(then);
-  }
-
-  /** Whether the list of replicas is persisted across restarts. */
-  boolean isSaved() {
-    return isLogKept.getAsBoolean();
+    if (isLogKept.getAsBoolean()) {
+      disk.update(state());
+      disk.save(then);
+    } else {
+      then.accept(null);
+    }
   }
 
   /** Saves the replicas' final offsets. Does I/O. */
   void close() {
     if (isLogKept.getAsBoolean()) {
-      disk.close(wasMaster, absent.all(), replication.replicas().positions());
+      disk.close(state());
     }
   }
 }

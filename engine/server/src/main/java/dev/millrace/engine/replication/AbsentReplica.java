@@ -50,6 +50,10 @@ record AbsentReplica(
     return new AbsentReplica(address, id, offset, sentOffset, millis, reported);
   }
 
+  AbsentReplica withOffset(long acknowledged) {
+    return new AbsentReplica(address, id, acknowledged, sentOffset, sinceMillis, reported);
+  }
+
   AbsentReplica withReported(Outlook.State state) {
     return new AbsentReplica(address, id, offset, sentOffset, sinceMillis, state);
   }

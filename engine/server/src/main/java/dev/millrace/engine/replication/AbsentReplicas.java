@@ -7,6 +7,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The list of disconnected replicas, with at most one entry per address. The AOF is retained for a
@@ -46,6 +47,28 @@ final class AbsentReplicas {
       entries.remove(Collections.min(entries, LEAST_USEFUL_FIRST));
     }
     entries.add(replica);
+  }
+
+  /** Whether {@link #add} would evict nothing. */
+  boolean hasRoom() {
+    return entries.size() < ENTRIES_MAX;
+  }
+
+  /** The entries with their grace periods. */
+  List<KnownReplica> asKnown() {
+    return entries.stream()
+        .map(each -> new KnownReplica(KnownReplica.Status.ABSENT, each, graceOf(each.address())))
+        .toList();
+  }
+
+  /** The grace period of the replica with this address; null if none is running. */
+  @Nullable Grace graceOf(ReplicaOf address) {
+    for (Grace grace : graces) {
+      if (grace.replica().address().equals(address)) {
+        return grace;
+      }
+    }
+    return null;
   }
 
   /** Starts the grace period of a replica that has just disconnected. */
@@ -92,6 +115,25 @@ final class AbsentReplicas {
   boolean forget(ReplicaOf address) {
     graces.removeIf(grace -> grace.replica().address().equals(address));
     return entries.removeIf(each -> each.address().equals(address));
+  }
+
+  /**
+   * Updates the entry of a replica that is connected to one of this server's replicas. It stays
+   * listed, because that server may be about to leave.
+   */
+  void followsAnother(AbsentReplica position, long end, long nowMillis) {
+    for (int i = 0; i < entries.size(); i++) {
+      if (entries.get(i).address().equals(position.address())) {
+        entries.set(i, position.withReported(entries.get(i).reported()));
+        graces.removeIf(grace -> grace.replica().address().equals(position.address()));
+        grant(Grace.of(position, end, nowMillis));
+      }
+    }
+  }
+
+  /** Removes the entry of a replica that another server answers for. Its grace period continues. */
+  void unlist(ReplicaOf address) {
+    entries.removeIf(each -> each.address().equals(address));
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.millrace.engine.admin.info.InfoSection;
 import dev.millrace.engine.admin.info.ReplicationInfo;
 import dev.millrace.engine.command.CommandGroup;
 import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.config.ReplicationSettings;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.core.Core;
@@ -40,6 +41,7 @@ public final class MasterSide implements AutoCloseable {
   private final BackgroundThread saver;
   private final AbsenceWatch absences;
   private final LagWatch lags;
+  private final ReplicaListCommand replicaList;
   private final MinReplicas minReplicas;
 
   /** Creates the master side. Call before the threads of {@code storage} start. */
@@ -97,6 +99,7 @@ public final class MasterSide implements AutoCloseable {
             core.clock());
     feederPacing = new FeederPacing(feeder, pace, store, written, replication, order);
     lags = new LagWatch(core.environment(), replication, settings);
+    replicaList = new ReplicaListCommand(replication, lags);
     minReplicas = new MinReplicas(replication.replicas(), lags::lagMillis, settings);
     saver = new BackgroundThread(core.environment(), core.requests()::submit);
     absences =
@@ -160,6 +163,7 @@ public final class MasterSide implements AutoCloseable {
     return now -> {
       absences.tick(role, now);
       lags.tick(now);
+      replicaList.tick(now);
     };
   }
 
@@ -182,9 +186,13 @@ public final class MasterSide implements AutoCloseable {
    *
    * @param delayed supplies the {@link ApplyControl} on a delayed replica, and null on any other
    *     server
+   * @param self supplies {@link ReplicaList#ownAddress}
    */
   public CommandGroup commands(
-      Role role, Failover failover, Supplier<@Nullable ApplyControl> delayed) {
+      Role role,
+      Failover failover,
+      Supplier<@Nullable ApplyControl> delayed,
+      Supplier<ReplicaOf> self) {
     return table ->
         table.addAll(
             new ReplicationCommands(
@@ -194,7 +202,8 @@ public final class MasterSide implements AutoCloseable {
                 core.shutdown(),
                 core.config().replication,
                 core.dataset().keyspace.skipped(),
-                offset -> position(role, offset)),
+                offset -> position(role, offset),
+                call -> replicaList.run(call, self.get())),
             new MillraceCommand(
                 replication,
                 role,
@@ -202,7 +211,8 @@ public final class MasterSide implements AutoCloseable {
                 storage.writeTimes(),
                 core.clients(),
                 delayed,
-                absences,
+                new ForgetCommand(
+                    replication.replicas().absent(), absences, replicaList, core.clients()),
                 core.scripts().once()));
   }
 

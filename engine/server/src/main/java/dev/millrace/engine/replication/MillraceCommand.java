@@ -10,7 +10,6 @@ import dev.millrace.aof.resync.ResyncDecision;
 import dev.millrace.aof.resync.ResyncEnd;
 import dev.millrace.backlog.OffsetRange;
 import dev.millrace.backlog.ReplicationHistory;
-import dev.millrace.engine.admin.clients.Waiting;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Clients;
@@ -21,7 +20,6 @@ import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.HelpText;
 import dev.millrace.engine.command.once.OnceCommand;
-import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.persistence.DigestsAtOffset;
 import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.protocol.ReplyWriter;
@@ -49,8 +47,7 @@ public final class MillraceCommand implements CommandGroup {
   private final TimesCommand times;
   private final ApplyCommand apply;
   private final OnceCommand once;
-  private final AbsenceWatch absences;
-  private final Clients clients;
+  private final ForgetCommand forget;
 
   MillraceCommand(
       Replication replication,
@@ -59,10 +56,9 @@ public final class MillraceCommand implements CommandGroup {
       WriteTimes writeTimes,
       Clients clients,
       Supplier<@Nullable ApplyControl> delayed,
-      AbsenceWatch absences,
+      ForgetCommand forget,
       OnceCommand once) {
-    this.absences = absences;
-    this.clients = clients;
+    this.forget = forget;
     this.once = once;
     this.replication = replication;
     this.role = role;
@@ -145,7 +141,7 @@ public final class MillraceCommand implements CommandGroup {
                     .complexity("O(1)")
                     .summary("Removes a replica that will not return from the absent replicas.")
                     .arguments(Argument.of("ip", "string"), Argument.of("port", "integer"))
-                    .handledBy(this::forget))
+                    .handledBy(forget::run))
             .subcommand(
                 subcommand("guard", 3)
                     .complexity("O(1)")
@@ -212,29 +208,6 @@ public final class MillraceCommand implements CommandGroup {
         .flags(ADMIN, NOSCRIPT, LOADING, STALE)
         .group("server")
         .since("7.0.0");
-  }
-
-  private void forget(Call call) {
-    long port = call.longArgument(3);
-    if (port < 0 || port > 65_535) {
-      throw new CommandError("ERR Invalid port");
-    }
-    ReplicaOf address = new ReplicaOf(call.text(2), (int) port);
-    boolean wasListed = replication.replicas().absent().forget(address);
-    if (!wasListed || !absences.isSaved()) {
-      call.reply().integer(wasListed ? 1 : 0);
-      return;
-    }
-    Waiting waiting = Waiting.begin(clients, call);
-    absences.save(failure -> waiting.end(client -> writeForgotten(client.reply(), failure)));
-  }
-
-  private static void writeForgotten(ReplyWriter reply, @Nullable String failure) {
-    if (failure == null) {
-      reply.integer(1);
-    } else {
-      reply.error("ERR the replica is forgotten, but a restart would list it again: " + failure);
-    }
   }
 
   private void guard(Call call) {

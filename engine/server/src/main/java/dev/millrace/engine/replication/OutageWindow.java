@@ -2,10 +2,12 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.resync.ResyncPolicy;
+import dev.millrace.backlog.ReplicationHistory;
 import dev.millrace.engine.admin.info.InfoWriter;
 import dev.millrace.engine.persistence.WriteTimes;
 import dev.millrace.engine.pipeline.Clock;
 import dev.millrace.engine.pipeline.ReplicationStream;
+import java.util.List;
 
 /**
  * Reports how long an outage of a replica the AOF covers: as it is now, and at the present write
@@ -38,6 +40,15 @@ final class OutageWindow {
       rate.restart();
     }
     rate.sample(stream.offset(), nowMillis);
+    times.servableFrom(servableFrom());
+  }
+
+  /** The offset before which the gap is too costly, or the replication IDs may be forgotten. */
+  private long servableFrom() {
+    List<ReplicationHistory.Earlier> ids = replication.history().earlier();
+    long knownFrom = ids.size() < ReplicationHistory.EARLIER_MAX ? 0 : ids.getLast().validUpTo();
+    return Math.max(
+        knownFrom, stream.offset() - ResyncPolicy.allowedGap(replication.resyncs().sources()));
   }
 
   /** How fast the replication stream grows. */

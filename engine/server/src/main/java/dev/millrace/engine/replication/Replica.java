@@ -126,6 +126,7 @@ public final class Replica {
   private long ackMillis;
   private long queuedMillis;
   private long inputSeen;
+  private long forgottenMillis = Long.MIN_VALUE;
   private @Nullable ReplicaSender sender;
   private ResyncAudit.@Nullable Entry resync;
   private @Nullable ResyncDecision pendingFullSync;
@@ -443,6 +444,11 @@ public final class Replica {
         Outlook.State.RESUMABLE);
   }
 
+  /** As {@link #position}, but null for a tool, and for a connection that is stale. */
+  @Nullable AbsentReplica listedPosition() {
+    return isServer() && !isSuperseded() ? position() : null;
+  }
+
   /** The offset of the next byte to send; {@link Long#MAX_VALUE} until it is known. */
   long sentOffset() {
     boolean isStarted =
@@ -478,6 +484,15 @@ public final class Replica {
   /** The replica's sender; null before PSYNC or SYNC. */
   @Nullable ReplicaSender sender() {
     return sender;
+  }
+
+  /** When it was decided that the end of this connection does not make the replica absent. */
+  long forgottenMillis() {
+    return forgottenMillis;
+  }
+
+  void forgotten(long nowMillis) {
+    forgottenMillis = nowMillis;
   }
 
   /** The audit entry for this replica's resync; null before PSYNC or SYNC. */

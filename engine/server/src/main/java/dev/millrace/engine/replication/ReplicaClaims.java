@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tells the AOF which offsets to retain for replicas, both connected and in their {@link Grace}
- * period. Backups and slot imports count as replicas here.
+ * period, and for the {@link InheritedReplicas}. Backups and slot imports count as replicas here.
  *
  * <p>Owned by: executor thread.
  */
@@ -68,6 +68,7 @@ final class ReplicaClaims {
       }
     }
     replicas.absent().graces().forEach(grace -> claims.add(grace.claim()));
+    claims.addAll(replicas.inherited().claims(nowMillis, graceMillis.getAsLong()));
     open.retention().claim(claims);
   }
 
@@ -77,14 +78,13 @@ final class ReplicaClaims {
    */
   @Nullable Headroom graceOf(AbsentReplica replica, long end, long nowMillis) {
     SegmentedLog open = log.log();
-    for (Grace grace : replicas.absent().graces()) {
-      if (open != null && grace.replica().address().equals(replica.address())) {
-        Headroom bytes = open.retention().headroom(grace.claim(), end);
-        return bytes == null
-            ? null
-            : bytes.withTimeLimit(graceMillis.getAsLong(), nowMillis - grace.sinceMillis());
-      }
+    Grace grace = replicas.absent().graceOf(replica.address());
+    if (open == null || grace == null) {
+      return null;
     }
-    return null;
+    Headroom bytes = open.retention().headroom(grace.claim(), end);
+    return bytes == null
+        ? null
+        : bytes.withTimeLimit(graceMillis.getAsLong(), nowMillis - grace.sinceMillis());
   }
 }

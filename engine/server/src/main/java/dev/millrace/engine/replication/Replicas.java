@@ -6,6 +6,8 @@ import dev.millrace.engine.config.ReplicaOf;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +20,11 @@ public final class Replicas {
   // second.
   private static final long SILENT_MILLIS = 3000;
 
+  // A cluster readmits a forgotten node after this time, if other nodes still know it.
+  private static final long FORGOTTEN_MILLIS = 60_000;
+
   private final AbsentReplicas absent = new AbsentReplicas();
+  private final InheritedReplicas inherited = new InheritedReplicas(absent);
   private final List<Replica> attached = new ArrayList<>();
   private final List<Replica> channels = new ArrayList<>();
   private boolean anyEverAttached;
@@ -78,6 +84,43 @@ public final class Replicas {
     return absent;
   }
 
+  /** The other replicas of this server's master. */
+  public InheritedReplicas inherited() {
+    return inherited;
+  }
+
+  /** Called when this server's link to a master comes up. */
+  public void linked(long nowMillis) {
+    if (inherited.isOwnList()) {
+      // The demotion is disconnecting these, and the new master answers for them.
+      attached.forEach(each -> each.forgotten(nowMillis));
+    }
+    inherited.linked();
+  }
+
+  /** The {@link ReplicaList} that this server sends to its master: its connected replicas. */
+  public String listForMaster(ReplicaOf self, ReplicationId id, long nowMillis) {
+    Stream<KnownReplica> connected =
+        positions().stream()
+            .map(each -> each.afterCrash(each.sinceMillis()))
+            .map(each -> new KnownReplica(KnownReplica.Status.CURRENT, each, null));
+    return ReplicaList.format(self, id, connected, nowMillis);
+  }
+
+  /** See {@link Replication#forgetNode}. */
+  void forgetNode(String address, long nowMillis) {
+    Predicate<ReplicaOf> isNode = each -> each.text().equals(address);
+    absent.all().stream()
+        .map(AbsentReplica::address)
+        .filter(isNode)
+        .toList()
+        .forEach(absent::forget);
+    inherited.forget(isNode);
+    attached.stream()
+        .filter(each -> isNode.test(each.announced()))
+        .forEach(each -> each.forgotten(nowMillis));
+  }
+
   /**
    * The positions from which the attached replicas could partially resync. Excludes tools such as
    * backups.
@@ -85,8 +128,8 @@ public final class Replicas {
   List<AbsentReplica> positions() {
     List<AbsentReplica> positions = new ArrayList<>();
     for (Replica replica : attached) {
-      AbsentReplica position = replica.position();
-      if (position != null && position.isServer() && !replica.isSuperseded()) {
+      AbsentReplica position = replica.listedPosition();
+      if (position != null) {
         positions.add(position);
       }
     }
@@ -118,7 +161,8 @@ public final class Replicas {
    */
   void detach(Replica replica, long end, long nowMillis) {
     AbsentReplica position = attached.remove(replica) ? replica.position() : null;
-    if (position != null && (!position.isServer() || replica.isSuperseded())) {
+    boolean isForgotten = replica.ackMillis() < replica.forgottenMillis() + FORGOTTEN_MILLIS;
+    if (position != null && (!position.isServer() || replica.isSuperseded() || isForgotten)) {
       absent.grant(Grace.of(position, end, nowMillis));
     } else if (position != null && at(position.address()) == null) {
       absent.add(position);

@@ -10,6 +10,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.UnaryOperator;
 
 /**
  * The file next to the AOF directory that persists replica positions across restarts. It exists
@@ -18,8 +19,10 @@ import java.util.List;
  *
  * <pre>
  * millrace-replicas 1 master|replica
- * host port replication-id offset sent-offset since-millis reported      one line per replica
+ * host port replication-id offset sent-offset since-millis reported [status]
  * </pre>
+ *
+ * <p>There is one line per replica. Those with a status are the {@link InheritedReplicas}.
  *
  * <p>Any thread except the executor.
  */
@@ -36,7 +39,20 @@ final class ReplicasFile {
    * @param wasMaster whether this server was a master while the listed replicas were connected;
    *     false if it was itself a replica
    */
-  record Content(boolean wasMaster, List<AbsentReplica> replicas) {}
+  record Content(boolean wasMaster, List<AbsentReplica> replicas, List<KnownReplica> inherited) {
+    static final Content EMPTY = new Content(false, List.of(), List.of());
+
+    /** Converts between the monotonic clock and the file's Unix times. */
+    Content shifted(long millis) {
+      UnaryOperator<AbsentReplica> shift = each -> each.withSince(each.sinceMillis() + millis);
+      return new Content(
+          wasMaster,
+          replicas.stream().map(shift).toList(),
+          inherited.stream()
+              .map(each -> new KnownReplica(each.status(), shift.apply(each.position()), null))
+              .toList());
+    }
+  }
 
   private final Path file;
   private boolean closed;
@@ -56,7 +72,7 @@ final class ReplicasFile {
    */
   Content read() throws IOException {
     if (!Files.exists(file)) {
-      return new Content(false, List.of());
+      return Content.EMPTY;
     }
     List<String> lines;
     try (InputStream in = Files.newInputStream(file)) {
@@ -67,21 +83,26 @@ final class ReplicasFile {
       throw new IOException("its first line is not a known header");
     }
     List<AbsentReplica> replicas = new ArrayList<>();
+    List<KnownReplica> inherited = new ArrayList<>();
     for (int i = 1; i < lines.size(); i++) {
       try {
-        replicas.add(parse(lines.get(i)));
+        String[] fields = lines.get(i).split(" ", -1);
+        if (fields.length == FIELDS) {
+          replicas.add(parse(fields));
+        } else if (fields.length == FIELDS + 1) {
+          inherited.add(
+              new KnownReplica(KnownReplica.Status.valueOf(fields[FIELDS]), parse(fields), null));
+        } else {
+          throw new IllegalArgumentException(fields.length + " fields");
+        }
       } catch (IllegalArgumentException e) {
         throw new IOException("line " + (i + 1) + " is corrupt", e);
       }
     }
-    return new Content(header.equals(MASTER_HEADER), replicas);
+    return new Content(header.equals(MASTER_HEADER), replicas, inherited);
   }
 
-  private static AbsentReplica parse(String line) {
-    String[] fields = line.split(" ", -1);
-    if (fields.length != FIELDS) {
-      throw new IllegalArgumentException(fields.length + " fields");
-    }
+  private static AbsentReplica parse(String[] fields) {
     return new AbsentReplica(
         new ReplicaOf(Replica.printable(fields[0]), Integer.parseInt(fields[1])),
         ReplicationId.parse(fields[2]),
@@ -96,19 +117,25 @@ final class ReplicasFile {
     if (closed) {
       return;
     }
-    if (content.replicas().isEmpty()) {
+    if (content.replicas().isEmpty() && content.inherited().isEmpty()) {
       Files.deleteIfExists(file);
       return;
     }
     StringBuilder text = new StringBuilder(content.wasMaster() ? MASTER_HEADER : REPLICA_HEADER);
-    for (AbsentReplica each : content.replicas()) {
-      text.append('\n').append(each.address().host()).append(' ').append(each.address().port());
-      text.append(' ').append(each.id()).append(' ').append(each.offset());
-      text.append(' ').append(each.sentOffset()).append(' ').append(each.sinceMillis());
-      text.append(' ').append(each.reported());
+    content.replicas().forEach(each -> append(text, each));
+    for (KnownReplica each : content.inherited()) {
+      append(text, each.position());
+      text.append(' ').append(each.status());
     }
     byte[] bytes = text.append('\n').toString().getBytes(StandardCharsets.ISO_8859_1);
     WholeFile.write(file, file.resolveSibling(file.getFileName() + ".tmp"), bytes);
+  }
+
+  private static void append(StringBuilder text, AbsentReplica each) {
+    text.append('\n').append(each.address().host()).append(' ').append(each.address().port());
+    text.append(' ').append(each.id()).append(' ').append(each.offset());
+    text.append(' ').append(each.sentOffset()).append(' ').append(each.sinceMillis());
+    text.append(' ').append(each.reported());
   }
 
   /** Writes the final content, and prevents an older queued write from overwriting it. */

@@ -2,12 +2,15 @@ package dev.millrace.engine.replication;
 
 import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.admin.OffExecutor;
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.statefile.StateFileWriter;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,17 +27,36 @@ final class ReplicasOnDisk {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicasOnDisk.class);
   private static final long PROGRESS_MILLIS = 1000;
 
+  // These offsets matter only if a replica restarts and is promoted before it reaches its master.
+  private static final long INHERITED_PROGRESS_MILLIS = 10_000;
+
+  /** The replicas that a server knows. */
+  record State(
+      boolean isMaster,
+      List<AbsentReplica> absent,
+      List<AbsentReplica> connected,
+      List<KnownReplica> inherited) {
+    State {
+      absent = List.copyOf(absent);
+    }
+
+    private Map<ReplicaOf, KnownReplica.Status> inheritedAddresses() {
+      return inherited.stream()
+          .collect(Collectors.toMap(KnownReplica::address, KnownReplica::status, (one, _) -> one));
+    }
+
+    private List<AbsentReplica> inheritedPositions() {
+      return inherited.stream().map(KnownReplica::position).toList();
+    }
+  }
+
   private final ReplicasFile file;
   private final OffExecutor thread;
   private final LongSupplier clockMillis;
   private final LongSupplier wallMillis;
   private final StateFileWriter writer;
 
-  private boolean wasMaster;
-  private List<AbsentReplica> absent = List.of();
-  // The connected replicas. Their last-contact times are set to 0, so that the file is not
-  // rewritten when only those times change.
-  private List<AbsentReplica> connected = List.of();
+  private State saved = new State(false, List.of(), List.of(), List.of());
   private long changedMillis;
   private boolean isFailing;
 
@@ -50,17 +72,17 @@ final class ReplicasOnDisk {
   /** Reads the previous run's state. An unreadable file does not prevent startup. */
   ReplicasFile.Content read() {
     try {
-      ReplicasFile.Content found = file.read();
-      wasMaster = found.wasMaster();
-      absent = shifted(found.replicas(), clockMillis.getAsLong() - wallMillis.getAsLong());
-      return new ReplicasFile.Content(wasMaster, absent);
+      ReplicasFile.Content found =
+          file.read().shifted(clockMillis.getAsLong() - wallMillis.getAsLong());
+      saved = new State(found.wasMaster(), found.replicas(), List.of(), found.inherited());
+      return found;
     } catch (IOException e) {
       LOG.warn(
           "Ignoring {}, so replicas that were absent before this start are not listed: {}",
           file.path(),
           FileErrors.of(e));
       long _ = writer.changed();
-      return new ReplicasFile.Content(false, List.of());
+      return ReplicasFile.Content.EMPTY;
     }
   }
 
@@ -76,9 +98,8 @@ final class ReplicasOnDisk {
    * Records the current replicas. A connect or disconnect triggers a rewrite of the {@link
    * ReplicasFile} immediately. Offset changes trigger at most one rewrite per second.
    */
-  void update(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
-    boolean isProgressDue = clockMillis.getAsLong() - changedMillis >= PROGRESS_MILLIS;
-    recordState(isMaster, absentNow, connectedNow, isProgressDue);
+  void update(State now) {
+    recordState(now, PROGRESS_MILLIS, INHERITED_PROGRESS_MILLIS);
     writer.writeIfDue();
   }
 
@@ -91,8 +112,8 @@ final class ReplicasOnDisk {
   }
 
   /** Writes any unsaved state on the calling thread. */
-  void close(boolean isMaster, List<AbsentReplica> absentNow, List<AbsentReplica> connectedNow) {
-    recordState(isMaster, absentNow, connectedNow, true);
+  void close(State now) {
+    recordState(now, 0, 0);
     if (!writer.isSaved(writer.changes())) {
       try {
         file.writeLast(content());
@@ -102,39 +123,37 @@ final class ReplicasOnDisk {
     }
   }
 
-  private void recordState(
-      boolean isMaster,
-      List<AbsentReplica> absentNow,
-      List<AbsentReplica> connectedNow,
-      boolean withProgress) {
-    List<AbsentReplica> withoutTimes = new ArrayList<>();
-    for (AbsentReplica each : connectedNow) {
-      withoutTimes.add(each.afterCrash(0));
-    }
+  /** Takes the state if it differs, or if only offsets do and they are older than these times. */
+  private void recordState(State now, long progressMillis, long inheritedProgressMillis) {
+    long ageMillis = clockMillis.getAsLong() - changedMillis;
     boolean isChanged =
-        !absentNow.equals(absent)
-            || withoutTimes.size() != connected.size()
-            || (isMaster != wasMaster && !(absent.isEmpty() && connected.isEmpty()))
-            || (withProgress && !withoutTimes.equals(connected));
+        !now.absent().equals(saved.absent())
+            || now.connected().size() != saved.connected().size()
+            || !now.inheritedAddresses().equals(saved.inheritedAddresses())
+            || (now.isMaster() != saved.isMaster()
+                && !(saved.absent().isEmpty() && saved.connected().isEmpty()))
+            || (ageMillis >= progressMillis
+                && !withoutTimes(now.connected()).equals(withoutTimes(saved.connected())))
+            || (ageMillis >= inheritedProgressMillis
+                && !withoutTimes(now.inheritedPositions())
+                    .equals(withoutTimes(saved.inheritedPositions())));
     if (isChanged) {
-      wasMaster = isMaster;
-      absent = List.copyOf(absentNow);
-      connected = withoutTimes;
+      saved = now;
       changedMillis = clockMillis.getAsLong();
       long _ = writer.changed();
     }
   }
 
-  private ReplicasFile.Content content() {
-    List<AbsentReplica> all = new ArrayList<>(absent);
-    connected.forEach(each -> all.add(each.afterCrash(changedMillis)));
-    return new ReplicasFile.Content(
-        wasMaster, shifted(all, wallMillis.getAsLong() - clockMillis.getAsLong()));
+  /** The file is not rewritten when only the times of last contact change. */
+  private static List<AbsentReplica> withoutTimes(List<AbsentReplica> replicas) {
+    return replicas.stream().map(each -> each.afterCrash(0)).toList();
   }
 
-  /** Converts between the monotonic clock and the file's Unix times. */
-  private static List<AbsentReplica> shifted(List<AbsentReplica> replicas, long millis) {
-    return replicas.stream().map(each -> each.withSince(each.sinceMillis() + millis)).toList();
+  private ReplicasFile.Content content() {
+    List<AbsentReplica> all = new ArrayList<>(saved.absent());
+    saved.connected().forEach(each -> all.add(each.afterCrash(changedMillis)));
+    return new ReplicasFile.Content(saved.isMaster(), all, saved.inherited())
+        .shifted(wallMillis.getAsLong() - clockMillis.getAsLong());
   }
 
   private void write(Consumer<@Nullable String> then) {

@@ -12,12 +12,14 @@ import static dev.millrace.engine.command.CommandFlag.NO_MULTI;
 import static dev.millrace.engine.command.CommandFlag.STALE;
 
 import dev.millrace.aof.resync.BasePart;
+import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.client.ErrorTexts;
 import dev.millrace.engine.command.Argument;
 import dev.millrace.engine.command.Call;
 import dev.millrace.engine.command.Command;
 import dev.millrace.engine.command.CommandError;
 import dev.millrace.engine.command.CommandGroup;
+import dev.millrace.engine.command.CommandHandler;
 import dev.millrace.engine.command.CommandTable;
 import dev.millrace.engine.command.Trait;
 import dev.millrace.engine.config.ReplicaOf;
@@ -26,6 +28,7 @@ import dev.millrace.engine.core.ShutdownProgress;
 import dev.millrace.engine.core.StreamPosition;
 import dev.millrace.engine.keyspace.SkippedData;
 import dev.millrace.engine.protocol.ReplyWriter;
+import dev.millrace.engine.replication.transfer.SegmentProtocol;
 import java.nio.charset.StandardCharsets;
 import java.util.function.LongFunction;
 
@@ -50,6 +53,9 @@ public final class ReplicationCommands implements CommandGroup {
   private static final byte[] QUEUED = ascii("queued");
   private static final byte[] WRITABLE = ascii("writable");
   private static final byte[] POSITION = ascii("position");
+  private static final byte[] OTHER_REPLICAS = ascii(ReplicaList.OPTION);
+  private static final byte[] SEGMENT_BEFORE = ascii(SegmentProtocol.DESCRIBE);
+  private static final byte[] SEGMENT = ascii(SegmentProtocol.SEND);
   private static final byte[] GETACK = ascii("getack");
   private static final byte[] SET_RDB_CLIENT_ID = ascii("set-rdb-client-id");
   private static final byte[] VERSION = ascii("version");
@@ -70,11 +76,13 @@ public final class ReplicationCommands implements CommandGroup {
   private final ReplicationSettings settings;
   private final SkippedData skipped;
   private final LongFunction<StreamPosition> position;
+  private final CommandHandler otherReplicas;
 
   /**
    * Creates the commands.
    *
    * @param position supplies the reply to {@code REPLCONF position}
+   * @param otherReplicas handles {@code REPLCONF other-replicas}
    */
   public ReplicationCommands(
       Replication replication,
@@ -83,7 +91,9 @@ public final class ReplicationCommands implements CommandGroup {
       ShutdownProgress shutdown,
       ReplicationSettings settings,
       SkippedData skipped,
-      LongFunction<StreamPosition> position) {
+      LongFunction<StreamPosition> position,
+      CommandHandler otherReplicas) {
+    this.otherReplicas = otherReplicas;
     this.replication = replication;
     this.role = role;
     this.failover = failover;
@@ -189,6 +199,10 @@ public final class ReplicationCommands implements CommandGroup {
       takeOver(call);
     }
     refuseWithoutStream();
+    if (call.argc() > 3 && call.is(3, SEGMENT)) {
+      replication.segmentRequests().send(call, ReplicationId.tryParse(call.text(1)), firstByte - 1);
+      return;
+    }
     replication.resyncs().psync(call.client(), call.text(1), firstByte, call.serverMillis());
   }
 
@@ -248,9 +262,18 @@ public final class ReplicationCommands implements CommandGroup {
       return;
     }
     if (call.argc() == 3 && call.is(1, POSITION)) {
-      call.reply().simple(position.apply(call.longArgument(2)).text());
-      return;
+      call.reply().simple(position.apply(call.longArgument(2)).text() + " " + ReplicaList.OPTION);
+    } else if (call.argc() == 3 && call.is(1, OTHER_REPLICAS)) {
+      otherReplicas.run(call);
+    } else if (call.argc() == 3 && call.is(1, SEGMENT_BEFORE)) {
+      replication.segmentRequests().describe(call, call.longArgument(2));
+    } else {
+      configureLink(call);
     }
+  }
+
+  /** Handles the options of a replica's handshake, and its ACKs. */
+  private void configureLink(Call call) {
     Replica replica = replication.replicas().of(call.client());
     for (int i = 1; i < call.argc(); i += 2) {
       if (call.is(i, LISTENING_PORT)) {

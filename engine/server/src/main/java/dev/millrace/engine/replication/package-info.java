@@ -21,6 +21,10 @@
  * reports whether those replicas can still resume, and {@code ReplicasOnDisk} persists the
  * positions across restarts. {@code OutageWindow} reports how long any replica could stay away.
  *
+ * <p>{@code ReplicaListCommand} passes the positions to Millrace replicas, which hold them as
+ * {@code InheritedReplicas} until a promotion. {@code SegmentRequests} sends them the segments they
+ * lack.
+ *
  * <p>{@code Failover} pauses writes until a replica has acknowledged everything, then swaps roles
  * with that replica by PSYNC FAILOVER.
  */

@@ -7,7 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.millrace.engine.simulation.machine.Simulated;
 import dev.millrace.engine.simulation.machine.SimulatedServer;
 import dev.millrace.engine.testing.Traffic;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -55,6 +59,48 @@ class OutageWindowTest {
     sleepMillis(1000);
     assertThat(age(master)).isBetween(40L, 45L);
     assertThat(retention(master)).as("loading the AOF is not a write").isEqualTo(-1);
+  }
+
+  @Test
+  @Simulated
+  void theAgeShouldNotCountWritesWhoseReplicationIdIsLost() throws IOException {
+    SimulatedServer master = SimulatedServer.start();
+    write(master, 30);
+    master.stop();
+    // As in a restored directory, which has the times and no other part of the ledger.
+    Path ledger = master.logDirectory().resolve("ledger");
+    byte[] times = Files.readAllBytes(ledger.resolve("times"));
+    try (Stream<Path> files = Files.walk(ledger)) {
+      for (Path file : files.filter(Files::isRegularFile).toList()) {
+        Files.delete(file);
+      }
+    }
+    Files.write(ledger.resolve("times"), times);
+    master.restart();
+    sleepMillis(1000);
+    assertThat(age(master)).isZero();
+
+    write(master, 10);
+    master.stop();
+    master.restart();
+    sleepMillis(1000);
+    assertThat(age(master)).isBetween(10L, 13L);
+  }
+
+  @Test
+  @Simulated
+  void theAgeShouldNotCountWritesThatAreTooCostlyToSend() {
+    SimulatedServer master = SimulatedServer.start();
+    Traffic.set(master.client(), "data", 100, 1000, 100_000);
+    rewrite(master);
+    write(master, 60);
+    master.client().text("CONFIG", "SET", "repl-log-max-gap-percent", 100);
+    sleepMillis(1000);
+    assertThat(age(master)).isBetween(8L, 20L);
+
+    master.client().text("CONFIG", "SET", "repl-log-max-gap-percent", 0);
+    sleepMillis(1000);
+    assertThat(age(master)).isGreaterThan(60);
   }
 
   @Test

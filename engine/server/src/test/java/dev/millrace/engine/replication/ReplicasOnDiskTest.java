@@ -66,6 +66,11 @@ class ReplicasOnDiskTest implements OffExecutor {
             new ReplicaOf("::1", 6380), ID, offset, offset + 5, 7, Outlook.State.AT_RISK));
   }
 
+  private static ReplicasOnDisk.State ofMaster(
+      List<AbsentReplica> absent, List<AbsentReplica> connected) {
+    return new ReplicasOnDisk.State(true, absent, connected, List.of());
+  }
+
   private List<AbsentReplica> savedReplicas() {
     while (!queued.isEmpty()) {
       queued.remove().run();
@@ -76,34 +81,34 @@ class ReplicasOnDiskTest implements OffExecutor {
   @Test
   void shouldReadFileFormatVersion1() throws IOException {
     Files.writeString(file(), "millrace-replicas 1 master\n::1 6380 " + ID + " 10 15 7 AT_RISK\n");
-    assertThat(disk.read()).isEqualTo(new ReplicasFile.Content(true, at(10)));
+    assertThat(disk.read()).isEqualTo(new ReplicasFile.Content(true, at(10), List.of()));
   }
 
   @Test
   void shouldSaveImmediatelyOnDisconnectAndOtherwiseOncePerSecond() {
-    disk.update(true, List.of(), at(10));
+    disk.update(ofMaster(List.of(), at(10)));
     assertThat(file()).as("the executor writes nothing").doesNotExist();
     assertThat(savedReplicas()).containsExactly(at(10).getFirst().afterCrash(50_000));
     nowMillis += 999;
-    disk.update(true, List.of(), at(20));
+    disk.update(ofMaster(List.of(), at(20)));
     assertThat(queued).isEmpty();
     nowMillis += 1;
-    disk.update(true, List.of(), at(30));
+    disk.update(ofMaster(List.of(), at(30)));
     assertThat(savedReplicas()).extracting(AbsentReplica::offset).containsExactly(30L);
-    disk.update(true, at(40), List.of());
+    disk.update(ofMaster(at(40), List.of()));
     assertThat(savedReplicas()).isEqualTo(at(40));
     nowMillis += 10_000;
-    disk.update(true, at(40), List.of());
+    disk.update(ofMaster(at(40), List.of()));
     assertThat(queued).as("nothing has changed").isEmpty();
   }
 
   @Test
   void shouldKeepNoFileWhenThereAreNoReplicas() {
-    disk.update(true, List.of(), List.of());
+    disk.update(ofMaster(List.of(), List.of()));
     assertThat(queued).isEmpty();
-    disk.update(true, at(10), List.of());
+    disk.update(ofMaster(at(10), List.of()));
     assertThat(savedReplicas()).isNotEmpty();
-    disk.update(true, List.of(), List.of());
+    disk.update(ofMaster(List.of(), List.of()));
     assertThat(savedReplicas()).isEmpty();
     assertThat(directory).isEmptyDirectory();
   }
@@ -111,21 +116,21 @@ class ReplicasOnDiskTest implements OffExecutor {
   @Test
   void l7_shouldQueueAtMostOneFileWrite() {
     for (int offset = 0; offset < 10; offset++) {
-      disk.update(true, at(offset), List.of());
+      disk.update(ofMaster(at(offset), List.of()));
     }
     assertThat(queued).hasSize(1);
-    disk.close(true, at(99), List.of());
+    disk.close(ofMaster(at(99), List.of()));
     assertThat(savedReplicas()).isEqualTo(at(99));
   }
 
   @Test
   void shouldRetryAFailedWrite() throws IOException {
     Path obstacle = Files.createDirectory(directory.resolve("appendonlydir.replicas.tmp"));
-    disk.update(true, at(10), List.of());
+    disk.update(ofMaster(at(10), List.of()));
     assertThat(savedReplicas()).isEmpty();
     Files.delete(obstacle);
     nowMillis += 1_000;
-    disk.update(true, at(10), List.of());
+    disk.update(ofMaster(at(10), List.of()));
     assertThat(savedReplicas()).isEqualTo(at(10));
   }
 
@@ -141,7 +146,7 @@ class ReplicasOnDiskTest implements OffExecutor {
   void aCorruptFileShouldBeIgnoredAndRemoved(String content) throws IOException {
     Files.writeString(file(), content);
     assertThat(disk.read().replicas()).isEmpty();
-    disk.close(true, List.of(), List.of());
+    disk.close(ofMaster(List.of(), List.of()));
     assertThat(file()).doesNotExist();
   }
 }

@@ -49,6 +49,7 @@ record FieldMetrics(InfoReply info) implements Metrics.Source {
       List.of(
           "consensus_role",
           "consensus_state",
+          "log_fetch_state",
           "master_failover_state",
           "repl_apply_state",
           "voter_state");

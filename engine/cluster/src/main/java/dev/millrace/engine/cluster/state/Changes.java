@@ -115,6 +115,7 @@ public final class Changes {
       throw refused("Can't forget my master!");
     }
     known.nodes.ban(node.id(), settings.blacklistTtl());
+    host.forgot(node.address());
     known.forget(node);
     durable.changed();
   }

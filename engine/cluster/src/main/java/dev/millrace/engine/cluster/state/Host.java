@@ -30,6 +30,9 @@ public interface Host {
   /** Promotes the server to master. */
   void promote();
 
+  /** Called when an operator has removed a node, which is then no absent replica either. */
+  void forgot(Address node);
+
   /** The number of keys on the server. */
   long keys();
 

@@ -284,6 +284,7 @@ final class PacketHandler {
     known.nodes.ban(id, Math.min(seconds, settings.blacklistTtl()));
     if (gone != null && known.nodes.isForgotten(id)) {
       LOG.info("Forgetting node {}, as another node has", gone);
+      host.forgot(gone.address());
       known.forget(gone);
       durable.changed();
     }

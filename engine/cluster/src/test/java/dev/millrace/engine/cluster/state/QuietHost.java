@@ -45,6 +45,9 @@ class QuietHost implements Host {
   public void reconnectIfStalled() {}
 
   @Override
+  public void forgot(Address node) {}
+
+  @Override
   public void promote() {
     following = false;
   }

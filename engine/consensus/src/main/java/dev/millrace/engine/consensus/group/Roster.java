@@ -53,6 +53,17 @@ public record Roster(List<Seat> seats) {
   }
 
   /**
+   * Returns the addresses of the nodes that an operator has removed since an earlier roster. A node
+   * whose seat another one has taken is not among them, because it may still return.
+   */
+  public List<String> forgottenSince(Roster earlier) {
+    return earlier.seats.stream()
+        .filter(seat -> earlier.seats.containsAll(seats) && !seats.contains(seat))
+        .map(Seat::address)
+        .toList();
+  }
+
+  /**
    * Returns the roster after a change, or null if the change is refused.
    *
    * @param members the addresses of the leader and its in-sync replicas, by node name

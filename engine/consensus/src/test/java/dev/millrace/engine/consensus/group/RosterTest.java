@@ -47,6 +47,16 @@ class RosterTest {
         .containsExactly(counted.split(""));
   }
 
+  @ParameterizedTest
+  @CsvSource({"+b +c !b, /b, b:1", "+b +c !b, +d, ''", "+b +c 90 +d, -b, ''", "+b, +c, ''"})
+  void onlyAnOperatorShouldMakeANodeCountAsForgotten(String story, String step, String forgotten) {
+    play(story);
+    Roster before = group().roster();
+    playSteps(step);
+    assertThat(group().roster()).isNotEqualTo(before);
+    assertThat(String.join(" ", group().roster().forgottenSince(before))).isEqualTo(forgotten);
+  }
+
   @Test
   void theRosterShouldSurviveElectionsAndSnapshots() {
     play("+b +c !c");
@@ -61,6 +71,10 @@ class RosterTest {
   private void play(String story) {
     propose(new Proposal.Lead("g", "id", 1, LEADER, false));
     report(Roster.Event.JOINED, "a");
+    playSteps(story);
+  }
+
+  private void playSteps(String story) {
     for (String step : story.split(" ", -1)) {
       String node = step.substring(1);
       Proposal dismissal = new Proposal.Dismiss("g", "id", group().version(), LEADER, node);

@@ -14,6 +14,8 @@ import dev.millrace.engine.persistence.Storage;
 import dev.millrace.engine.pipeline.ExecutorCalls;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.promotion.ReplicaFacts;
+import dev.millrace.engine.replication.InheritedReplicas;
+import dev.millrace.engine.replication.Replicas;
 import dev.millrace.engine.replication.WriteRate;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
@@ -25,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Keeps a replica's {@link DataAge} and {@link CatchUp} up to date by running a {@link
  * PositionProbe} while the master link is up. Also persists the age, and reports it in INFO and in
- * the server log.
+ * the server log. The probe's lists of replicas go to the {@link InheritedReplicas}.
  *
  * <p>Owned by: executor thread.
  */
@@ -49,6 +51,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
   private final LongSupplier clockMillis;
   private final AgeFile file;
   private final CatchUp catchUp;
+  private final Replicas replicas;
   private final Cooldown saveCooldown = new Cooldown(SAVE_MILLIS);
   private final WriteRate catchUpRate = new WriteRate();
   private @Nullable ProbeSession session;
@@ -60,6 +63,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
       Config config,
       DataAge age,
       Storage storage,
+      Replicas replicas,
       CurrentLink link,
       MasterLinkSettings linkSettings,
       ExecutorCalls calls,
@@ -68,6 +72,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     this.age = age;
     this.catchUp = storage.catchUp();
     this.storage = storage;
+    this.replicas = replicas;
     this.link = link;
     this.linkSettings = linkSettings;
     this.clockMillis = clockMillis;
@@ -126,6 +131,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     } else if (connection != null) {
       catchUpRate.restart();
       catchUpBytesPerSecond = 0;
+      replicas.linked(clockMillis.getAsLong());
       session = new ProbeSession(open, connection);
       session.probe.received(received);
       session.probe.start();
@@ -215,6 +221,13 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     file.close();
   }
 
+  private String listOwnReplicas() {
+    return replicas.listForMaster(
+        linkSettings.ownAddress(),
+        storage.store().position().history().id(),
+        clockMillis.getAsLong());
+  }
+
   /**
    * Runs a {@link PositionProbe} for the lifetime of one connection to the master. Results that
    * arrive after that connection has ended are ignored.
@@ -223,6 +236,10 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     final LinkEnds connection;
     final PositionProbe probe;
     private final Cooldown warnCooldown = new Cooldown(WARN_AGAIN_MILLIS);
+    private volatile String ownList = listOwnReplicas();
+
+    /** Whether the last sample came from the server that the link is connected to. */
+    private boolean reachesMaster = true;
 
     ProbeSession(MasterLink open, LinkEnds connection) {
       this.connection = connection;
@@ -233,7 +250,8 @@ public final class AgeWatch implements Periodic, AutoCloseable {
     @Override
     public void sampled(DataAge.Sample sample) {
       ifCurrent(() -> {
-        if (!age.sampled(sample)) {
+        reachesMaster = age.sampled(sample);
+        if (!reachesMaster) {
           fail("the server there has another replication ID");
           return;
         }
@@ -242,6 +260,21 @@ public final class AgeWatch implements Periodic, AutoCloseable {
         long lead = sample.askedOffset() - sample.position().end();
         catchUpRate.sample(lead, nowMillis);
         catchUpBytesPerSecond = catchUpRate.bytesPerSecond(lead, nowMillis);
+      });
+    }
+
+    @Override
+    public String ownList() {
+      return ownList;
+    }
+
+    @Override
+    public void listed(@Nullable String list, String masterHost) {
+      ifCurrent(() -> {
+        ownList = listOwnReplicas();
+        if (reachesMaster) {
+          replicas.inherited().learn(list, masterHost, clockMillis.getAsLong());
+        }
       });
     }
 

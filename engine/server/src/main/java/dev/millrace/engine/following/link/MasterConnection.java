@@ -252,6 +252,11 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
     return lines(head);
   }
 
+  /** The master's IP address. */
+  String remoteHost() {
+    return NetUtil.toAddressString(client.remoteAddress().getAddress());
+  }
+
   /** The local IP address. */
   public String localHost() {
     return NetUtil.toAddressString(client.localAddress().getAddress());
@@ -276,7 +281,7 @@ public final class MasterConnection implements MasterHandshake.Requests, AutoClo
   }
 
   /** Blocks until data arrives, reads up to {@code length} bytes, and returns their number. */
-  int read(byte[] into, int offset, int length) throws IOException {
+  public int read(byte[] into, int offset, int length) throws IOException {
     int n = replies.read(into, offset, length);
     counters.received(n);
     return n;

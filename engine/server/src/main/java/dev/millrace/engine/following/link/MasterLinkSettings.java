@@ -1,7 +1,9 @@
 package dev.millrace.engine.following.link;
 
+import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.net.SocketLayer;
+import dev.millrace.engine.replication.ReplicaList;
 import java.nio.file.Path;
 
 /** The current settings of a {@link MasterLink}. May be read from any thread. */
@@ -18,6 +20,11 @@ public interface MasterLinkSettings {
 
   /** The address to announce to the master; empty for none. */
   String announcedAddress();
+
+  /** This server's address in a {@link ReplicaList}. */
+  default ReplicaOf ownAddress() {
+    return ReplicaList.ownAddress(announcedAddress(), listeningPort());
+  }
 
   /** Whether a full sync may use a separate connection for the RDB, in parallel with the stream. */
   boolean rdbChannel();

@@ -4,6 +4,7 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.engine.config.ReplicaOf;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.replication.LinkStatus;
+import dev.millrace.engine.replication.ReplicaList;
 import dev.millrace.engine.replication.transfer.ReplicationCounters;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
@@ -12,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Polls the master's replication offset once a second, to measure lag. The probe uses a separate
- * connection, because on the master link a reply would queue behind the replication stream.
+ * Polls the master's replication offset once a second, to measure lag, and its list of replicas.
+ * The probe uses a separate connection, because on the master link a reply would queue behind the
+ * replication stream.
  *
  * <p>Owned by: its own thread. Any thread may call {@link #received} and {@link #close}.
  */
@@ -41,6 +43,16 @@ public final class PositionProbe implements AutoCloseable {
   /** Receives the probe's results, on the probe's thread. */
   public interface Listener {
     void sampled(DataAge.Sample sample);
+
+    /** This replica's own {@link ReplicaList}. */
+    String ownList();
+
+    /**
+     * Follows each sample, and a refusal to give one.
+     *
+     * @param list the master's {@link ReplicaList}; null if it sends none
+     */
+    void listed(@Nullable String list, String masterHost);
 
     /** Called when the master seems to be alive, but the queries for its offset keep failing. */
     void failed(String cause);
@@ -107,11 +119,12 @@ public final class PositionProbe implements AutoCloseable {
       while (!closed) {
         DataAge.Sample sample = query.sample(receivedOffset);
         if (sample == null) {
-          return refused(conn.lastError());
+          return refused(conn);
         }
         failuresInARow = 0;
         doubtedNanos = environment.nanoTime() + IN_FLIGHT_NANOS;
         listener.sampled(sample);
+        listener.listed(query.otherReplicas(listener.ownList()), conn.remoteHost());
         boolean _ = closing.await(PERIOD_MILLIS);
       }
     } catch (IOException | RuntimeException e) {
@@ -120,9 +133,11 @@ public final class PositionProbe implements AutoCloseable {
     return PERIOD_MILLIS;
   }
 
-  private long refused(String reply) {
+  private long refused(MasterConnection conn) {
+    String reply = conn.lastError();
     if (reply.startsWith("-NOPERM") || reply.startsWith("-ERR unknown command")) {
       listener.failed("it replied to INFO with " + reply);
+      listener.listed(null, conn.remoteHost());
       return REFUSED_PAUSE_MILLIS;
     }
     if (!reply.startsWith("-BUSY")) {

@@ -4,7 +4,9 @@ import dev.millrace.backlog.Environment;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.core.DataAge;
 import dev.millrace.engine.core.StreamPosition;
+import dev.millrace.engine.replication.ReplicaList;
 import java.io.IOException;
+import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -20,9 +22,18 @@ public final class PositionQuery {
     INFO
   }
 
+  /** Whether the master sends its {@link ReplicaList}. */
+  private enum Listing {
+    NOT_OFFERED,
+    OFFERED,
+    /** It is not asked again, because each refusal shows in its error statistics and ACL log. */
+    REFUSED
+  }
+
   private final MasterConnection master;
   private final Environment environment;
   private Dialect dialect = Dialect.REPLCONF;
+  private Listing listing = Listing.NOT_OFFERED;
 
   public PositionQuery(MasterConnection master, Environment environment) {
     this.master = master;
@@ -39,13 +50,35 @@ public final class PositionQuery {
     long askedNanos = environment.nanoTime();
     StreamPosition position = null;
     if (dialect == Dialect.REPLCONF) {
-      position = ask(master, ownOffset);
+      String reply = ask(master, ownOffset);
+      position = StreamPosition.parse(reply);
+      if (listing == Listing.NOT_OFFERED
+          && position != null
+          && List.of(reply.split(" ", -1)).contains(ReplicaList.OPTION)) {
+        listing = Listing.OFFERED;
+      }
     }
     if (position == null) {
       dialect = Dialect.INFO;
       position = of(master.requestInfo());
     }
     return position == null ? null : new DataAge.Sample(position, ownOffset, askedNanos);
+  }
+
+  /**
+   * Asks for the master's other replicas, after a {@link #sample}. Returns null if it sends no
+   * list.
+   *
+   * @param ownList this replica's {@link ReplicaList}
+   */
+  @Nullable String otherReplicas(String ownList) throws IOException {
+    if (listing != Listing.OFFERED) {
+      return null;
+    }
+    String list =
+        master.requestText(ReplicaList.BYTES_MAX, "REPLCONF", ReplicaList.OPTION, ownList);
+    listing = list == null ? Listing.REFUSED : listing;
+    return list;
   }
 
   /** Whether the master answered {@code REPLCONF position}, which only Millrace supports. */
@@ -55,12 +88,11 @@ public final class PositionQuery {
 
   /** Asks only whether the master is Millrace. */
   public static boolean isMillrace(MasterConnection master) throws IOException {
-    return ask(master, 0) != null;
+    return StreamPosition.parse(ask(master, 0)) != null;
   }
 
-  private static @Nullable StreamPosition ask(MasterConnection master, long ownOffset)
-      throws IOException {
-    return StreamPosition.parse(master.request("REPLCONF", "position", Long.toString(ownOffset)));
+  private static String ask(MasterConnection master, long ownOffset) throws IOException {
+    return master.request("REPLCONF", "position", Long.toString(ownOffset));
   }
 
   /**

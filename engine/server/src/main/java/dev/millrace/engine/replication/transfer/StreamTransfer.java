@@ -5,9 +5,7 @@ import dev.millrace.aof.SegmentSource;
 import dev.millrace.aof.directory.StoredFrames;
 import dev.millrace.backlog.Backlog;
 import dev.millrace.backlog.BacklogReader;
-import dev.millrace.engine.net.TakenSocket;
 import java.io.IOException;
-import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -26,7 +24,6 @@ final class StreamTransfer {
   private final @Nullable TransferEncoder encoder;
   private final TransferTarget target;
   private final ReplicationCounters counters;
-  private @Nullable ByteBuffer decoded;
 
   /** Stored frames of which the socket has taken only {@link #framesSentBytes}. */
   private @Nullable StoredFrames frames;
@@ -77,7 +74,7 @@ final class StreamTransfer {
     }
     SegmentPiece piece = source.next(end - source.offset());
     if (piece != null) {
-      advance(encoder == null ? sendPlain(piece) : encoder.sendFrame(piece));
+      advance(encoder == null ? socket.sendSome(piece) : encoder.sendFrame(piece));
     }
     return piece != null;
   }
@@ -94,19 +91,6 @@ final class StreamTransfer {
       link.countStored(stored);
       advance(stored.plainBytes());
     }
-  }
-
-  private long sendPlain(SegmentPiece piece) throws IOException {
-    if (!piece.isDecoded()) {
-      return socket.sendSome(piece.file(), piece.filePosition(), piece.bytes());
-    }
-    if (decoded == null) {
-      decoded = ByteBuffer.allocate(TakenSocket.COPY_BYTES);
-    }
-    decoded.clear().limit((int) Math.min(decoded.capacity(), piece.bytes()));
-    int count = piece.file().read(decoded, piece.filePosition());
-    socket.queue(decoded.flip());
-    return count;
   }
 
   private void advance(long bytes) {

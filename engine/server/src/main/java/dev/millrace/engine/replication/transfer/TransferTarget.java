@@ -5,21 +5,14 @@ import dev.millrace.backlog.BacklogReader;
 import org.jspecify.annotations.Nullable;
 
 /** The link to a replica, as a {@link Transfer} uses it. Called on any thread. */
-public interface TransferTarget {
+public interface TransferTarget extends TransferPeer {
   @Nullable LinkCompression compression();
 
-  /** Whether the replica goes before those that catch up. */
-  boolean isInSync();
-
   boolean hasAcknowledged();
-
-  long bytesReceived();
 
   long sendLimit();
 
   boolean isCurrentLog(SegmentedLog log);
-
-  boolean isClosed();
 
   void progressed(long offset);
 

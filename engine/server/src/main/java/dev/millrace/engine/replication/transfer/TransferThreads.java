@@ -48,6 +48,10 @@ public final class TransferThreads implements AutoCloseable {
     scheduler.start(transfer);
   }
 
+  void start(SegmentTransfer transfer) {
+    scheduler.start(transfer);
+  }
+
   int transferCount() {
     return scheduler.count();
   }

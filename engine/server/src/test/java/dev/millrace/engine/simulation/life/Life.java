@@ -23,7 +23,9 @@ final class Life {
     TO_ANOTHER_MASTER,
     TO_UNDER_HALF_OF_ITS_KEYS,
     WITH_A_FULL_SYNC,
-    WITHOUT_A_FULL_SYNC
+    WITHOUT_A_FULL_SYNC,
+    /** A promoted node lists it as able to resume, and it does. */
+    COVERED_BY_ANOTHER_MASTER
   }
 
   private final World world;
@@ -71,12 +73,37 @@ final class Life {
       reached.add(Return.TO_UNDER_HALF_OF_ITS_KEYS);
     }
     long before = nodes.fullSyncsBeside(absentee);
+    boolean isCovered = nodes.isShownAsCovered(absentee);
     step(absentee + " returns", () -> bringBack(absentee));
     step("the aftermath", () -> world.sleep(AFTERMATH));
     long fullSyncs = nodes.fullSyncsBeside(absentee) - before;
     InvariantViolation.unless(fullSyncs <= 1, "the return took %d full syncs", fullSyncs);
+    if (isCovered) {
+      requireResumed(absentee, fullSyncs, firstMaster);
+    }
     reached.add(fullSyncs == 0 ? Return.WITHOUT_A_FULL_SYNC : Return.WITH_A_FULL_SYNC);
     return reached;
+  }
+
+  /**
+   * A node that the master has shown as covered gets a full sync only for a reason of its own: it
+   * has lost its position in a crash, or is a former master that cannot roll back.
+   */
+  private void requireResumed(Service absentee, long fullSyncs, Service firstMaster)
+      throws Exception {
+    if (!nodes.hasAof(absentee) && plan.absence() == Plan.Absence.KILLED) {
+      return;
+    }
+    String decision = Operator.info(nodes.master(), "replication").text("last_resync");
+    boolean isFormerMaster = plan.absentee() == Plan.Role.MASTER;
+    InvariantViolation.unless(
+        fullSyncs == 0 || (isFormerMaster && !decision.contains("(BEFORE_")),
+        "%s was shown as covered, and got a full sync: %s",
+        absentee,
+        decision);
+    if (fullSyncs == 0 && nodes.master() != firstMaster) {
+      reached.add(Return.COVERED_BY_ANOTHER_MASTER);
+    }
   }
 
   private void step(Enum<?> part, World.Task task) throws Exception {
@@ -127,7 +154,7 @@ final class Life {
       }
       case MASTER_RESTART -> restart(List.of(master));
       case REPLICA_RESTART -> restart(draw.someOf(nodes.replicas()));
-      case REPLACEMENT -> nodes.replace(draw.of(nodes.replicas()));
+      case REPLACEMENT -> replace(draw.of(nodes.replicas()));
       case ARBITER_RESTART -> restart(deployment.arbiters());
       case RETENTION -> passRetention();
       case GROWTH -> dataset.add(draw.between(20, 200));
@@ -183,6 +210,21 @@ final class Life {
       route.reset();
       route.resume();
       world.sleep(wasPartitioned ? draw.millis(1, 2000) : Duration.ZERO);
+    }
+  }
+
+  /** An operator does not always wait until the new node has fetched its history. */
+  private void replace(Service replica) throws Exception {
+    nodes.replace(replica);
+    if (!draw.oneIn(3)) {
+      operator.await(
+          replica + " has fetched what it can",
+          () -> {
+            Info info = Operator.info(replica, "replication");
+            return info.isLinkUp()
+                && !info.is("log_covers_replicas", "-1")
+                && info.text("log_fetch_state").matches("none|limited|off");
+          });
     }
   }
 

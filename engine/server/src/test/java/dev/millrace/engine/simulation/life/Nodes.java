@@ -12,6 +12,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalInt;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /** The servers that hold the data: which of them are present, and in which roles. */
@@ -160,6 +162,22 @@ final class Nodes {
           .forEach(field -> text.append(' ').append(info.text(field)));
     }
     return text.toString();
+  }
+
+  boolean hasAof(Service node) {
+    return directives.getOrDefault(node, List.of()).stream()
+        .filter(line -> line.startsWith("appendonly "))
+        .toList()
+        .getLast()
+        .endsWith("yes");
+  }
+
+  /** Whether the master lists the node as able to resume, with room for the PINGs until then. */
+  boolean isShownAsCovered(Service node) throws IOException {
+    Info info = Operator.info(master, "replication");
+    String covered = "ip=" + Pattern.quote(node.host.address()) + ",.*,left_bytes=\\d{4,},.*";
+    return LongStream.range(0, info.number("absent_replicas"))
+        .anyMatch(i -> info.text("absent_replica" + i).matches(covered));
   }
 
   /** How many full syncs the other present nodes have served since they started. */

@@ -63,7 +63,18 @@ record Plan(List<Persistence> nodes, Role absentee, Absence absence, List<Event>
               List.of(AOF, AOF, AOF),
               Role.REPLICA,
               Absence.STOPPED,
-              List.of(Event.CRASH, Event.EMPTY_MASTER, Event.CRASH, Event.EMPTY_MASTER)));
+              List.of(Event.CRASH, Event.EMPTY_MASTER, Event.CRASH, Event.EMPTY_MASTER)),
+          new Plan(
+              List.of(AOF, AOF, AOF),
+              Role.REPLICA,
+              Absence.STOPPED,
+              List.of(
+                  Event.GROWTH,
+                  Event.REPLACEMENT,
+                  Event.FAILOVER,
+                  Event.REPLACEMENT,
+                  Event.FAILBACK,
+                  Event.FAILOVER)));
 
   static Plan of(long seed, Draw draw) {
     return seed >= 0 && seed < SCRIPTED.size() ? SCRIPTED.get((int) seed) : drawn(draw);

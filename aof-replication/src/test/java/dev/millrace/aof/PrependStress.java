@@ -1,0 +1,92 @@
+package dev.millrace.aof;
+
+import dev.millrace.aof.files.MemoryFileStore;
+import dev.millrace.aof.files.SegmentStore;
+import dev.millrace.aof.format.Manifest;
+import dev.millrace.aof.format.SegmentName;
+import dev.millrace.aof.ledger.Ledger;
+import dev.millrace.aof.ledger.NoLedger;
+import dev.millrace.aof.retention.Pin;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import java.util.List;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+import org.openjdk.jcstress.annotations.Actor;
+import org.openjdk.jcstress.annotations.Arbiter;
+import org.openjdk.jcstress.annotations.Expect;
+import org.openjdk.jcstress.annotations.JCStressTest;
+import org.openjdk.jcstress.annotations.Outcome;
+import org.openjdk.jcstress.annotations.State;
+import org.openjdk.jcstress.infra.results.III_Result;
+
+/**
+ * Tests the race between a {@link Pin} and a first held offset that falls and rises again (law L3).
+ * The results: whether the pin was granted, and whether its segment was listed then and at the end.
+ */
+@JCStressTest
+@Outcome(id = "1, 1, 1", expect = Expect.ACCEPTABLE, desc = "Pinned, and kept.")
+@Outcome(id = "0, 0, 0", expect = Expect.ACCEPTABLE, desc = "Too early or too late: refused.")
+@Outcome(id = "0, 0, 1", expect = Expect.ACCEPTABLE, desc = "Each saw the other and gave up.")
+@Outcome(expect = Expect.FORBIDDEN, desc = "A pin was granted on a segment that is not there.")
+@State
+public class PrependStress {
+  private static final long END = 100;
+  private static final LogOptions OPTIONS = LogOptions.DEFAULTS;
+  private static final SegmentStore STORE = new MemoryFileStore();
+  private static final Ledger LEDGER = new NoLedger();
+  private static final HeldBases BASES = noBases();
+
+  private final HeldSegments segments =
+      new HeldSegments(
+          STORE,
+          LEDGER,
+          () -> 0,
+          BASES,
+          new PendingDeletions(),
+          List.of(new Segment(new SegmentName(END))));
+  private @Nullable Pin pin;
+
+  private static HeldBases noBases() {
+    ReplicationHistory history = ReplicationHistory.ofMaster(ReplicationId.parse("a".repeat(40)));
+    Recovery recovery =
+        new Recovery(null, List.of(), END, END, history, true, false, 0, false, List.of());
+    RecoveredLog found =
+        new RecoveredLog(
+            Manifest.EMPTY,
+            false,
+            List.of(),
+            List.of(),
+            false,
+            END,
+            new CRC32C(),
+            recovery,
+            new LateSteps());
+    ManifestFile manifest = new ManifestFile(STORE, OPTIONS.name(), found);
+    return new HeldBases(
+        STORE, LEDGER, () -> 0, OPTIONS.environment(), manifest, new PendingDeletions(), found);
+  }
+
+  /** Adds a segment that is so old that retention deletes it again. Both hold the AOF's lock. */
+  @Actor
+  public void fetcherAndRetention() {
+    Segment older = new Segment(new SegmentName(0));
+    older.seal(END, 0, 0, OPTIONS.environment().monotonicMillis() - 60_000);
+    segments.prepend(older);
+    boolean _ = segments.retireNext(END, OPTIONS, Long.MAX_VALUE >> 1, 0);
+  }
+
+  /** Pins the older segment, and looks for it. */
+  @Actor
+  public void reader(III_Result result) {
+    pin = segments.pin(Pin.Holder.READER, 0);
+    result.r2 = pin != null && segments.find(0) != null ? 1 : 0;
+  }
+
+  /** Checks whether the segment is still listed. */
+  @Arbiter
+  public void end(III_Result result) {
+    result.r1 = pin == null ? 0 : 1;
+    result.r3 = segments.find(0) == null ? 0 : 1;
+  }
+}

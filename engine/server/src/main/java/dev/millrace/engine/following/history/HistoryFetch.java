@@ -1,0 +1,204 @@
+package dev.millrace.engine.following.history;
+
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.admin.info.InfoWriter;
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.following.delay.DelayAtStart;
+import dev.millrace.engine.following.link.CurrentLink;
+import dev.millrace.engine.following.link.LinkEnds;
+import dev.millrace.engine.following.link.MasterLink;
+import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.persistence.CurrentAof;
+import dev.millrace.engine.persistence.Storage;
+import dev.millrace.engine.pipeline.Periodic;
+import dev.millrace.engine.replication.Coverage;
+import dev.millrace.engine.replication.Coverage.FetchState;
+import dev.millrace.engine.replication.Replication;
+import java.util.EnumSet;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Runs a {@link SegmentFetcher} while the {@link Coverage} shows that segments are missing, and
+ * reports on it. Nothing waits for a fetcher: it is cancelled when its link or AOF ends.
+ *
+ * <p>Owned by: executor thread.
+ */
+public final class HistoryFetch implements Periodic {
+  private static final Logger LOG = LoggerFactory.getLogger(HistoryFetch.class);
+
+  private static final long RETRY_MILLIS = 2000;
+
+  /** A failure may cost a whole segment, so repeated ones double the pause up to this. */
+  private static final long RETRY_MILLIS_MAX = 32_000;
+
+  private final Config config;
+  private final Storage storage;
+  private final Replication replication;
+  private final CurrentLink link;
+  private final MasterLinkSettings linkSettings;
+  private final BooleanSupplier keepsHistory;
+
+  /** The states that the server log has reported since there was last nothing to fetch. */
+  private final Set<FetchState> reported = EnumSet.noneOf(FetchState.class);
+
+  /** The state while there is no reason to idle. */
+  private FetchState state = FetchState.WAITING;
+
+  private @Nullable SegmentFetcher fetcher;
+  private @Nullable LinkEnds fetcherLink;
+  private long retryAtMillis = Long.MIN_VALUE;
+  private long failurePauseMillis = RETRY_MILLIS;
+
+  /**
+   * Begins with nothing to fetch.
+   *
+   * @param keepsHistory whether a promotion would continue the master's history
+   */
+  public HistoryFetch(
+      Config config,
+      Storage storage,
+      Replication replication,
+      CurrentLink link,
+      MasterLinkSettings linkSettings,
+      BooleanSupplier keepsHistory) {
+    this.config = config;
+    this.storage = storage;
+    this.replication = replication;
+    this.link = link;
+    this.linkSettings = linkSettings;
+    this.keepsHistory = keepsHistory;
+  }
+
+  @Override
+  public void tick(long nowMillis) {
+    replication.replicas().inherited().keepSegments(mayBePromoted());
+    Coverage coverage = coverage();
+    FetchState idle = reasonToIdle(coverage);
+    if (fetcher != null) {
+      supervise(fetcher, coverage, idle, nowMillis);
+    } else if (idle == null && nowMillis >= retryAtMillis) {
+      start(coverage);
+    }
+    if (idle != null) {
+      state = FetchState.WAITING;
+    }
+    if (idle == FetchState.NONE
+        && fetcher == null
+        && coverage.verdict() != Coverage.Verdict.UNKNOWN) {
+      if (!reported.isEmpty() && coverage.verdict() == Coverage.Verdict.COMPLETE) {
+        LOG.info("This replica can now serve every replica that its master can.");
+      }
+      reported.clear();
+    }
+  }
+
+  private Coverage coverage() {
+    return replication.coverage(keepsHistory.getAsBoolean());
+  }
+
+  private boolean mayBePromoted() {
+    return config.replication.replicaPriority.value() > 0 && !DelayAtStart.isEnabled(config);
+  }
+
+  /** The state in which no segment is begun; null if one may be. */
+  private @Nullable FetchState reasonToIdle(Coverage coverage) {
+    if (coverage.fetchBytes() == 0) {
+      return FetchState.NONE;
+    }
+    if (!mayBePromoted()
+        || !keepsHistory.getAsBoolean()
+        || !config.persistence.appendonly.value()) {
+      return FetchState.OFF;
+    }
+    boolean isReady = connection() != null && isLogUsable() && !storage.catchUp().isInProgress();
+    return isReady ? null : FetchState.WAITING;
+  }
+
+  private @Nullable LinkEnds connection() {
+    MasterLink open = link.get();
+    return open == null || !open.isConnected() ? null : open.endpoints();
+  }
+
+  private boolean isLogUsable() {
+    CurrentAof aof = storage.store().log();
+    return aof.isWriting()
+        && storage.lifeCycle().isReadAtStart()
+        && storage.lifeCycle().isCurrent(aof.log())
+        && aof.baseBytes() > 0;
+  }
+
+  private void start(Coverage coverage) {
+    SegmentedLog log = storage.store().log().require();
+    fetcherLink = connection();
+    fetcher =
+        new SegmentFetcher(
+            config.replication.replicaof.value(),
+            linkSettings,
+            replication.counters(),
+            replication.history().id(),
+            log,
+            storage.writeTimes());
+    fetcher.fetchFrom(coverage.fetchFrom());
+    fetcher.start();
+  }
+
+  @SuppressWarnings("ReferenceEquality") // a LinkEnds object identifies one connection
+  private void supervise(
+      SegmentFetcher running, Coverage coverage, @Nullable FetchState idle, long nowMillis) {
+    if (idle == FetchState.OFF || connection() != fetcherLink || !isLogUsable()) {
+      running.cancel();
+    }
+    // A segment that has begun is completed, or a slow link might never carry one.
+    running.fetchFrom(idle == null ? coverage.fetchFrom() : Coverage.NOTHING);
+    // Read first, so that no segment which it has added is missed below.
+    SegmentFetcher.Outcome outcome = running.outcome();
+    if (running.hasBegun()) {
+      state = FetchState.FETCHING;
+      if (reported.add(state)) {
+        LOG.info(
+            "Fetching older AOF segments from the master, for replicas that are absent or lag.");
+      }
+    }
+    if (outcome != null) {
+      fetcher = null;
+      failurePauseMillis = running.hasAdded() ? RETRY_MILLIS : failurePauseMillis;
+      ended(outcome, coverage, nowMillis);
+    }
+  }
+
+  private void ended(SegmentFetcher.Outcome outcome, Coverage coverage, long nowMillis) {
+    state = outcome.state();
+    if (state == FetchState.WAITING) {
+      return;
+    }
+    retryAtMillis = nowMillis + (state == FetchState.FAILING ? failurePauseMillis : RETRY_MILLIS);
+    if (state == FetchState.FAILING) {
+      failurePauseMillis = Math.min(2 * failurePauseMillis, RETRY_MILLIS_MAX);
+    }
+    if (reported.add(state)) {
+      LOG.warn(
+          "Cannot fetch {} of older AOF segments from the master, retrying: {}. Until then, a"
+              + " promotion of this replica costs another one a full sync.",
+          InfoWriter.human(coverage.fetchBytes()),
+          outcome.cause());
+    }
+  }
+
+  /** Writes the INFO fields of a replica. */
+  public void write(InfoWriter out) {
+    Coverage coverage = coverage();
+    FetchState idle = reasonToIdle(coverage);
+    coverage.write(out, idle != null ? idle : state);
+  }
+
+  /** Ends a running fetch without waiting for it. */
+  public void cancel() {
+    if (fetcher != null) {
+      fetcher.cancel();
+    }
+  }
+}

@@ -1,0 +1,207 @@
+package dev.millrace.engine.following.history;
+
+import dev.millrace.aof.SegmentImport;
+import dev.millrace.aof.SegmentOffer;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.aof.ThreadPriority;
+import dev.millrace.aof.files.FileErrors;
+import dev.millrace.aof.format.TimeMark;
+import dev.millrace.aof.retention.RetentionLimit;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.config.ReplicaOf;
+import dev.millrace.engine.following.link.MasterConnection;
+import dev.millrace.engine.following.link.MasterLinkSettings;
+import dev.millrace.engine.persistence.WriteTimes;
+import dev.millrace.engine.recovery.WriteTimesFile;
+import dev.millrace.engine.replication.Coverage.FetchState;
+import dev.millrace.engine.replication.transfer.ReplicationCounters;
+import dev.millrace.engine.replication.transfer.SegmentProtocol;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Fetches the segments before the AOF's first one, newest first, on a connection of its own.
+ *
+ * <p>Owned by: its own thread, {@code history-fetch}. Any thread may call the methods that are not
+ * private.
+ */
+final class SegmentFetcher {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentFetcher.class);
+
+  private static final int NICE = 10;
+  private static final int BUFFER_BYTES = 256 << 10;
+
+  /** A connection that is being opened cannot be cancelled, and the next fetcher waits for it. */
+  private static final int CONNECT_SECONDS = 5;
+
+  /** Why a fetcher has ended. */
+  record Outcome(FetchState state, String cause) {
+    /** It has reached its offset, or was cancelled. */
+    static final Outcome STOPPED = new Outcome(FetchState.WAITING, "");
+
+    static final Outcome NOT_HELD =
+        new Outcome(FetchState.LIMITED, "the master's AOF does not hold them");
+
+    static Outcome of(RetentionLimit limit) {
+      String cause =
+          switch (limit) {
+            case VOLUME -> "the volume has too little free space";
+            case BAD_SEGMENT -> "a later segment here is missing or corrupt";
+            case SIZE, TIME, MEMORY -> "this server would not keep them; raise " + limit.setting();
+          };
+      return new Outcome(FetchState.LIMITED, cause);
+    }
+  }
+
+  private enum Progress {
+    ASKING,
+    RECEIVING,
+    HAS_ADDED
+  }
+
+  private final ReplicaOf master;
+  private final MasterLinkSettings settings;
+  private final ReplicationCounters counters;
+  private final ReplicationId id;
+  private final SegmentedLog log;
+  private final SegmentImport target;
+  private final WriteTimes times;
+
+  private volatile long fromOffset;
+  private volatile boolean isCancelled;
+  private volatile @Nullable MasterConnection connection;
+  private volatile Progress progress = Progress.ASKING;
+  private volatile @Nullable Outcome outcome;
+
+  /** Creates a fetcher for the history that the AOF has now, whose replication ID is {@code id}. */
+  SegmentFetcher(
+      ReplicaOf master,
+      MasterLinkSettings settings,
+      ReplicationCounters counters,
+      ReplicationId id,
+      SegmentedLog log,
+      WriteTimes times) {
+    this.master = master;
+    this.settings = settings;
+    this.counters = counters;
+    this.id = id;
+    this.log = log;
+    this.target = new SegmentImport(log, this::requireNotCancelled);
+    this.times = times;
+  }
+
+  void start() {
+    ThreadPriority.newLowPriorityThread(log.environment(), "history-fetch", NICE, this::run)
+        .start();
+  }
+
+  /** Makes the fetcher end once the AOF holds this offset. */
+  void fetchFrom(long offset) {
+    fromOffset = offset;
+  }
+
+  /** Whether the master has begun to send a segment. */
+  boolean hasBegun() {
+    return progress != Progress.ASKING;
+  }
+
+  boolean hasAdded() {
+    return progress == Progress.HAS_ADDED;
+  }
+
+  /** Null until the fetcher has ended, and has deleted its temporary files. */
+  @Nullable Outcome outcome() {
+    return outcome;
+  }
+
+  private void run() {
+    Outcome result = new Outcome(FetchState.FAILING, "an internal error");
+    try (target;
+        MasterConnection conn = connect()) {
+      connection = conn;
+      requireNotCancelled();
+      conn.authenticate(settings.user(), settings.password());
+      result = fetchAll(conn);
+    } catch (IOException | RuntimeException e) {
+      result = isCancelled ? Outcome.STOPPED : new Outcome(FetchState.FAILING, FileErrors.of(e));
+    } finally {
+      outcome = result;
+    }
+  }
+
+  private MasterConnection connect() throws IOException {
+    return new MasterConnection(
+        settings.machine(),
+        master,
+        settings.sourceAddress(),
+        () -> connection == null ? CONNECT_SECONDS : settings.timeoutSeconds(),
+        settings.layer(),
+        counters);
+  }
+
+  private Outcome fetchAll(MasterConnection conn) throws IOException {
+    byte[] buffer = new byte[BUFFER_BYTES];
+    for (long end = target.end(); end > fromOffset; end = target.end()) {
+      String described = conn.request("REPLCONF", SegmentProtocol.DESCRIBE, Long.toString(end));
+      SegmentOffer expected = SegmentProtocol.parseOffer(described, end);
+      if (expected == null) {
+        return Outcome.NOT_HELD;
+      }
+      RetentionLimit limit = target.refusal(expected);
+      if (limit != null) {
+        return Outcome.of(limit);
+      }
+      // The master may have compressed or deleted the segment since.
+      String header = conn.request("PSYNC", id.hex(), Long.toString(end + 1), SegmentProtocol.SEND);
+      SegmentOffer offer = SegmentProtocol.parseOffer(header, end);
+      if (offer == null) {
+        return Outcome.NOT_HELD;
+      }
+      progress = hasAdded() ? progress : Progress.RECEIVING;
+      target.add(
+          offer, SegmentProtocol.parseChecksum(conn.line()), bytes -> read(conn, buffer, bytes));
+      progress = Progress.HAS_ADDED;
+      fetchTimes(conn, end);
+    }
+    return Outcome.STOPPED;
+  }
+
+  private static ByteBuffer read(MasterConnection conn, byte[] buffer, long bytesMax)
+      throws IOException {
+    return ByteBuffer.wrap(
+        buffer, 0, conn.read(buffer, 0, (int) Math.min(buffer.length, bytesMax)));
+  }
+
+  private void fetchTimes(MasterConnection conn, long end) throws IOException {
+    try (WriteTimesFile.Older older = new WriteTimesFile(log.directory()).older()) {
+      for (TimeMark mark = SegmentProtocol.parseMark(conn.line());
+          mark != null;
+          mark = SegmentProtocol.parseMark(conn.line())) {
+        older.add(mark);
+      }
+      times.prepend(older, end, log, target);
+    }
+  }
+
+  private void requireNotCancelled() throws IOException {
+    if (isCancelled) {
+      throw new IOException("the fetch was cancelled");
+    }
+  }
+
+  /** Makes the fetcher end soon, without the segment that it is receiving. */
+  void cancel() {
+    isCancelled = true;
+    MasterConnection conn = connection;
+    if (conn != null) {
+      try {
+        conn.close();
+      } catch (IOException e) {
+        LOG.debug("Closing the connection that fetches segments: {}", e.toString());
+      }
+    }
+  }
+}

@@ -1,0 +1,88 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.resync.ResyncDecision;
+import dev.millrace.aof.resync.ResyncPolicy;
+import dev.millrace.aof.resync.ResyncRequest;
+import dev.millrace.aof.resync.ResyncSources;
+import dev.millrace.backlog.OffsetRange;
+import dev.millrace.engine.admin.info.InfoWriter;
+import java.util.List;
+
+/**
+ * Whether this server, once promoted, could serve every replica that its master can. Has no side
+ * effects.
+ *
+ * @param fetchFrom the oldest offset that a replica needs and the AOF lacks; {@link #NOTHING} if
+ *     there is none
+ * @param fetchBytes the length of the stream from there to the start of the AOF
+ */
+public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes) {
+  public static final long NOTHING = Long.MAX_VALUE;
+
+  static final Coverage COMPLETE = new Coverage(Verdict.COMPLETE, NOTHING, 0);
+  static final Coverage UNKNOWN = new Coverage(Verdict.UNKNOWN, NOTHING, 0);
+
+  /** The value of {@code log_covers_replicas}. */
+  public enum Verdict {
+    COMPLETE(1),
+    INCOMPLETE(0),
+    /** The master has not sent its list of replicas. */
+    UNKNOWN(-1);
+
+    private final int number;
+
+    Verdict(int number) {
+      this.number = number;
+    }
+  }
+
+  /** The value of {@code log_fetch_state}: why {@link #fetchBytes} is or is not shrinking. */
+  public enum FetchState {
+    /** There is nothing to fetch. */
+    NONE,
+    FETCHING,
+    /** The replica is not current, or its AOF cannot be written. */
+    WAITING,
+    /** This server's retention would delete the next segment, or the master lacks it. */
+    LIMITED,
+    FAILING,
+    /** The replica cannot be promoted, or would not keep its history if it were. */
+    OFF
+  }
+
+  /**
+   * Compares what replicas need with what this server has.
+   *
+   * @param keepsHistory false if a promotion would begin an unrelated history
+   */
+  static Coverage of(List<AbsentReplica> replicas, ResyncSources own, boolean keepsHistory) {
+    OffsetRange held = own.log() == null ? own.backlog() : own.log();
+    long first = held == null ? own.end() : held.start();
+    Verdict verdict = Verdict.COMPLETE;
+    long from = NOTHING;
+    for (AbsentReplica replica : replicas) {
+      if (!keepsHistory || !serves(own, replica)) {
+        verdict = Verdict.INCOMPLETE;
+      }
+      if (replica.offset() < first
+          && own.history().covers(replica.id(), replica.offset())
+          && own.end() - replica.offset() <= ResyncPolicy.allowedGap(own)) {
+        from = Math.min(from, replica.offset());
+      }
+    }
+    return new Coverage(verdict, from, from == NOTHING ? 0 : first - from);
+  }
+
+  /** Whether the replica would get a partial resync, once this server has reached its offset. */
+  static boolean serves(ResyncSources own, AbsentReplica replica) {
+    long offset = Math.min(replica.offset(), own.end());
+    return ResyncPolicy.decide(new ResyncRequest("", replica.id(), offset, true, own)).outcome()
+        != ResyncDecision.Outcome.FULL;
+  }
+
+  public void write(InfoWriter out, FetchState state) {
+    out.field("log_covers_replicas", verdict.number);
+    out.field("log_fetch_bytes", fetchBytes);
+    out.field("log_fetch_state", MillraceCommand.label(state));
+  }
+}

@@ -1,0 +1,103 @@
+package dev.millrace.engine.replication;
+
+import dev.millrace.aof.SegmentExport;
+import dev.millrace.aof.SegmentOffer;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.backlog.ReplicationHistory;
+import dev.millrace.backlog.ReplicationId;
+import dev.millrace.engine.admin.clients.Waiting;
+import dev.millrace.engine.command.Call;
+import dev.millrace.engine.command.Client;
+import dev.millrace.engine.command.Clients;
+import dev.millrace.engine.command.CommandError;
+import dev.millrace.engine.net.Connection;
+import dev.millrace.engine.replication.transfer.SegmentProtocol;
+import dev.millrace.engine.replication.transfer.SegmentTransfer;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Answers the requests of the {@link SegmentProtocol}. The client is blocked while a {@link
+ * SegmentTransfer} has its socket, and never counts as a replica.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class SegmentRequests {
+  private static final Logger LOG = LoggerFactory.getLogger(SegmentRequests.class);
+
+  private final ReplicaFeeds feeds;
+  private final Supplier<ReplicationHistory> history;
+  private final Clients clients;
+  private final Executor executor;
+  private final Set<Connection> receiving = new LinkedHashSet<>();
+
+  SegmentRequests(
+      ReplicaFeeds feeds,
+      Supplier<ReplicationHistory> history,
+      Clients clients,
+      Executor executor) {
+    this.feeds = feeds;
+    this.history = history;
+    this.clients = clients;
+    this.executor = executor;
+  }
+
+  /** Replies with the segment that leads up to {@code end}. */
+  void describe(Call call, long end) {
+    SegmentedLog log = feeds.log().log();
+    SegmentOffer offer = log == null ? null : SegmentExport.offerBefore(log, end);
+    call.reply().simple(offer == null ? SegmentProtocol.NONE : SegmentProtocol.text(offer));
+  }
+
+  /** Sends that segment, if the history up to {@code end} is the one of this ID (law L5). */
+  void send(Call call, @Nullable ReplicationId id, long end) {
+    Client client = call.client();
+    Connection connection = client.connection();
+    if (connection == null || client.isReplica() || client.reply().bytesPending() > 0) {
+      throw new CommandError("ERR SYNC and PSYNC are invalid with pending output");
+    }
+    SegmentedLog log = feeds.log().log();
+    boolean isOwnHistory = id != null && history.get().covers(id, end);
+    SegmentExport export =
+        log != null && isOwnHistory && !feeds.log().state().isTerminal()
+            ? SegmentExport.open(log, end)
+            : null;
+    if (log == null || export == null) {
+      call.reply().simple(SegmentProtocol.NONE);
+      return;
+    }
+    Waiting waiting = Waiting.begin(clients, call);
+    receiving.add(connection);
+    new SegmentTransfer(
+            connection,
+            log,
+            export,
+            feeds.threads(),
+            feeds.counters(),
+            failure -> executor.execute(() -> ended(connection, waiting, failure)))
+        .start();
+  }
+
+  private void ended(Connection connection, Waiting waiting, @Nullable String failure) {
+    receiving.remove(connection);
+    if (failure == null) {
+      waiting.end(client -> client.reply().ok());
+    } else if (!waiting.isOver()) {
+      if (connection.isOpen() && !connection.isClosing()) {
+        LOG.warn("Cannot send an older segment to {}: {}", connection.remoteAddress(), failure);
+      }
+      connection.close();
+    }
+  }
+
+  /** Ends the transfers, which pin the AOF. */
+  void closeAll() {
+    List.copyOf(receiving).forEach(Connection::close);
+  }
+}

@@ -1,0 +1,91 @@
+package dev.millrace.engine.replication.transfer;
+
+import dev.millrace.aof.SegmentOffer;
+import dev.millrace.aof.format.TimeMark;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * How a replica fetches the segment that precedes its own AOF, which begins at {@code end}. It asks
+ * first, because its retention may have no room for the segment.
+ *
+ * <pre>
+ *   REPLCONF segment-before ‹end›    +‹start› ‹stored bytes› ‹age in ms›, or +NONE
+ *   PSYNC ‹ID› ‹end + 1› SEGMENT     newlines while the segment is verified
+ *                                    +‹start› ‹stored bytes› ‹age in ms›, or +NONE alone
+ *                                    +‹CRC-32C of the plain bytes›
+ *                                    the stored bytes
+ *                                    +‹offset› ‹ms› ‹origin›, for each time that is recorded
+ *                                    +OK
+ * </pre>
+ *
+ * <p>The second request is a PSYNC, so that only a user who may read the stream gets a segment.
+ */
+public final class SegmentProtocol {
+  public static final String DESCRIBE = "segment-before";
+  public static final String SEND = "segment";
+  public static final String NONE = "NONE";
+
+  private SegmentProtocol() {}
+
+  /** Formats an offer, without the leading {@code +}. */
+  public static String text(SegmentOffer offer) {
+    return offer.start() + " " + offer.storedBytes() + " " + offer.ageMillis();
+  }
+
+  static String header(SegmentOffer offer, int crc32c) {
+    return "+" + text(offer) + "\r\n+" + crc32c + "\r\n";
+  }
+
+  static String line(TimeMark mark) {
+    return "+" + mark.offset() + " " + mark.millis() + " " + mark.origin() + "\r\n";
+  }
+
+  /** Parses an offer; null if the master has none. */
+  public static @Nullable SegmentOffer parseOffer(String line, long end) throws IOException {
+    if (line.equals("+" + NONE)) {
+      return null;
+    }
+    String[] fields = fields(line, 3);
+    try {
+      return new SegmentOffer(
+          Long.parseLong(fields[0]), end, Long.parseLong(fields[1]), Long.parseLong(fields[2]));
+    } catch (IllegalArgumentException e) {
+      throw unexpected(line);
+    }
+  }
+
+  public static int parseChecksum(String line) throws IOException {
+    try {
+      return Integer.parseInt(fields(line, 1)[0]);
+    } catch (NumberFormatException e) {
+      throw unexpected(line);
+    }
+  }
+
+  /** Parses a time; null for the line that follows the last one. */
+  public static @Nullable TimeMark parseMark(String line) throws IOException {
+    if (line.equals("+OK")) {
+      return null;
+    }
+    String[] fields = fields(line, 3);
+    try {
+      return new TimeMark(
+          Long.parseLong(fields[0]), Long.parseLong(fields[1]), TimeMark.Origin.valueOf(fields[2]));
+    } catch (IllegalArgumentException e) {
+      throw unexpected(line);
+    }
+  }
+
+  private static String[] fields(String line, int count) throws IOException {
+    String[] fields = line.startsWith("+") ? line.substring(1).split(" ", -1) : new String[0];
+    if (fields.length < count) {
+      throw unexpected(line);
+    }
+    return fields;
+  }
+
+  private static IOException unexpected(String line) {
+    return new IOException("the master replied " + line);
+  }
+}

@@ -1,0 +1,168 @@
+package dev.millrace.engine.integration;
+
+import static dev.millrace.engine.integration.Outage.awaitCoverage;
+import static dev.millrace.engine.integration.Outage.failOver;
+import static dev.millrace.engine.integration.Outage.field;
+import static dev.millrace.engine.integration.Outage.node;
+import static dev.millrace.engine.integration.Outage.rewrite;
+import static dev.millrace.engine.integration.Outage.write;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.eventually;
+import static dev.millrace.engine.simulation.machine.SimulatedServer.sleepMillis;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.simulation.machine.Simulated;
+import dev.millrace.engine.simulation.machine.SimulatedServer;
+import dev.millrace.engine.testing.RespClient;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Tests how a new node fetches the segments that an absent replica needs. */
+@Tag("slow")
+@Timeout(120)
+class HistoryFetchTest {
+  private static SimulatedServer joining(SimulatedServer master, String... directives) {
+    SimulatedServer node = node(directives);
+    node.follow(master);
+    return node;
+  }
+
+  private static long firstOffset(SimulatedServer server) {
+    return server.infoNumber("replication", "log_first_byte_offset") - 1;
+  }
+
+  /** The first recorded time after an offset, and its origin. */
+  private static String timeAfter(SimulatedServer server, long offset) {
+    String marks = server.client().text("MILLRACE", "TIMES", offset + 1);
+    return marks.substring(marks.indexOf(','), marks.indexOf(']'));
+  }
+
+  private static void awaitState(SimulatedServer replica, String state) {
+    eventually(() -> field(replica, "log_fetch_state").equals(state));
+  }
+
+  /** Has a master whose next full sync begins 200 KB after the absent replica's offset. */
+  private static Outage longOutage(String... directives) {
+    Outage outage = new Outage(node(directives));
+    write(outage.master, 200);
+    rewrite(outage.master);
+    return outage;
+  }
+
+  @Test
+  @Simulated
+  void aNewNodeShouldFetchBackToTheAbsentReplicaWithTheTimesAndNoFurther() {
+    Outage outage = longOutage();
+    SimulatedServer master = outage.master;
+    long needed =
+        Long.parseLong(field(master, "absent_replica0").replaceAll(".*offset=(\\d+).*", "$1"));
+    sleepMillis(100_000);
+    SimulatedServer successor = joining(master);
+    awaitCoverage(successor);
+    sleepMillis(1000);
+
+    assertThat(firstOffset(successor)).isBetween(needed - (32 << 10), needed).isPositive();
+    assertThat(successor.infoNumber("replication", "log_first_byte_age_seconds"))
+        .isBetween(100L, 115L);
+    assertThat(timeAfter(successor, needed)).isEqualTo(timeAfter(master, needed));
+    assertThat(successor.info("replication"))
+        .containsEntry("log_fetch_bytes", "0")
+        .containsEntry("log_fetch_state", "none");
+    failOver(master, successor);
+    master.stop();
+    assertThat(outage.returnTo(successor)).isEqualTo("in-log");
+  }
+
+  @Test
+  @Simulated
+  void whileNoReplicaIsAwayANewNodeShouldFetchNothing() {
+    SimulatedServer master = node();
+    joining(master);
+    write(master, 200);
+    rewrite(master);
+    SimulatedServer successor = joining(master);
+    long first = firstOffset(successor);
+    for (int i = 0; i < 50; i++) {
+      write(master, 30);
+      sleepMillis(100);
+    }
+
+    assertThat(field(successor, "log_covers_replicas")).isEqualTo("1");
+    assertThat(firstOffset(successor)).isEqualTo(first).isPositive();
+  }
+
+  @Test
+  @Simulated
+  void aFetchShouldObeyTheRateLimitAndNeverCountAsAReplica() {
+    Outage outage = longOutage("repl-transfer-max-rate 20kb");
+    SimulatedServer master = outage.master;
+    SimulatedServer successor = joining(master);
+    awaitState(successor, "fetching");
+    long partialResyncs = master.infoNumber("stats", "sync_partial_ok");
+    long lacking = successor.infoNumber("replication", "log_fetch_bytes");
+
+    for (int second = 0; second < 5; second++) {
+      sleepMillis(1000);
+      assertThat(master.infoNumber("replication", "connected_slaves")).isOne();
+      assertThat(master.client().text("CLIENT", "LIST", "TYPE", "replica")).hasLineCount(1);
+      assertThat(field(successor, "log_covers_replicas")).isEqualTo("0");
+    }
+    assertThat(lacking - successor.infoNumber("replication", "log_fetch_bytes"))
+        .isBetween(40_000L, 130_000L);
+    awaitCoverage(successor);
+    assertThat(successor.log()).doesNotContain("Cannot fetch");
+    assertThat(master.connect().text("INFO", "stats"))
+        .contains("sync_partial_ok:" + partialResyncs + "\r");
+  }
+
+  @Test
+  @Simulated
+  void aNewNodeShouldStopAtItsOwnRetentionAndGoOnWhenThatIsRaised() {
+    Outage outage = longOutage("aof-retention-grace 0");
+    SimulatedServer successor = joining(outage.master, "aof-retention-size 100kb");
+    awaitState(successor, "limited");
+    long first = firstOffset(successor);
+    long sent = outage.master.infoNumber("stats", "total_net_repl_output_bytes");
+    sleepMillis(20_000);
+
+    assertThat(successor.offset() - firstOffset(successor)).isBetween(70_000L, 102_400L);
+    assertThat(firstOffset(successor)).isEqualTo(first);
+    assertThat(outage.master.infoNumber("stats", "total_net_repl_output_bytes")).isEqualTo(sent);
+    assertThat(field(successor, "log_covers_replicas")).isEqualTo("0");
+    assertThat(successor.log()).containsOnlyOnce("raise aof-retention-size");
+    successor.client().text("CONFIG", "SET", "aof-retention-size", "1mb");
+    awaitCoverage(successor);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"replica-priority 0", "repl-apply-delay 5"})
+  @Simulated
+  void aReplicaThatIsNotPromotedShouldFetchNothing(String directive) {
+    Outage outage = longOutage();
+    SimulatedServer replica = joining(outage.master, directive);
+    long first = firstOffset(replica);
+    awaitState(replica, "off");
+    sleepMillis(5000);
+
+    assertThat(firstOffset(replica)).isEqualTo(first);
+    assertThat(field(replica, "log_covers_replicas")).isEqualTo("0");
+  }
+
+  @Test
+  @Simulated
+  void l5_aSegmentShouldBeSentOnlyForTheSameHistoryAndToAUserWhoMayReadTheStream() {
+    SimulatedServer master = longOutage("user watcher on >secret +replconf").master;
+    long firstByte = master.offset() + 1;
+    String id = field(master, "master_replid");
+
+    assertThat(master.client().text("PSYNC", "a".repeat(40), firstByte, "SEGMENT"))
+        .isEqualTo("NONE");
+    assertThat(master.client().text("PSYNC", id, firstByte + 1, "SEGMENT")).isEqualTo("NONE");
+    RespClient watcher = master.connect();
+    watcher.text("AUTH", "watcher", "secret");
+    assertThat(RespClient.render(watcher.call("PSYNC", id, firstByte, "SEGMENT")))
+        .startsWith("-NOPERM");
+  }
+}
