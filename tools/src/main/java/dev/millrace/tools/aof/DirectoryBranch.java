@@ -281,7 +281,7 @@ public final class DirectoryBranch extends Branch {
       return "Nothing records what the dataset held at offset 0. If this server began empty, not from an RDB file, an AOF of Redis or a full sync, add --assume-empty-start";
     }
     return !segments.isEmpty() && segments.getFirst().start() < start()
-        ? "The older segments have no base; Millrace 0.3.0 and earlier kept only the newest two"
+        ? "The older segments have no base. They were fetched for an absent replica, or are from Millrace 0.3.0 or earlier, which kept only the newest two bases"
         : "The AOF begins there, or has no times for earlier writes";
   }
 

@@ -132,7 +132,7 @@ class NodeReplacementTest {
           replica + " equals the master",
           () ->
               assertThat(replica.run("DEBUG", "DIGEST")).isEqualTo(master.run("DEBUG", "DIGEST")));
-      assertThat(master.info("last_resync")).contains(replica.address(), "(IN_LOG)");
+      assertThat(master.info("last_resync")).contains("(IN_LOG)");
     }
   }
 

@@ -49,9 +49,12 @@ final class AbsentReplicas {
     entries.add(replica);
   }
 
-  /** Whether {@link #add} would evict nothing. */
-  boolean hasRoom() {
-    return entries.size() < ENTRIES_MAX;
+  /**
+   * Whether there is room for a replica that will probably connect at once. A full list evicts the
+   * replica that has been away longest, which needs its entry most.
+   */
+  boolean hasAmpleRoom() {
+    return entries.size() < ENTRIES_MAX / 2;
   }
 
   /** The entries with their grace periods. */

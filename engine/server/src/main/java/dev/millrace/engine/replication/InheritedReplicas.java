@@ -30,7 +30,7 @@ public final class InheritedReplicas {
   private enum Source {
     /** This server is the master, or was until it got a master that it has not reached yet. */
     OWN,
-    /** The list is from before the present link. */
+    /** The list is from before the present link, or is no longer renewed. */
     EARLIER,
     MASTER,
     /** The master sends no list. */
@@ -111,16 +111,21 @@ public final class InheritedReplicas {
     entries.forEach(each -> absent.unlist(each.address()));
   }
 
+  /** Called when the master is alive, but its list cannot be had. The last one stays in force. */
+  public void outdated() {
+    source = source == Source.MASTER ? Source.EARLIER : source;
+  }
+
   /** Lists every entry as absent, because this server is now the master. Renews no grace period. */
   void takeOver(ReplicationHistory history, long end, long nowMillis) {
     for (KnownReplica each : entries) {
       AbsentReplica position = each.position();
-      if (each.status() == Status.MASTER) {
-        // It has all that this server received from it, and rolls back what it has beyond that.
-        position = position.withOffset(Math.clamp(history.validUpTo(position.id()), 0, end));
+      long shared = Math.min(end, history.validUpTo(position.id()));
+      if (shared >= 0
+          && (each.status() == Status.MASTER || (each.rollsBack() && position.offset() > shared))) {
+        position = position.withOffset(shared);
       }
-      // The entries that matter most come first, and the others must not displace them.
-      if (position.isServer() && absent.hasRoom()) {
+      if (position.isServer() && (each.status() != Status.CURRENT || absent.hasAmpleRoom())) {
         absent.add(position);
         Grace grace =
             each.status() == Status.ABSENT ? each.grace() : Grace.of(position, end, nowMillis);

@@ -8,8 +8,15 @@ import org.jspecify.annotations.Nullable;
  *
  * @param position for a server that is connected, where it would be if it disconnected now
  * @param grace null unless the replica is absent, and its grace period is running
+ * @param rollsBack whether it is known to be a Millrace server, which can resume from an earlier
+ *     offset than its own
  */
-record KnownReplica(Status status, AbsentReplica position, @Nullable Grace grace) {
+record KnownReplica(
+    Status status, AbsentReplica position, @Nullable Grace grace, boolean rollsBack) {
+  KnownReplica(Status status, AbsentReplica position, @Nullable Grace grace) {
+    this(status, position, grace, status == Status.MASTER);
+  }
+
   /** Never rename a constant: {@link ReplicaList} and {@link ReplicasFile} use the names. */
   enum Status {
     /** The master itself, which needs the stream from the promotion on, whatever its offset. */

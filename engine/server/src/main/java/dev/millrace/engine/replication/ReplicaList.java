@@ -16,7 +16,7 @@ import java.util.stream.Stream;
  * instead of timestamps, so clocks need not be synchronised. A later release may add fields.
  *
  * <pre>
- *   status host port id offset sent-offset silent-millis grace-millis|-1 grace-end-offset
+ *   status host port id offset sent-offset silent-millis grace-millis|-1 grace-end-offset rolls-back
  * </pre>
  *
  * <p>A server that announces no address writes its own as {@code *}, and the reader takes that of
@@ -33,7 +33,7 @@ public final class ReplicaList {
   private static final int ENTRIES_MAX = 1 + 2 * AbsentReplicas.ENTRIES_MAX;
 
   private static final String PEER = "*";
-  private static final int FIELDS = 9;
+  private static final int FIELDS = 10;
 
   private ReplicaList() {}
 
@@ -62,7 +62,8 @@ public final class ReplicaList {
       text.append(' ').append(at.offset()).append(' ').append(at.sentOffset());
       text.append(' ').append(Math.max(0, nowMillis - at.sinceMillis()));
       text.append(' ').append(grace == null ? -1 : Math.max(0, nowMillis - grace.sinceMillis()));
-      text.append(' ').append(grace == null ? 0 : grace.claim().disconnectedOffset()).append('\n');
+      text.append(' ').append(grace == null ? 0 : grace.claim().disconnectedOffset());
+      text.append(' ').append(replica.rollsBack()).append('\n');
     }
     return text.toString();
   }
@@ -94,7 +95,8 @@ public final class ReplicaList {
     return new KnownReplica(
         KnownReplica.Status.valueOf(fields[0]),
         position,
-        graceMillis < 0 ? null : new Grace(position, claim, nowMillis - graceMillis));
+        graceMillis < 0 ? null : new Grace(position, claim, nowMillis - graceMillis),
+        Boolean.parseBoolean(fields[9]));
   }
 
   private static ReplicaOf address(String host, String port, String peerHost) {

@@ -84,7 +84,12 @@ final class ReplicaListCommand {
       if (position != null) {
         Status status =
             lags.lagMillis(replica) < Lag.CAUGHT_UP_MILLIS ? Status.CURRENT : Status.LAGGING;
-        known.add(new KnownReplica(status, position.afterCrash(position.sinceMillis()), null));
+        known.add(
+            new KnownReplica(
+                status,
+                position.afterCrash(position.sinceMillis()),
+                null,
+                replica.has(Capability.MILLRACE)));
       }
     }
     return known;
@@ -96,7 +101,7 @@ final class ReplicaListCommand {
         .map(each ->
             each.status() == Status.MASTER
                 ? new KnownReplica(
-                    Status.CURRENT, each.position().withOffset(replication.offset()), null)
+                    Status.CURRENT, each.position().withOffset(replication.offset()), null, true)
                 : each)
         .toList();
   }

@@ -66,6 +66,43 @@ class InheritedReplicasTest {
 
   @Test
   @Simulated
+  void aReplicaThatWasAheadOfTheNewMasterShouldBeListedAtThePromotion() {
+    SimulatedServer successor = node();
+    SimulatedServer ahead = node();
+    SimulatedServer master = new Outage(node(), successor, ahead).master;
+    successor.client().text("CLIENT", "PAUSE", 5000, "WRITE");
+    write(master, 10);
+    sleepMillis(2500);
+    master.kill();
+    ahead.kill();
+    long promotedAt = successor.offset();
+    promote(successor);
+    sleepMillis(3000);
+    write(successor, 50);
+
+    assertThat(absent(successor).get(ahead.address()))
+        .contains("state=resumable,offset=" + promotedAt + ",");
+    ahead.restart(successor.replicaOf());
+    ahead.awaitEqual(successor);
+    assertThat(ahead.log()).contains("cut-");
+    assertThat(successor.infoNumber("stats", "sync_full")).isZero();
+  }
+
+  @Test
+  @Simulated
+  void aReplicaThatCanNoLongerAskShouldNotClaimToCoverTheOthers() {
+    SimulatedServer replica = node();
+    SimulatedServer master = new Outage(node("repl-ping-replica-period 1"), replica).master;
+    awaitCoverage(replica);
+    master.client().text("CONFIG", "SET", "maxclients", 2);
+    master.client().text("CLIENT", "KILL", "TYPE", "normal");
+
+    eventually(() -> field(replica, "log_covers_replicas").equals("-1"));
+    assertThat(field(replica, "master_link_status")).isEqualTo("up");
+  }
+
+  @Test
+  @Simulated
   void aReplicaThatRestartsWithoutItsMasterShouldStillKnowWhoIsAway() {
     SimulatedServer successor = node();
     Outage outage = new Outage(node(), successor);

@@ -91,9 +91,12 @@ class WebPluginTest {
   @Test
   void theMetricsAndThePageShouldShowTheOutageThatIsCovered() throws Exception {
     assertThat(get("/metrics").body())
-        .contains("\nmillrace_log_first_byte_age_seconds ", "\nmillrace_log_retention_seconds ");
+        .contains("\nmillrace_log_first_byte_age_seconds ", "\nmillrace_log_retention_seconds ")
+        .contains("\nmillrace_log_covers_replicas 1", "\nmillrace_log_fetch_bytes 0")
+        .contains("\nmillrace_log_fetch_state{state=\"none\"} 1");
     assertThat(get("/state").body())
-        .contains("\"log_first_byte_age_seconds\":", "\"log_retention_seconds\":");
+        .contains("\"log_first_byte_age_seconds\":", "\"log_retention_seconds\":")
+        .contains("\"log_covers_replicas\":", "\"log_fetch_bytes\":", "\"log_fetch_state\":");
   }
 
   @Test

@@ -290,6 +290,7 @@ public final class AgeWatch implements Periodic, AutoCloseable {
 
     private void fail(String cause) {
       age.samplingFailed();
+      replicas.inherited().outdated();
       if (warnCooldown.restartIfOver(clockMillis.getAsLong())) {
         LOG.warn(
             "Cannot ask the master for its offset on a second connection: {}. The age of this"

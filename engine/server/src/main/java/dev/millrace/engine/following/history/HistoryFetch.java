@@ -30,10 +30,10 @@ import org.slf4j.LoggerFactory;
 public final class HistoryFetch implements Periodic {
   private static final Logger LOG = LoggerFactory.getLogger(HistoryFetch.class);
 
-  private static final long RETRY_MILLIS = 2000;
+  private static final long RETRY_MILLIS = 1000;
 
-  /** A failure may cost a whole segment, so repeated ones double the pause up to this. */
-  private static final long RETRY_MILLIS_MAX = 32_000;
+  /** Each attempt that adds no segment doubles the pause, up to this. */
+  private static final long RETRY_MILLIS_MAX = 16_000;
 
   private final Config config;
   private final Storage storage;
@@ -51,7 +51,7 @@ public final class HistoryFetch implements Periodic {
   private @Nullable SegmentFetcher fetcher;
   private @Nullable LinkEnds fetcherLink;
   private long retryAtMillis = Long.MIN_VALUE;
-  private long failurePauseMillis = RETRY_MILLIS;
+  private long pauseMillis = RETRY_MILLIS;
 
   /**
    * Begins with nothing to fetch.
@@ -165,7 +165,7 @@ public final class HistoryFetch implements Periodic {
     }
     if (outcome != null) {
       fetcher = null;
-      failurePauseMillis = running.hasAdded() ? RETRY_MILLIS : failurePauseMillis;
+      pauseMillis = running.hasAdded() ? RETRY_MILLIS : pauseMillis;
       ended(outcome, coverage, nowMillis);
     }
   }
@@ -175,10 +175,8 @@ public final class HistoryFetch implements Periodic {
     if (state == FetchState.WAITING) {
       return;
     }
-    retryAtMillis = nowMillis + (state == FetchState.FAILING ? failurePauseMillis : RETRY_MILLIS);
-    if (state == FetchState.FAILING) {
-      failurePauseMillis = Math.min(2 * failurePauseMillis, RETRY_MILLIS_MAX);
-    }
+    retryAtMillis = nowMillis + pauseMillis;
+    pauseMillis = Math.min(2 * pauseMillis, RETRY_MILLIS_MAX);
     if (reported.add(state)) {
       LOG.warn(
           "Cannot fetch {} of older AOF segments from the master, retrying: {}. Until then, a"

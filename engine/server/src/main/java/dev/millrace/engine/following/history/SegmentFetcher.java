@@ -5,7 +5,6 @@ import dev.millrace.aof.SegmentOffer;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.aof.ThreadPriority;
 import dev.millrace.aof.files.FileErrors;
-import dev.millrace.aof.format.TimeMark;
 import dev.millrace.aof.retention.RetentionLimit;
 import dev.millrace.backlog.ReplicationId;
 import dev.millrace.engine.config.ReplicaOf;
@@ -161,10 +160,8 @@ final class SegmentFetcher {
         return Outcome.NOT_HELD;
       }
       progress = hasAdded() ? progress : Progress.RECEIVING;
-      target.add(
-          offer, SegmentProtocol.parseChecksum(conn.line()), bytes -> read(conn, buffer, bytes));
+      receive(conn, offer, buffer);
       progress = Progress.HAS_ADDED;
-      fetchTimes(conn, end);
     }
     return Outcome.STOPPED;
   }
@@ -175,15 +172,17 @@ final class SegmentFetcher {
         buffer, 0, conn.read(buffer, 0, (int) Math.min(buffer.length, bytesMax)));
   }
 
-  private void fetchTimes(MasterConnection conn, long end) throws IOException {
+  private void receive(MasterConnection conn, SegmentOffer offer, byte[] buffer)
+      throws IOException {
     try (WriteTimesFile.Older older = new WriteTimesFile(log.directory()).older()) {
-      for (TimeMark mark = SegmentProtocol.parseMark(conn.line());
-          mark != null;
-          mark = SegmentProtocol.parseMark(conn.line())) {
-        older.add(mark);
+      String line = conn.line();
+      for (; !SegmentProtocol.isChecksum(line); line = conn.line()) {
+        older.add(SegmentProtocol.parseMark(line));
       }
-      times.prepend(older, end, log, target);
+      target.add(offer, SegmentProtocol.parseChecksum(line), bytes -> read(conn, buffer, bytes));
+      times.prepend(older, offer.end(), log, target);
     }
+    SegmentProtocol.requireEnd(conn.line());
   }
 
   private void requireNotCancelled() throws IOException {

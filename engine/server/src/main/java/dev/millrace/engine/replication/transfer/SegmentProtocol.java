@@ -13,9 +13,9 @@ import org.jspecify.annotations.Nullable;
  *   REPLCONF segment-before ‹end›    +‹start› ‹stored bytes› ‹age in ms›, or +NONE
  *   PSYNC ‹ID› ‹end + 1› SEGMENT     newlines while the segment is verified
  *                                    +‹start› ‹stored bytes› ‹age in ms›, or +NONE alone
- *                                    +‹CRC-32C of the plain bytes›
- *                                    the stored bytes
  *                                    +‹offset› ‹ms› ‹origin›, for each time that is recorded
+ *                                    :‹CRC-32C of the plain bytes›
+ *                                    the stored bytes
  *                                    +OK
  * </pre>
  *
@@ -26,6 +26,9 @@ public final class SegmentProtocol {
   public static final String SEND = "segment";
   public static final String NONE = "NONE";
 
+  /** Of an offer and of a time. A later release may add more. */
+  private static final int FIELDS = 3;
+
   private SegmentProtocol() {}
 
   /** Formats an offer, without the leading {@code +}. */
@@ -33,8 +36,12 @@ public final class SegmentProtocol {
     return offer.start() + " " + offer.storedBytes() + " " + offer.ageMillis();
   }
 
-  static String header(SegmentOffer offer, int crc32c) {
-    return "+" + text(offer) + "\r\n+" + crc32c + "\r\n";
+  static String line(SegmentOffer offer) {
+    return "+" + text(offer) + "\r\n";
+  }
+
+  static String checksumLine(int crc32c) {
+    return ":" + crc32c + "\r\n";
   }
 
   static String line(TimeMark mark) {
@@ -46,7 +53,7 @@ public final class SegmentProtocol {
     if (line.equals("+" + NONE)) {
       return null;
     }
-    String[] fields = fields(line, 3);
+    String[] fields = fields(line);
     try {
       return new SegmentOffer(
           Long.parseLong(fields[0]), end, Long.parseLong(fields[1]), Long.parseLong(fields[2]));
@@ -55,20 +62,18 @@ public final class SegmentProtocol {
     }
   }
 
-  public static int parseChecksum(String line) throws IOException {
-    try {
-      return Integer.parseInt(fields(line, 1)[0]);
-    } catch (NumberFormatException e) {
-      throw unexpected(line);
-    }
+  /** Whether this line ends the times. */
+  public static boolean isChecksum(String line) {
+    return line.matches(":-?\\d{1,10}");
   }
 
-  /** Parses a time; null for the line that follows the last one. */
-  public static @Nullable TimeMark parseMark(String line) throws IOException {
-    if (line.equals("+OK")) {
-      return null;
-    }
-    String[] fields = fields(line, 3);
+  /** Requires {@link #isChecksum}. */
+  public static int parseChecksum(String line) {
+    return Integer.parseInt(line.substring(1));
+  }
+
+  public static TimeMark parseMark(String line) throws IOException {
+    String[] fields = fields(line);
     try {
       return new TimeMark(
           Long.parseLong(fields[0]), Long.parseLong(fields[1]), TimeMark.Origin.valueOf(fields[2]));
@@ -77,9 +82,15 @@ public final class SegmentProtocol {
     }
   }
 
-  private static String[] fields(String line, int count) throws IOException {
+  public static void requireEnd(String line) throws IOException {
+    if (!line.equals("+OK")) {
+      throw unexpected(line);
+    }
+  }
+
+  private static String[] fields(String line) throws IOException {
     String[] fields = line.startsWith("+") ? line.substring(1).split(" ", -1) : new String[0];
-    if (fields.length < count) {
+    if (fields.length < FIELDS) {
       throw unexpected(line);
     }
     return fields;

@@ -31,8 +31,8 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
 
   private enum Stage {
     VERIFYING,
-    BYTES,
     TIMES,
+    BYTES,
     SENT
   }
 
@@ -107,8 +107,8 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
     }
     switch (stage) {
       case VERIFYING -> stage = verify(out);
-      case BYTES -> stage = send(out);
       case TIMES -> stage = sendTimes(out);
+      case BYTES -> stage = send(out);
       case SENT -> {
         return Wait.ENDED;
       }
@@ -119,8 +119,8 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
   private Stage verify(TransferSocket out) throws IOException {
     long read = export.verifyStep();
     if (read == 0) {
-      out.queue(SegmentProtocol.header(export.offer(), export.crc32c()));
-      return Stage.BYTES;
+      out.queue(SegmentProtocol.line(export.offer()));
+      return Stage.TIMES;
     }
     out.verified(read);
     long nowNanos = log.environment().nanoTime();
@@ -134,14 +134,17 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
   private Stage send(TransferSocket out) throws IOException {
     SegmentPiece rest = export.rest();
     if (rest == null) {
-      return log.isInMemory() ? Stage.SENT : Stage.TIMES;
+      return Stage.SENT;
     }
     export.advance(out.sendSome(rest));
     return Stage.BYTES;
   }
 
   private Stage sendTimes(TransferSocket out) throws IOException {
-    List<TimeMark> marks = new WriteTimesFile(log.directory()).read(timesFrom, MARKS_PER_TURN);
+    List<TimeMark> marks =
+        log.isInMemory()
+            ? List.of()
+            : new WriteTimesFile(log.directory()).read(timesFrom, MARKS_PER_TURN);
     StringBuilder lines = new StringBuilder();
     for (TimeMark mark : marks) {
       // A mark dates the bytes before it. One at the end itself would date the receiver's base.
@@ -152,8 +155,9 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
         break;
       }
     }
-    out.queue(lines.toString());
-    return marks.isEmpty() || timesFrom == export.offer().end() ? Stage.SENT : Stage.TIMES;
+    boolean isLast = marks.isEmpty() || timesFrom == export.offer().end();
+    out.queue(isLast ? lines + SegmentProtocol.checksumLine(export.crc32c()) : lines.toString());
+    return isLast ? Stage.BYTES : Stage.TIMES;
   }
 
   @Override
