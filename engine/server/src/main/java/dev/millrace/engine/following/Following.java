@@ -167,18 +167,7 @@ public final class Following implements AutoCloseable {
             core.commands(),
             () -> newTrial(core, plugins),
             config.persistence.skipUnsupportedTypes::value);
-    applier =
-        new MasterStream(
-            dataset.dispatching.serving(),
-            store.stream(),
-            dataset.keyspace,
-            master,
-            dataset.clock,
-            storage.digests(),
-            new FailedCommands(
-                core.condition(),
-                dataset.dispatching.serving().unexpectedErrors(),
-                new FailedPropagation(config.replication, listeners.fatal())));
+    applier = newApplier(core, storage, master, listeners);
     delay =
         new Delay(
             config,
@@ -450,6 +439,22 @@ public final class Following implements AutoCloseable {
     differsFile.close();
     limitFile.close();
     partialBase.close();
+  }
+
+  private static MasterStream newApplier(
+      Core core, Storage storage, Client master, Listeners listeners) {
+    Dataset dataset = core.dataset();
+    return new MasterStream(
+        dataset.dispatching.serving(),
+        storage.store().stream(),
+        dataset.keyspace,
+        master,
+        dataset.clock,
+        storage.digests(),
+        new FailedCommands(
+            core.condition(),
+            dataset.dispatching.serving().unexpectedErrors(),
+            new FailedPropagation(core.config().replication, listeners.fatal())));
   }
 
   private static CommandTrial newTrial(Core core, PluginCommands plugins) {

@@ -55,16 +55,24 @@ public record Coverage(Verdict verdict, long fetchFrom, long fetchBytes) {
    *
    * @param keepsHistory false if a promotion would begin an unrelated history
    */
-  static Coverage of(List<AbsentReplica> replicas, ResyncSources own, boolean keepsHistory) {
+  static Coverage of(List<KnownReplica> replicas, ResyncSources own, boolean keepsHistory) {
     OffsetRange held = own.log() == null ? own.backlog() : own.log();
     long first = held == null ? own.end() : held.start();
     Verdict verdict = Verdict.COMPLETE;
     long from = NOTHING;
-    for (AbsentReplica replica : replicas) {
-      if (!keepsHistory || !serves(own, replica)) {
+    for (KnownReplica known : replicas) {
+      AbsentReplica replica = known.position();
+      boolean needsHistory = known.status().needsHistory();
+      // One that counts as current may have stalled just before this server's full sync.
+      boolean mayBeStalled =
+          known.status() == KnownReplica.Status.CURRENT
+              && own.log() != null
+              && replica.offset() < own.logBeganAt();
+      if (mayBeStalled || (needsHistory && !(keepsHistory && serves(own, replica)))) {
         verdict = Verdict.INCOMPLETE;
       }
-      if (replica.offset() < first
+      if (needsHistory
+          && replica.offset() < first
           && own.history().covers(replica.id(), replica.offset())
           && own.end() - replica.offset() <= ResyncPolicy.allowedGap(own)) {
         from = Math.min(from, replica.offset());

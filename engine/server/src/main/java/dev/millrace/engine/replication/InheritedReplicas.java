@@ -162,15 +162,7 @@ public final class InheritedReplicas {
   }
 
   Coverage coverage(ResyncSources own, boolean keepsHistory) {
-    if (source != Source.MASTER) {
-      return Coverage.UNKNOWN;
-    }
-    List<AbsentReplica> behind =
-        entries.stream()
-            .filter(each -> each.status().needsHistory())
-            .map(KnownReplica::position)
-            .toList();
-    return Coverage.of(behind, own, keepsHistory);
+    return source == Source.MASTER ? Coverage.of(entries, own, keepsHistory) : Coverage.UNKNOWN;
   }
 
   /** Removes entries until the master's next list. */

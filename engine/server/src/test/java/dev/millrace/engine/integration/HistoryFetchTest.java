@@ -77,6 +77,24 @@ class HistoryFetchTest {
 
   @Test
   @Simulated
+  void aNewNodeShouldNotClaimToCoverAReplicaThatHasJustStalled() {
+    SimulatedServer master = node();
+    SimulatedServer stalled = joining(master);
+    sleepMillis(1500);
+    long needed = master.offset();
+    master.routeTo(stalled).stall();
+    write(master, 200);
+    master.client().text("BGREWRITEAOF");
+    SimulatedServer successor = joining(master);
+    assertThat(firstOffset(successor)).isGreaterThan(needed);
+
+    awaitCoverage(successor);
+
+    assertThat(firstOffset(successor)).isLessThanOrEqualTo(needed);
+  }
+
+  @Test
+  @Simulated
   void whileNoReplicaIsAwayANewNodeShouldFetchNothing() {
     SimulatedServer master = node();
     joining(master);

@@ -77,14 +77,22 @@ record Plan(List<Persistence> nodes, Role absentee, Absence absence, List<Event>
                   Event.FAILOVER)));
 
   static Plan of(long seed, Draw draw) {
-    return seed >= 0 && seed < SCRIPTED.size() ? SCRIPTED.get((int) seed) : drawn(draw);
+    return seed >= 0 && seed < SCRIPTED.size()
+        ? SCRIPTED.get((int) seed)
+        : drawn(draw, seed % 4 == 0);
   }
 
-  private static Plan drawn(Draw draw) {
+  /** Few draws would keep an outage covered, so some plans have AOFs and let no retention pass. */
+  private static Plan drawn(Draw draw, boolean keepsHistory) {
     int count = draw.of(List.of(2, 3, 3, 3, 3, 4));
-    List<Persistence> kinds = draw.someOf(List.of(Persistence.values()));
+    List<Persistence> kinds =
+        keepsHistory ? List.of(AOF) : draw.someOf(List.of(Persistence.values()));
     List<Event> possible =
-        Stream.of(Event.values()).filter(event -> count > 2 || !event.needsReplica()).toList();
+        Stream.of(Event.values())
+            .filter(event -> count > 2 || !event.needsReplica())
+            .filter(
+                event -> !keepsHistory || (event != Event.RETENTION && event != Event.LONG_CRASH))
+            .toList();
     Stream<Event> events = Stream.generate(() -> draw.of(possible)).limit(draw.between(4, 10));
     return new Plan(
         Stream.generate(() -> draw.of(kinds)).limit(count).toList(),
