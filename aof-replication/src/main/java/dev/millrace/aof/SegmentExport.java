@@ -117,6 +117,14 @@ public final class SegmentExport implements AutoCloseable {
     position += bytes;
   }
 
+  /** As {@link #verifyStep}, for the segment before this one, which is probably asked for next. */
+  public long verifyOlderStep() throws IOException {
+    Segment older = log.segmentAt(offer.start() - 1);
+    return older == null || older.isBad()
+        ? 0
+        : new SendCheck(log.checks(), older, SendCheck.Scope.COMPLETE_FILES).step();
+  }
+
   /** Throws if retention has revoked the {@link Pin}. */
   public void requireHeld() throws IOException {
     pin.requireNotRevoked();

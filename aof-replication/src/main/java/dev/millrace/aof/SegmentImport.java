@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * goes through these steps:
  *
  * <pre>
- * 1. Receive the segment in a temporary file, and fsync that file.
- * 2. Read the file back, and compare it with the sender's checksum (law L8).
+ * 1. Receive the segment in a temporary file.
+ * 2. Read the file back, compare it with the sender's checksum (law L8), and fsync it.
  * 3. Record the checksum in the ledger, and fsync the ledger.
  * 4. Give the file its final name, and make it the first segment.
  * 5. Fsync the directory.
@@ -104,8 +104,12 @@ public final class SegmentImport implements AutoCloseable {
           store.delete(TEMPORARY);
           store.create(TEMPORARY).close();
         });
-    receive(offer, source);
-    verify(offer, crc32c);
+    try (SegmentFile file = store.open(TEMPORARY)) {
+      receive(offer, source, file);
+      // The disk writes meanwhile.
+      verify(offer, crc32c);
+      file.sync();
+    }
     runLocked(
         offer,
         () ->
@@ -130,21 +134,18 @@ public final class SegmentImport implements AutoCloseable {
     return offer.isCompressed() ? plain.compressed(offer.storedBytes()) : plain;
   }
 
-  private void receive(SegmentOffer offer, Source source) throws IOException {
-    try (SegmentFile file = store.open(TEMPORARY)) {
-      for (long at = 0; at < offer.storedBytes(); ) {
-        ByteBuffer bytes = source.next(offer.storedBytes() - at);
-        long next = at + bytes.remaining();
-        // The server's own writes come first, and retention cannot delete this file.
-        if (next / STEP_BYTES > at / STEP_BYTES && spareBytes() < next) {
-          throw new IOException("the volume has too little free space");
-        }
-        file.write(bytes, at);
-        file.writeBehind(at, next);
-        at = next;
-        proceed.run();
+  private void receive(SegmentOffer offer, Source source, SegmentFile file) throws IOException {
+    for (long at = 0; at < offer.storedBytes(); ) {
+      ByteBuffer bytes = source.next(offer.storedBytes() - at);
+      long next = at + bytes.remaining();
+      // The server's own writes come first, and retention cannot delete this file.
+      if (next / STEP_BYTES > at / STEP_BYTES && spareBytes() < next) {
+        throw new IOException("the volume has too little free space");
       }
-      file.sync();
+      file.write(bytes, at);
+      file.writeBehind(at, next);
+      at = next;
+      proceed.run();
     }
   }
 

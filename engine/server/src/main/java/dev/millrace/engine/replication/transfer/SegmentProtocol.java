@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  *                                    +‹offset› ‹ms› ‹origin›, for each time that is recorded
  *                                    :‹CRC-32C of the plain bytes›
  *                                    the stored bytes
+ *                                    newlines while the next one is verified
  *                                    +OK
  * </pre>
  *

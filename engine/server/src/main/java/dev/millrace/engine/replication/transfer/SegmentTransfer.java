@@ -33,6 +33,8 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
     VERIFYING,
     TIMES,
     BYTES,
+    /** The receiver is storing the segment, so the next one is verified meanwhile. */
+    PREPARING,
     SENT
   }
 
@@ -109,6 +111,7 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
       case VERIFYING -> stage = verify(out);
       case TIMES -> stage = sendTimes(out);
       case BYTES -> stage = send(out);
+      case PREPARING -> stage = verified(out, export.verifyOlderStep()) ? Stage.SENT : stage;
       case SENT -> {
         return Wait.ENDED;
       }
@@ -117,24 +120,28 @@ public final class SegmentTransfer implements TurnTaker, TransferPeer {
   }
 
   private Stage verify(TransferSocket out) throws IOException {
-    long read = export.verifyStep();
-    if (read == 0) {
-      out.queue(SegmentProtocol.line(export.offer()));
-      return Stage.TIMES;
+    if (!verified(out, export.verifyStep())) {
+      return Stage.VERIFYING;
     }
+    out.queue(SegmentProtocol.line(export.offer()));
+    return Stage.TIMES;
+  }
+
+  /** Accounts for one step of a verification, and returns whether that was the last. */
+  private boolean verified(TransferSocket out, long read) {
     out.verified(read);
     long nowNanos = log.environment().nanoTime();
     if (nowNanos - keepaliveNanos >= KEEPALIVE_NANOS) {
       keepaliveNanos = nowNanos;
       out.queue("\n");
     }
-    return Stage.VERIFYING;
+    return read == 0;
   }
 
   private Stage send(TransferSocket out) throws IOException {
     SegmentPiece rest = export.rest();
     if (rest == null) {
-      return Stage.SENT;
+      return Stage.PREPARING;
     }
     export.advance(out.sendSome(rest));
     return Stage.BYTES;
