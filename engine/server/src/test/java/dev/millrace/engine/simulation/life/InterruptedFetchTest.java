@@ -6,6 +6,7 @@ import dev.millrace.engine.simulation.life.InterruptedFetch.Interruption;
 import dev.millrace.engine.simulation.machine.World;
 import dev.millrace.engine.simulation.scenario.Draw;
 import java.util.EnumMap;
+import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
@@ -37,8 +38,8 @@ class InterruptedFetchTest {
     Map<Interruption, Integer> counts = new EnumMap<>(Interruption.class);
     for (long seed = first; seed < first + count; seed++) {
       Draw draw = new Draw(new SplittableRandom(seed).split());
-      Interruption interruption =
-          Interruption.values()[Math.floorMod(seed, Interruption.values().length)];
+      List<Interruption> all = List.of(Interruption.values());
+      Interruption interruption = all.get(Math.floorMod(seed, all.size()));
       World.run(
           seed,
           world ->
