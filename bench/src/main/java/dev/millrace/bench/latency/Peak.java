@@ -75,10 +75,6 @@ final class Peak extends LatencyCommand {
   private static final Traffic TRAFFIC =
       new Traffic(Form.SET, CONNECTIONS, 1, 500, Traffic.Security.PLAIN);
 
-  /** With the default size, Millrace would postpone its rewrites. */
-  private static final List<String> SETTINGS =
-      List.of("--appendonly", "yes", "--auto-aof-rewrite-min-size", "63mb");
-
   private static final int REQUEST_BYTES =
       PlainClient.command("SET", "key:000000000000", "x".repeat(TRAFFIC.valueBytes())).length();
 
@@ -132,7 +128,8 @@ final class Peak extends LatencyCommand {
   private Result measure(Contender contender, LoadGenerator generator)
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
-      Entrant entrant = startEntrant(contender, SETTINGS, generator, TRAFFIC, keys, resources);
+      Entrant entrant =
+          startEntrant(contender, settings(contender), generator, TRAFFIC, keys, resources);
       String replica = lineup.replicaProgram(contender, lineupOptions.redisServer());
       entrant.server().attachReplica(replica, machine.serverPrefix());
       entrant.server().awaitReplicas();
@@ -152,6 +149,14 @@ final class Peak extends LatencyCommand {
     }
   }
 
+  /** Millrace would postpone the rewrites that this measures. Other servers lack the directive. */
+  private List<String> settings(Contender contender) {
+    // Another build is given with --also, as "PATH/millrace server".
+    return lineup.ours().contains(contender) || contender.program().contains("server")
+        ? List.of("--appendonly", "yes", "--auto-aof-rewrite-postpone", "no")
+        : List.of("--appendonly", "yes");
+  }
+
   @Override
   protected String report() {
     String head =
@@ -164,8 +169,8 @@ final class Peak extends LatencyCommand {
 
             - An open loop with Poisson arrivals on %d connections: %,d SETs per second for %s s, \
             %,d keys, incompressible %d-byte values.
-            - One server after the other, with `appendonly yes`, `auto-aof-rewrite-min-size 63mb` \
-            and otherwise its default settings%s.
+            - One server after the other, with `appendonly yes`, on Millrace \
+            `auto-aof-rewrite-postpone no`, and otherwise its default settings%s.
             - Each peak begins with a new base. The server starts all rewrites and snapshots during \
             the peak by itself; one that is running at the end counts in full.
             - A peer's replica is the peer's own program; the others' is `%s`. It has no persistence.
