@@ -10,6 +10,7 @@ import dev.millrace.bench.replication.CatchUpResults.Run;
 import dev.millrace.bench.replication.CatchUpResults.Setup;
 import dev.millrace.bench.replication.PeakLoad.Application;
 import dev.millrace.bench.servers.Contender;
+import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.PlainClient;
 import dev.millrace.bench.servers.ProcessFacts;
 import dev.millrace.bench.servers.Replica;
@@ -19,6 +20,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -45,6 +47,11 @@ final class CatchUp extends ReplicaComparison {
 
   private static final Duration PATIENCE = Duration.ofMinutes(20);
 
+  private enum ReplicaKind {
+    SAME_PROGRAM,
+    STOCK
+  }
+
   @Option(names = "--only", split = ",", description = "The loads.")
   private List<PeakLoad> loads =
       List.of(
@@ -56,6 +63,20 @@ final class CatchUp extends ReplicaComparison {
 
   @Option(names = "--tls", split = ",", description = "Those of them that also run over TLS.")
   private List<PeakLoad> tlsLoads = List.of();
+
+  @Option(
+      names = "--stock-replica",
+      split = ",",
+      description = "Those in which the first peer also runs as the first server's replica.")
+  private List<PeakLoad> stockReplicaLoads = List.of();
+
+  @Option(
+      names = "--rare-rewrites",
+      split = ",",
+      description = "Those in which the first peer also runs with auto-aof-rewrite-min-size 1gb.")
+  private List<PeakLoad> rareRewriteLoads = List.of();
+
+  @Mixin private CalmLoad calm = new CalmLoad();
 
   @Option(names = "--megabytes", description = "What the replica misses.")
   private int megabytes = 400;
@@ -77,8 +98,14 @@ final class CatchUp extends ReplicaComparison {
 
   @Override
   protected void readOptions() {
-    requirePositive("--megabytes", "--warmup-megabytes", "--rounds");
+    requirePositive("--megabytes", "--warmup-megabytes", "--rounds", "--calm-rate");
     require(loads.containsAll(tlsLoads), "--tls names a load that is not in --only");
+    require(
+        loads.containsAll(stockReplicaLoads) && loads.containsAll(rareRewriteLoads),
+        "--stock-replica or --rare-rewrites names a load that is not in --only");
+    require(
+        !lineup.peers().isEmpty() || (stockReplicaLoads.isEmpty() && rareRewriteLoads.isEmpty()),
+        "--stock-replica and --rare-rewrites need a peer in --contenders");
     for (PeakLoad load : loads) {
       // A peer's backlog would count against maxmemory.
       require(
@@ -94,48 +121,74 @@ final class CatchUp extends ReplicaComparison {
     for (PeakLoad load : loads) {
       try (PreparedRequests requests = ((Application) load.writes).prepare()) {
         for (int round = 0; round < rounds; round++) {
-          measureRound(load, Link.PLAIN, requests);
-          if (tlsLoads.contains(load)) {
-            measureRound(load, Link.TLS, requests);
-          }
+          measureRound(load, requests);
         }
       }
     }
   }
 
-  private void measureRound(PeakLoad load, Link link, PreparedRequests requests)
+  private void measureRound(PeakLoad load, PreparedRequests requests)
       throws IOException, InterruptedException {
     for (Contender each : lineup.all()) {
-      Setup setup = new Setup(load, link, each.title());
-      Run run = run(load, link == Link.TLS ? TlsServers.forReplication(each) : each, requests);
-      results.add(setup, run);
-      progress.println(CatchUpResults.row(setup, run));
+      measure(load, each, ReplicaKind.SAME_PROGRAM, requests);
+    }
+    if (stockReplicaLoads.contains(load)) {
+      Contender master = lineup.all().getFirst().with(results.withStockReplica(), List.of());
+      measure(load, master, ReplicaKind.STOCK, requests);
+    }
+    if (rareRewriteLoads.contains(load)) {
+      measure(
+          load, withRareRewrites(lineup.peers().getFirst()), ReplicaKind.SAME_PROGRAM, requests);
+    }
+    if (tlsLoads.contains(load)) {
+      for (Contender each : lineup.all()) {
+        measure(load, TlsServers.forReplication(each), ReplicaKind.SAME_PROGRAM, requests);
+      }
     }
   }
 
-  private Run run(PeakLoad load, Contender contender, PreparedRequests requests)
+  private void measure(PeakLoad load, Contender master, ReplicaKind kind, PreparedRequests requests)
+      throws IOException, InterruptedException {
+    Link link = TlsServers.replicatesByTls(master) ? Link.TLS : Link.PLAIN;
+    Setup setup = new Setup(load, link, master.title());
+    Run run = run(load, master, kind, requests);
+    results.add(setup, run);
+    progress.println(CatchUpResults.row(setup, run));
+  }
+
+  private Run run(PeakLoad load, Contender contender, ReplicaKind kind, PreparedRequests requests)
       throws IOException, InterruptedException {
     try (Resources resources = new Resources()) {
       RunningServer master = start(contender, settings(contender), resources);
       PlainClient client = master.client();
       load.setUp(client);
-      try (Replica replica = master.attach(master.startEmpty());
+      MeasuredServer empty =
+          kind == ReplicaKind.STOCK ? startStock(resources) : master.startEmpty();
+      try (Replica replica = master.attach(empty);
           Load writer = requests.connect(master.plainPort())) {
+        calm.run(writer, lineup.runsPeer(contender) ? calm.peerSeconds() : calm.seconds());
         write(writer, client, warmUpMegabytes);
         master.awaitCaughtUp(replica);
         ProcessFacts replicaProcess = replica.facts();
         long fullSyncs = client.info("stats", "sync_full");
+        long uptime = replica.uptimeSeconds();
         replica.pauseAndDisconnect(client);
         long leftAt = Replica.masterOffset(client);
         write(writer, client, megabytes);
         Thread.sleep(Duration.ofSeconds(restSeconds));
-        Run run = timeReturn(master, replica, replicaProcess, leftAt);
+        Run run = timeReturn(master, replica, replicaProcess, leftAt, uptime);
         if (client.info("stats", "sync_full") != fullSyncs) {
           throw new IOException(master.title() + " needed a full sync");
         }
         return run;
       }
     }
+  }
+
+  private MeasuredServer startStock(Resources resources) throws IOException, InterruptedException {
+    Contender peer = lineup.peers().getFirst();
+    return start(peer.with(peer.title() + " as its replica", List.of()), settings(peer), resources)
+        .process();
   }
 
   private List<String> settings(Contender contender) {
@@ -158,7 +211,7 @@ final class CatchUp extends ReplicaComparison {
   }
 
   private static Run timeReturn(
-      RunningServer master, Replica replica, ProcessFacts replicaProcess, long leftAt)
+      RunningServer master, Replica replica, ProcessFacts replicaProcess, long leftAt, long uptime)
       throws IOException, InterruptedException {
     ProcessFacts masterProcess = master.facts();
     long end = Replica.masterOffset(master.client());
@@ -178,14 +231,18 @@ final class CatchUp extends ReplicaComparison {
         (end - leftAt) / seconds / (1 << 20),
         (masterProcess.cpuMicrosWithChildren() - masterCpu) / 1e6,
         (replicaProcess.cpuMicrosWithChildren() - replicaCpu) / 1e6,
-        replicaProcess.residentPeakBytes() / (double) (1 << 20));
+        replicaProcess.residentPeakBytes() / (double) (1 << 20),
+        (double) uptime);
   }
 
   @Override
   protected String report() {
     return Markdown.format(
-            "A replica applies %,d MB, misses %,d MB, and returns. Medians of %d runs.\n",
-            warmUpMegabytes, megabytes, rounds)
+            "A new replica applies %s%,d MB at full speed, misses %,d MB, and returns. %s.\n",
+            calm.seconds() > 0 ? calm.describe() + ", then " : "",
+            warmUpMegabytes,
+            megabytes,
+            rounds == 1 ? "One run" : "Medians of " + rounds + " runs")
         + results.markdown();
   }
 }

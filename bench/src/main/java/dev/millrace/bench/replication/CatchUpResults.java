@@ -21,7 +21,8 @@ import java.util.stream.Stream;
 final class CatchUpResults {
   static final String HEAD =
       "load | link | server | caught up after, s | MB/s | the master's CPU time, s"
-          + " | the replica's CPU time, s | the replica's peak resident MB";
+          + " | the replica's CPU time, s | the replica's peak resident MB"
+          + " | the replica's uptime before the outage, s";
 
   enum Link {
     PLAIN,
@@ -31,7 +32,13 @@ final class CatchUpResults {
   record Setup(PeakLoad load, Link link, String server) {}
 
   /** Times are in seconds, the rate is in MB/s, and memory is in MB. */
-  record Run(double seconds, double rate, double masterCpu, double replicaCpu, double resident) {}
+  record Run(
+      double seconds,
+      double rate,
+      double masterCpu,
+      double replicaCpu,
+      double resident,
+      double uptime) {}
 
   private final Lineup lineup;
   private final Map<Setup, List<Run>> runs = new LinkedHashMap<>();
@@ -54,14 +61,32 @@ final class CatchUpResults {
         Digits.text(run.rate, 1),
         Digits.text(run.masterCpu, 2),
         Digits.text(run.replicaCpu, 2),
-        Digits.text(run.resident, 0));
+        Digits.text(run.resident, 0),
+        Digits.text(run.uptime, 0));
   }
 
   String markdown() {
     List<String> rows = runs.keySet().stream().map(setup -> row(setup, medians(setup))).toList();
     StringBuilder all = new StringBuilder(Markdown.table("All figures", HEAD, rows));
     lineup.ratedTitles().forEach(server -> all.append(rates(server)).append(costOfTls(server)));
-    return all.toString();
+    return all + rates(withStockReplica()) + rareRewrites();
+  }
+
+  /** The title of the first server when the first peer is its replica. */
+  String withStockReplica() {
+    return lineup.all().getFirst().title() + " with a stock replica";
+  }
+
+  private String rareRewrites() {
+    String first = lineup.all().getFirst().title();
+    String rare = lineup.peerTitles().getFirst() + ReplicaComparison.RARE_REWRITES;
+    List<String> rows = new ArrayList<>();
+    for (Setup setup : compared(rare, Link.PLAIN).toList()) {
+      double rate = median(new Setup(setup.load, Link.PLAIN, first), Run::rate);
+      rows.add(setup.load + cell(rate / median(setup, Run::rate)));
+    }
+    return Markdown.table(
+        "Compared with rare rewrites: MB/s", "load | " + first + " / " + rare, rows);
   }
 
   private String rates(String server) {
@@ -115,7 +140,8 @@ final class CatchUpResults {
         median(setup, Run::rate),
         median(setup, Run::masterCpu),
         median(setup, Run::replicaCpu),
-        median(setup, Run::resident));
+        median(setup, Run::resident),
+        median(setup, Run::uptime));
   }
 
   private double median(Setup setup, ToDoubleFunction<Run> figure) {

@@ -14,6 +14,7 @@ enum PeakFigure {
   REPLICA_CPU("the replica's CPU time per operation, µs", 2),
   MASTER_JIT("the master's JIT compiler, s", 1),
   REPLICA_JIT("the replica's JIT compiler, s", 1),
+  UPTIME("uptime before the peak, s", 0),
   SECONDS("seconds", 0),
   REWRITING("seconds with a rewrite", 0),
   REWRITES("whole rewrites", 0),

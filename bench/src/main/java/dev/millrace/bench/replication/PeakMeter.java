@@ -28,8 +28,12 @@ final class PeakMeter {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int OVERTIME_SECONDS_MAX = 900;
 
-  /** The peak lasts until its time is over and the master has made so many rewrites. */
-  record Length(int warmUpSeconds, int seconds, int rewrites) {}
+  /**
+   * The peak lasts until its time is over and the master has made so many rewrites.
+   *
+   * @param rewriteSecond the second, counted from 1, that begins with a BGREWRITEAOF; 0 for none
+   */
+  record Schedule(int warmUpSeconds, int seconds, int rewrites, int rewriteSecond) {}
 
   private final RunningServer master;
   private final Replica replica;
@@ -46,20 +50,22 @@ final class PeakMeter {
   }
 
   /** Call this once. The peak follows the warm-up without a pause. */
-  PeakRun measure(Length length) throws IOException, InterruptedException {
+  PeakRun measure(Schedule schedule) throws IOException, InterruptedException {
     PlainClient client = master.client();
     ProcessFacts masterProcess = master.facts();
     ProcessFacts replicaProcess = replica.facts();
     long syncsBefore = client.info("stats", "sync_full");
-    List<Long> warmUp = write(length.warmUpSeconds(), 0);
+    List<Long> warmUp = write(schedule.warmUpSeconds(), 0, 0);
 
+    // The replica was started last.
+    figures.put(PeakFigure.UPTIME, (double) replica.uptimeSeconds());
     long replicaOffsetBefore = replica.offset();
     long offsetBefore = client.info("replication", "master_repl_offset");
     long replicaCpuBefore = replicaProcess.cpuMicrosWithChildren();
     long masterCpuBefore = masterProcess.cpuMicrosWithChildren();
     MachineTimes machineBefore = MachineTimes.now();
     var _ = reader.latencies();
-    List<Long> peak = write(length.seconds(), length.rewrites());
+    List<Long> peak = write(schedule.seconds(), schedule.rewrites(), schedule.rewriteSecond());
 
     long end = System.nanoTime();
     putReads(reader.latencies());
@@ -84,7 +90,8 @@ final class PeakMeter {
   }
 
   /** Returns the operations of each second, and puts the figures of the rewrites meanwhile. */
-  private List<Long> write(int seconds, int rewritesMin) throws IOException, InterruptedException {
+  private List<Long> write(int seconds, int rewritesMin, int rewriteSecond)
+      throws IOException, InterruptedException {
     long rewritesBefore = master.client().info("persistence", "aof_rewrites");
     List<Long> operations = new ArrayList<>();
     long rewrites = 0;
@@ -93,6 +100,9 @@ final class PeakMeter {
     while (operations.size() < seconds || rewrites < rewritesMin) {
       if (operations.size() > seconds + OVERTIME_SECONDS_MAX) {
         throw new IOException(master.title() + " makes too few rewrites; lower --rewrites");
+      }
+      if (operations.size() + 1 == rewriteSecond) {
+        requestRewrite();
       }
       long left = start + (operations.size() + 1) * SECOND_NANOS - System.nanoTime();
       // A stall may have taken this whole second.
@@ -106,6 +116,17 @@ final class PeakMeter {
     figures.put(PeakFigure.REWRITES, (double) rewrites);
     figures.put(PeakFigure.REWRITING, (double) rewritingSeconds);
     return operations;
+  }
+
+  private void requestRewrite() throws IOException {
+    try {
+      master.client().call("BGREWRITEAOF");
+    } catch (IOException e) {
+      // An automatic rewrite that is running serves as well.
+      if (!String.valueOf(e.getMessage()).contains("already in progress")) {
+        throw e;
+      }
+    }
   }
 
   private void putRates(List<Long> peak, double operations) {

@@ -85,7 +85,7 @@ final class PeakResults {
 
   /** The title of the first peer when it runs with rare rewrites. */
   String rareRewriter() {
-    return lineup.peerTitles().getFirst() + ", rare rewrites";
+    return lineup.peerTitles().getFirst() + ReplicaComparison.RARE_REWRITES;
   }
 
   /** The ratio of a server's rate to that of the {@link #rareRewriter}. */

@@ -18,6 +18,9 @@ import picocli.CommandLine.Option;
 
 /** Compares masters, one after the other, that each have a replica of the same program. */
 abstract class ReplicaComparison extends ComparisonCommand {
+  /** Follows the title of a peer {@link #withRareRewrites}. */
+  static final String RARE_REWRITES = ", rare rewrites";
+
   private static final int FILL_CLIENTS = 4;
   private static final int FILL_PIPELINE = 256;
 
@@ -57,6 +60,12 @@ abstract class ReplicaComparison extends ComparisonCommand {
     List<String> directives = new ArrayList<>(List.of("--repl-diskless-sync-delay", "0"));
     directives.addAll(settings);
     return new RunningServer(contender, SizedVolume.prefix(volumeMegabytes), directives, resources);
+  }
+
+  /** The save points go too, because Millrace does not use them while it has an AOF. */
+  static Contender withRareRewrites(Contender peer) {
+    return peer.with(
+        peer.title() + RARE_REWRITES, List.of("--auto-aof-rewrite-min-size", "1gb", "--save", ""));
   }
 
   /** Sets every key once, to an incompressible value. */

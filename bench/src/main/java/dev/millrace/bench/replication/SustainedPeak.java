@@ -14,7 +14,7 @@ import dev.millrace.bench.load.SteadyLoad;
 import dev.millrace.bench.load.Traffic;
 import dev.millrace.bench.replication.PeakLoad.Application;
 import dev.millrace.bench.replication.PeakLoad.Overwrites;
-import dev.millrace.bench.replication.PeakMeter.Length;
+import dev.millrace.bench.replication.PeakMeter.Schedule;
 import dev.millrace.bench.servers.Contender;
 import dev.millrace.bench.servers.MeasuredServer;
 import dev.millrace.bench.servers.Replica;
@@ -27,6 +27,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
@@ -62,8 +63,15 @@ final class SustainedPeak extends ReplicaComparison {
 
   @Option(
       names = "--warmup-seconds",
-      description = "The same load before the peak, on all servers.")
+      description = "The same load before the peak, on all servers; none with --calm-seconds.")
   private int warmUpSeconds = 40;
+
+  @Mixin private CalmLoad calm = new CalmLoad();
+
+  @Option(
+      names = "--rewrite-second",
+      description = "Send the master BGREWRITEAOF in this second of the peak; 0: in none.")
+  private int rewriteSecond;
 
   @Option(names = "--rounds", description = "Runs of each load on each server, in turn.")
   private int rounds = 3;
@@ -89,7 +97,17 @@ final class SustainedPeak extends ReplicaComparison {
 
   @Override
   protected void readOptions() {
-    requirePositive("--keys", "--value-bytes", "--seconds", "--rounds");
+    requirePositive("--keys", "--value-bytes", "--seconds", "--rounds", "--calm-rate");
+    require(
+        rewriteSecond >= 0 && rewriteSecond <= seconds,
+        "--rewrite-second must be between 0 and --seconds");
+    if (calm.seconds() > 0) {
+      require(
+          warmUpSeconds == 0
+              || !spec.commandLine().getParseResult().hasMatchedOption("--warmup-seconds"),
+          "--calm-seconds replaces --warmup-seconds");
+      warmUpSeconds = 0;
+    }
     Reports.requireDirectoryOf("--chart", chart);
     results = new PeakResults(lineup);
   }
@@ -134,31 +152,26 @@ final class SustainedPeak extends ReplicaComparison {
 
   private void measureRounds(PeakLoad load, Writers writers) throws InterruptedException {
     for (int round = 1; round <= rounds; round++) {
-      Length asked = new Length(warmUpSeconds, seconds, rewrites);
+      Schedule asked = new Schedule(warmUpSeconds, seconds, rewrites, rewriteSecond);
       Optional<PeakRun> first = tryRun(load, writers, lineup.all().getFirst(), round, asked);
       List<Contender> rest = new ArrayList<>(lineup.all().stream().skip(1).toList());
       if (round <= rareRounds && !lineup.peers().isEmpty()) {
         rest.add(withRareRewrites(lineup.peers().getFirst()));
       }
       int lasted = first.map(run -> (int) run.get(PeakFigure.SECONDS)).orElse(seconds);
+      Schedule asLong = new Schedule(warmUpSeconds, lasted, 0, rewriteSecond);
       for (Contender each : rest) {
-        var _ = tryRun(load, writers, each, round, new Length(warmUpSeconds, lasted, 0));
+        var _ = tryRun(load, writers, each, round, asLong);
       }
     }
   }
 
-  /** The save points go too, because Millrace does not use them while it has an AOF. */
-  private Contender withRareRewrites(Contender peer) {
-    return peer.with(
-        results.rareRewriter(), List.of("--auto-aof-rewrite-min-size", "1gb", "--save", ""));
-  }
-
   /** Records and prints a run or its failure, which does not end the others. */
   private Optional<PeakRun> tryRun(
-      PeakLoad load, Writers writers, Contender contender, int round, Length length)
+      PeakLoad load, Writers writers, Contender contender, int round, Schedule schedule)
       throws InterruptedException {
     try {
-      PeakRun run = run(load, writers, contender, length);
+      PeakRun run = run(load, writers, contender, schedule);
       results.add(load, contender.title(), run);
       progress.println(PeakTables.row(load, contender.title(), round, run));
       progress.println(
@@ -171,7 +184,7 @@ final class SustainedPeak extends ReplicaComparison {
     }
   }
 
-  private PeakRun run(PeakLoad load, Writers writers, Contender contender, Length length)
+  private PeakRun run(PeakLoad load, Writers writers, Contender contender, Schedule schedule)
       throws IOException, InterruptedException {
     List<String> settings = new ArrayList<>(List.of("--appendonly", "yes"));
     settings.addAll(load.directives);
@@ -184,7 +197,8 @@ final class SustainedPeak extends ReplicaComparison {
       try (Replica replica = master.attach(server);
           Load writer = writers.connect(master.plainPort());
           SteadyLoad reader = new SteadyLoad(gets, READS_PER_SECOND, Integer.MAX_VALUE)) {
-        PeakRun run = new PeakMeter(master, replica, writer, reader).measure(length);
+        calm.run(writer, lineup.runsPeer(contender) ? calm.peerSeconds() : calm.seconds());
+        PeakRun run = new PeakMeter(master, replica, writer, reader).measure(schedule);
         // An application's keys may go on expiring.
         if (!load.isApplication()) {
           master.requireSameKeyCount(server);
@@ -197,10 +211,14 @@ final class SustainedPeak extends ReplicaComparison {
   @Override
   protected String report() {
     return Markdown.format(
-            "Peaks after %d s of warm-up; plain and unpipelined have %,d keys of %,d bytes. Figures"
-                + " are medians, but full syncs and files cover all runs. A run with more than %d"
-                + " %% of steal is disturbed, and counts only if there is no other.\n",
-            warmUpSeconds, keys, valueBytes, PeakRun.STEAL_PERCENT_MAX)
+            "Peaks of new servers after %s%s; plain and unpipelined have %,d keys of %,d bytes."
+                + " Figures are medians, but full syncs and files cover all runs. A run with more"
+                + " than %d %% of steal is disturbed, and counts only if there is no other.\n",
+            calm.seconds() > 0 ? calm.describe() : warmUpSeconds + " s of warm-up",
+            rewriteSecond > 0 ? ", with a BGREWRITEAOF in second " + rewriteSecond : "",
+            keys,
+            valueBytes,
+            PeakRun.STEAL_PERCENT_MAX)
         + new PeakTables(results).markdown();
   }
 

@@ -50,6 +50,10 @@ public final class Replica implements AutoCloseable {
     return new ProcessFacts(client.info("server", "process_id"));
   }
 
+  public long uptimeSeconds() throws IOException {
+    return client.info("server", "uptime_in_seconds");
+  }
+
   /** Total RDB and replication stream bytes received since startup. */
   public long receivedBytes() throws IOException {
     return client.info("stats", "total_net_repl_input_bytes");

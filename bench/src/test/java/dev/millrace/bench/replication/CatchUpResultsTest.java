@@ -47,12 +47,31 @@ class CatchUpResultsTest {
         .doesNotContain("best peer");
   }
 
+  @Test
+  void aStockReplicaShouldBeComparedWithThePeersAndRareRewritesWithTheFirstServer() {
+    addRound(STREAM, Link.PLAIN, 2, 8, 10);
+    addRound(RANKING, Link.PLAIN, 2, 8, 10);
+    add(STREAM, Link.PLAIN, "Ours with a stock replica", 5);
+    add(STREAM, Link.PLAIN, "Redis, rare rewrites", 1);
+
+    assertThat(results.markdown())
+        .containsSubsequence(
+            "| stream | 4.00 |",
+            "### Ours with a stock replica",
+            "| stream | 1.60 |",
+            "| load | Ours / Redis, rare rewrites |")
+        .endsWith("| stream | 0.50 |\n");
+  }
+
   private void addRound(PeakLoad load, Link link, double... seconds) {
     for (int i = 0; i < seconds.length; i++) {
-      results.add(
-          new Setup(load, link, SERVERS.get(i)),
-          new Run(seconds[i], 400 / seconds[i], seconds[i] / 10, 1, 1));
+      add(load, link, SERVERS.get(i), seconds[i]);
     }
+  }
+
+  private void add(PeakLoad load, Link link, String server, double seconds) {
+    results.add(
+        new Setup(load, link, server), new Run(seconds, 400 / seconds, seconds / 10, 1, 1, 1));
   }
 
   private static Contender server(int index) {

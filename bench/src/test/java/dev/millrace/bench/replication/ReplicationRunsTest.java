@@ -83,6 +83,34 @@ class ReplicationRunsTest {
 
   @Test
   @Execution(ExecutionMode.CONCURRENT)
+  void aPeakShouldFollowTheCalmLoadAndHaveTheRequestedRewrite() {
+    // The AOF stays too small for an automatic rewrite.
+    String report =
+        report(
+            "sustained --only unpipelined --keys 1000 --value-bytes 10 --calm-seconds 3 --seconds 3"
+                + " --rewrite-second 1 --rounds 1 --contenders redis7");
+
+    Map<String, String> row = rowsOfFirstTable(report).getFirst();
+    assertThat(report).contains("after 3 s at 1,000 operations/s");
+    assertThat(number(row, PeakFigure.UPTIME.title)).isBetween(3.0, 39.0);
+    assertThat(number(row, "whole rewrites") + number(row, "seconds with a rewrite")).isPositive();
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
+  void aCatchUpShouldAlsoBeTimedWithAStockReplicaAndWithRareRewrites() {
+    String report =
+        report(SHORT_CATCH_UP + " --stock-replica stream --rare-rewrites stream --calm-seconds 2");
+
+    assertThat(report).contains("### Millrace with a stock replica", "### Compared with rare");
+    assertThat(rowsOfFirstTable(report))
+        .map(row -> number(row, "the replica's uptime before the outage, s"))
+        .hasSize(4)
+        .allMatch(seconds -> seconds >= 2);
+  }
+
+  @Test
+  @Execution(ExecutionMode.CONCURRENT)
   void aCatchUpShouldBeTimedWithAndWithoutTls() {
     List<Map<String, String>> rows = rowsOfFirstTable(report(SHORT_CATCH_UP + " --tls stream"));
 
@@ -391,6 +419,9 @@ class ReplicationRunsTest {
             "catch-up --only plain",
             "sustained --chart /missing/chart.svg",
             "sustained --only cash",
+            "sustained --calm-seconds 1 --warmup-seconds 1",
+            "sustained --seconds 2 --rewrite-second 3",
+            "catch-up --contenders millrace --stock-replica stream",
             "outage --also Valkey",
             "slow-volume --fsync-seconds 0",
             "slow-volume --volume-megabytes -1",
