@@ -331,6 +331,8 @@ class JournalTest {
       append(stream.next());
       control(StreamEvent.Kind.ROLL, "");
       await().pollInSameThread().until(() -> ring.flush() && durable.get() == stream.end());
+      // The journal reports its recovery only after the step that has made the offset durable.
+      drain();
       assertThat(failing.get()).isNegative();
       MemoryStore left = store.afterPowerCut(new SplittableRandom(1));
       SegmentedLog found = LogFixture.open(left, ledger.reopened(), LogFixture.OPTIONS);
