@@ -451,7 +451,7 @@ final class HeldSegments {
             written,
             neededFrom,
             freeBytes - spareBytes,
-            RestoreBases.needsOldest(all, bases.all(), written, options)
+            RestoreBases.needsOldest(all, bases.all(), startsEmpty(), written, options)
                 ? options.withRetention(Long.MAX_VALUE, options.retentionMillis())
                 : options,
             nowMillis);

@@ -61,13 +61,6 @@ public final class LogRetention {
     return segments.all()[0].start();
   }
 
-  /**
-   * Whether a new base of this size can be late, without the free-space limit deleting anything.
-   */
-  public boolean hasAmpleRoom(long baseBytes) {
-    return roomBytes() / 2 > baseBytes + 2 * autoBytes();
-  }
-
   /** The size of {@code aof-retention-size auto}, whether or not that is in force. */
   public long autoBytes() {
     return Retention.autoSize(bases.all());

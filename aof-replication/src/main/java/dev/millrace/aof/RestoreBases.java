@@ -50,19 +50,26 @@ final class RestoreBases {
    * size. After a rewrite that has waited, the next base is too new to take its place.
    *
    * @param bases newest first
+   * @param startsEmpty whether the segments begin at an empty dataset, which serves as that base
    */
   static boolean needsOldest(
-      Segment[] segments, List<BaseInfo> bases, long written, LogOptions options) {
+      Segment[] segments,
+      List<BaseInfo> bases,
+      boolean startsEmpty,
+      long written,
+      LogOptions options) {
+    long first = segments[0].start();
+    BaseInfo next =
+        bases.reversed().stream().filter(base -> base.offset() > first).findFirst().orElse(null);
     if (!options.isRetentionAuto()
-        || bases.size() < 2
-        || bases.getLast().offset() != segments[0].start()) {
+        || next == null
+        || !(startsEmpty || bases.getLast().offset() == first)) {
       return false;
     }
     long size = Retention.autoSize(bases);
-    BaseInfo next = bases.get(bases.size() - 2);
     long count = Math.clamp(size / AUTO_SIZE_DIVISOR / Math.max(1, next.bytes()), 2, COUNT_MAX);
     return Retention.storedBytes(segments, next.offset(), written) < size - size / count
-        && Retention.storedBytes(segments, segments[0].start(), written) <= 2 * size;
+        && Retention.storedBytes(segments, first, written) <= 2 * size;
   }
 
   /**

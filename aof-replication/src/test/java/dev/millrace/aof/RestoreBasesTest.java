@@ -132,7 +132,7 @@ class RestoreBasesTest {
             new BaseInfo(nextMega << 20, Path.of("next"), 100),
             new BaseInfo(0, Path.of("old"), 100));
     Segment[] segments = {new Segment(new SegmentName(0))};
-    return RestoreBases.needsOldest(segments, bases, writtenMega << 20, options);
+    return RestoreBases.needsOldest(segments, bases, false, writtenMega << 20, options);
   }
 
   @Test
@@ -144,6 +144,17 @@ class RestoreBasesTest {
     assertThat(needsBaseAtZero(1400, 1500, auto)).isTrue();
     assertThat(needsBaseAtZero(5000, 5001, auto)).isFalse();
     assertThat(needsBaseAtZero(1000, 1890, OPTIONS)).isFalse();
+  }
+
+  @Test
+  void theEmptyStartShouldStayRestorableUntilAPostponedFirstBaseIsOldEnough() {
+    LogOptions auto = OPTIONS.withRetention(LogOptions.AUTO_RETENTION, Long.MAX_VALUE);
+    List<BaseInfo> first = List.of(new BaseInfo(1000L << 20, Path.of("first"), 100));
+    Segment[] segments = {new Segment(new SegmentName(0))};
+
+    assertThat(RestoreBases.needsOldest(segments, first, true, 1890L << 20, auto)).isTrue();
+    assertThat(RestoreBases.needsOldest(segments, first, true, 1900L << 20, auto)).isFalse();
+    assertThat(RestoreBases.needsOldest(segments, first, false, 1890L << 20, auto)).isFalse();
   }
 
   @Test

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SnapshotChannel {
   /** Size of a chunk. */
-  static final int CHUNK_BYTES = 256 << 10;
+  public static final int CHUNK_BYTES = 256 << 10;
 
   private static final long PARK_NANOS = 1_000_000_000L;
 

@@ -51,6 +51,7 @@ public final class Snapshots implements Slice {
   private long emittedByWalk; // set when the keyspace scan has finished
   private long startCount;
   private final AtomicLong chunksWritten = new AtomicLong();
+  private long chunksAtStart;
   private long lastStartPauseNanos;
   private Supplier<List<byte[]>> libraries = List::of;
 
@@ -139,6 +140,7 @@ public final class Snapshots implements Slice {
       sizes.add(new SnapshotFile.DatabaseSize(database.size(), database.expiring()));
     }
     running = true;
+    chunksAtStart = chunksWritten.get();
     SnapshotFile file =
         new SnapshotFile(
             store,
@@ -174,6 +176,11 @@ public final class Snapshots implements Slice {
   /** A counter that increases while a snapshot is making progress. Any thread. */
   public long progress() {
     return chunksWritten.get();
+  }
+
+  /** The running snapshot's output before compression, rounded up to a chunk. */
+  long savedBytes() {
+    return (chunksWritten.get() - chunksAtStart + 1) * SnapshotChannel.CHUNK_BYTES;
   }
 
   /** The number of snapshots begun since startup or the last {@link #resetStatistics}. */

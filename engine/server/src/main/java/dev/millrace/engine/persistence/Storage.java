@@ -54,6 +54,7 @@ public final class Storage implements StorageAtShutdown {
   private final BackgroundCompression compression;
   private final DiskPressure pressure;
   private final CatchUp catchUp;
+  private final Rewrites rewrites;
   private final CatchUpPressure catchUpPressure;
   private final DiskWatch diskWatch;
   private final ReplyGate gate;
@@ -152,15 +153,25 @@ public final class Storage implements StorageAtShutdown {
 
     pressure =
         new DiskPressure(new JournalProgress(store, lifeCycle, snapshots), environment::nanoTime);
-    CatchUpSpace space =
-        new CatchUpSpace(
-            config.persistence, store, snapshots, bases, baseRequests, core.shutdown());
     catchUp = new CatchUp(core.condition().age(), environment::nanoTime, bounds.blockBytes());
-    catchUpPressure = new CatchUpPressure(store, snapshots, space);
+    rewrites = newRewrites();
+    catchUpPressure = new CatchUpPressure(store, snapshots, rewrites);
     writeTimes = new WriteTimes(environment, store, dataset.clock, requests::submit);
     diskWatch = new DiskWatch(store, pressure);
     ReplyOrder order = new ReplyOrder(config.persistence, environment, lifeCycle, requests);
     gate = new ReplyGate(order, lifeCycle::acknowledgeableOffset, core.commit());
+  }
+
+  private Rewrites newRewrites() {
+    return new Rewrites(
+        core.config().persistence,
+        store,
+        snapshots,
+        bases,
+        baseRequests,
+        peak,
+        catchUp,
+        core.shutdown()::isInProgress);
   }
 
   /** The replication stream, with its backlog and its AOF. */
@@ -320,7 +331,12 @@ public final class Storage implements StorageAtShutdown {
     return baseRequests;
   }
 
-  /** Whether the running snapshot is a rewrite or a background save that nothing depends on. */
+  /** The executor job that starts a rewrite when space becomes short. */
+  public Slice spaceWatch() {
+    return rewrites;
+  }
+
+  /** Whether nothing waits for the running snapshot, and it is on course to end in time. */
   public boolean isSnapshotRoutine() {
     SegmentedLog log = store.log().log();
     return (bases.isInProgress() || saveRequests.saves().isSaving())
@@ -332,7 +348,7 @@ public final class Storage implements StorageAtShutdown {
         && (log == null
             || (lifeCycle.state() == LogState.RUNNING
                 && !repair.isNeeded()
-                && log.retention().hasAmpleRoom(snapshots.datasetBytes())));
+                && !rewrites.isBehind(log)));
   }
 
   /**
@@ -392,13 +408,14 @@ public final class Storage implements StorageAtShutdown {
     PersistenceSettings settings = core.config().persistence;
     DueSaves saves =
         new DueSaves(settings.save::value, saveRequests.saves(), core.dataset().call::changesTotal);
-    Periodic due =
-        new DueSnapshots(settings, snapshots, saves, store, bases, baseRequests, peak, catchUp);
     return nowMillis -> {
       if (!core.shutdown().isInProgress() && !core.loading().isInProgress()) {
         repair.tick(nowMillis);
         compression.tick(nowMillis);
-        due.tick(nowMillis);
+        if (!snapshots.isRunning() && !saves.retry(nowMillis) && !settings.appendonly.value()) {
+          boolean _ = saves.start(nowMillis);
+        }
+        rewrites.tick(nowMillis);
       }
     };
   }

@@ -39,10 +39,11 @@ final class BackgroundTasks {
         () -> fullSyncs.awaitsSnapshot() || !storage.isSnapshotRoutine() ? HALF : SIXTEENTH;
     return List.of(
         new Task(snapshots, ofSnapshot),
-        // These three only start snapshots. Waiting full syncs have priority over queued saves.
+        // These four only start snapshots. Waiting full syncs have priority over queued saves.
         new Task(storage.aofChanges(), Share.of(SIXTEENTH)),
         new Task(fullSyncs, Share.of(SIXTEENTH)),
         new Task(storage.waitingWork(), Share.of(SIXTEENTH)),
+        new Task(storage.spaceWatch(), Share.of(SIXTEENTH)),
         // It drops tracked keys beyond tracking-table-max-keys, and frees flushed tables.
         new Task(server.clients().tracking(), Share.firm(QUARTER)),
         // A quarter or more, by active-expire-effort and by how many keys have expired.

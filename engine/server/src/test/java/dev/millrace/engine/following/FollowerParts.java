@@ -158,9 +158,6 @@ public final class FollowerParts implements AutoCloseable {
     public boolean isPaused() {
       return false;
     }
-
-    @Override
-    public void beforeBatch(long nowMillis) {}
   }
 
   private StreamPipe rereadPipe() {

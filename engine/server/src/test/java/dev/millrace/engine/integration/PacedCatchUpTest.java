@@ -101,7 +101,8 @@ class PacedCatchUpTest {
   @ParameterizedTest
   @CsvSource({
     "auto-aof-rewrite-postpone auto, 2048, true",
-    "auto-aof-rewrite-postpone auto, 1024, false",
+    "auto-aof-rewrite-postpone auto, 1024, true",
+    "auto-aof-rewrite-postpone auto, 80, false",
     "auto-aof-rewrite-postpone no, 2048, false",
     "aof-retention-size 16mb, 2048, false"
   })

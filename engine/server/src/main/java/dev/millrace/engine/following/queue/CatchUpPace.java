@@ -46,13 +46,6 @@ public final class CatchUpPace implements StreamPace {
     return disk.holdsStream();
   }
 
-  @Override
-  public void beforeBatch(long nowMillis) {
-    if (catchUp.isInProgress()) {
-      disk.beforeBatch(nowMillis);
-    }
-  }
-
   private boolean mayPause() {
     return switch (master) {
       case MILLRACE -> true;

@@ -128,7 +128,6 @@ public final class MasterStreamQueue implements Slice, AutoCloseable {
   private void applyIfPossible(long nowMillis) {
     updatePace(nowMillis);
     if (canContinue() && !clients.pauses().isPaused(nowMillis)) {
-      pace.beforeBatch(nowMillis);
       applyNext();
     }
   }

@@ -26,7 +26,4 @@ public interface StreamPace {
 
   /** The decision of the last {@link #update}. */
   boolean isPaused();
-
-  /** Called before a batch is taken, between commands. */
-  void beforeBatch(long nowMillis);
 }

@@ -47,7 +47,6 @@ final class Member {
   private static final String READY = "Ready to accept connections";
   private static final int KILLED_BY_SIGTERM = 143;
 
-  /** A rewrite is postponed only on a volume of more than 4 GB. */
   private static final long DISK_BYTES = 8L << 30;
 
   private static final Duration POLL = Duration.ofMillis(50);

@@ -1,0 +1,155 @@
+package dev.millrace.engine.persistence;
+
+import dev.millrace.aof.BaseInfo;
+import dev.millrace.aof.SegmentedLog;
+import dev.millrace.engine.config.PersistenceSettings;
+import dev.millrace.engine.core.CatchUp;
+import dev.millrace.engine.persistence.RewriteFacts.Patience;
+import dev.millrace.engine.pipeline.Slice;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gathers the facts for {@link RewritePolicy}, and carries out its decisions. That includes an AOF
+ * that serves only replicas, which would otherwise grow forever.
+ *
+ * <p>Owned by: executor thread.
+ */
+final class Rewrites implements Slice {
+  private static final Logger LOG = LoggerFactory.getLogger(Rewrites.class);
+
+  private final PersistenceSettings settings;
+  private final StreamStore store;
+  private final Snapshots snapshots;
+  private final Bases bases;
+  private final BaseRequests requests;
+  private final WritePeak peak;
+  private final CatchUp catchUp;
+  private final BooleanSupplier isShuttingDown;
+  private long checkedOffset;
+
+  Rewrites(
+      PersistenceSettings settings,
+      StreamStore store,
+      Snapshots snapshots,
+      Bases bases,
+      BaseRequests requests,
+      WritePeak peak,
+      CatchUp catchUp,
+      BooleanSupplier isShuttingDown) {
+    this.settings = settings;
+    this.store = store;
+    this.snapshots = snapshots;
+    this.bases = bases;
+    this.requests = requests;
+    this.peak = peak;
+    this.catchUp = catchUp;
+    this.isShuttingDown = isShuttingDown;
+  }
+
+  /** Starts or postpones a rewrite that is due. Call about once a second. */
+  void tick(long nowMillis) {
+    peak.sample(store.position().offset(), nowMillis);
+    RewritePolicy.Decision decision = RewritePolicy.Decision.NOT_DUE;
+    if (mayStart()) {
+      SegmentedLog log = store.log().require();
+      long rate = peak.bytesPerSecond();
+      RewriteFacts facts = factsOf(log);
+      decision =
+          RewritePolicy.decide(
+              facts,
+              new RewritePolicy.Peak(
+                  rate, catchUp.isInProgress(), log.retention().baseIntervalBytesMax(rate)));
+      switch (decision) {
+        case START_FOR_GROWTH, START_FOR_SPACE -> start(decision, facts, nowMillis);
+        case NOT_DUE, WAIT -> {}
+      }
+    }
+    requests.postponeGrowth(decision == RewritePolicy.Decision.WAIT);
+  }
+
+  /** Checks the space after each block of the stream, because one second can use all of it. */
+  @Override
+  public boolean run(long nowMillis) {
+    long offset = store.stream().offset();
+    if (Math.abs(offset - checkedOffset) >= store.backlog().blockBytes()) {
+      checkedOffset = offset;
+      if (mayStart()) {
+        RewriteFacts facts = factsOf(store.log().require());
+        if (RewritePolicy.isDueForSpace(facts)) {
+          start(RewritePolicy.Decision.START_FOR_SPACE, facts, nowMillis);
+        }
+      }
+    }
+    return false;
+  }
+
+  private boolean mayStart() {
+    return !snapshots.isRunning()
+        && !isShuttingDown.getAsBoolean()
+        && requests.mayAddAutomatic()
+        && !requests.isBaseQueued()
+        && !store.log().require().isInMemory();
+  }
+
+  private void start(RewritePolicy.Decision decision, RewriteFacts facts, long nowMillis) {
+    LOG.info(
+        "writing a new AOF base: a restart would read {} bytes, and the last base has {} bytes{}",
+        facts.baseBytes() + facts.logBytes(),
+        facts.baseBytes(),
+        decision == RewritePolicy.Decision.START_FOR_SPACE
+            ? "; the volume has room for only " + facts.roomBytes() + " more"
+            : "");
+    requests.add(BaseRequests.Cause.GROWTH);
+    requests.startBase(nowMillis);
+  }
+
+  /** Whether the running snapshot needs more time to end before the room runs out. */
+  boolean isBehind(SegmentedLog log) {
+    if (log.isInMemory()) {
+      return false;
+    }
+    RewriteFacts facts = factsOf(log);
+    long appendedBytes =
+        bases.isJoinable() ? store.stream().offset() - bases.cutOffset() : facts.logBytes();
+    return RewritePolicy.isBehind(facts, appendedBytes, snapshots.savedBytes());
+  }
+
+  /** Whether a replica that catches up must wait for the running base to free space. */
+  boolean pausesCatchUp(SegmentedLog log, long lagBytes) {
+    if (log.isInMemory() || !bases.isJoinable()) {
+      return false;
+    }
+    List<BaseInfo> all = log.bases();
+    boolean freesSegments = all.isEmpty() || bases.cutOffset() > all.getFirst().offset();
+    return freesSegments && RewritePolicy.pausesCatchUp(factsOf(log), lagBytes);
+  }
+
+  private RewriteFacts factsOf(SegmentedLog log) {
+    long baseBytes = store.log().baseBytes();
+    return new RewriteFacts(
+        settings.autoAofRewritePercentage.value(),
+        settings.autoAofRewriteMinSize.value(),
+        patience(),
+        baseBytes,
+        store.log().bytesToRead(store.position().offset()) - baseBytes,
+        bases.bytesDuringNewest(log),
+        snapshots.datasetBytes(),
+        log.retention().roomBytesAt(store.stream().offset()),
+        log.retention().autoBytes());
+  }
+
+  private Patience patience() {
+    return switch (settings.autoAofRewritePostpone.value()) {
+      case NO -> Patience.NONE;
+      case YES -> Patience.ALL_PEAKS;
+      case AUTO ->
+          settings.autoAofRewritePercentage.isDefault()
+                  && settings.autoAofRewriteMinSize.isDefault()
+              ? Patience.ALL_PEAKS
+              : Patience.CATCH_UPS;
+    };
+  }
+}

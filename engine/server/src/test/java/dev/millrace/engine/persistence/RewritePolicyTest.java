@@ -1,0 +1,111 @@
+package dev.millrace.engine.persistence;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.millrace.engine.persistence.RewriteFacts.Patience;
+import dev.millrace.engine.persistence.RewritePolicy.Decision;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** All sizes are in MB, with Redis's minimum size and an automatic retention of 1,024. */
+class RewritePolicyTest {
+  private static final long AUTO = 1024;
+
+  @ParameterizedTest(name = "{0}")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          # case                       |  % | patience  | base | log | during | dataset |  room | MB/s | catch-up | decision
+          below the minimum size       |100 | ALL_PEAKS |    0 |  63 |      0 |      60 | 90000 |    0 | false | NOT_DUE
+          at the minimum size          |100 | ALL_PEAKS |    0 |  64 |      0 |      60 | 90000 |    0 | false | START_FOR_GROWTH
+          below the percentage         |100 | ALL_PEAKS |  100 |  99 |      0 |     100 | 90000 |    0 | false | NOT_DUE
+          at the percentage            |100 | ALL_PEAKS |  100 | 100 |      0 |     100 | 90000 |    0 | false | START_FOR_GROWTH
+          growth counts from the end   |100 | ALL_PEAKS |  100 | 159 |     30 |     100 | 90000 |    0 | false | NOT_DUE
+          of the last rewrite          |100 | ALL_PEAKS |  100 | 160 |     30 |     100 | 90000 |    0 | false | START_FOR_GROWTH
+          but only up to the retention |100 | ALL_PEAKS |  100 |1024 |    900 |     100 | 90000 |    0 | false | START_FOR_GROWTH
+          unless the rule is Redis     |100 | CATCH_UPS |  100 |1024 |    900 |     100 | 90000 |    0 | false | NOT_DUE
+          rewrites are off             |  0 | ALL_PEAKS |    0 |1000 |      0 |      10 |    20 |    0 | false | NOT_DUE
+          space is not short           |100 | ALL_PEAKS |  150 |  30 |      0 |     150 |   220 |    0 | false | NOT_DUE
+          space is short               |100 | ALL_PEAKS |  150 |  60 |      0 |     150 |   190 |    0 | false | START_FOR_SPACE
+          mostly PUBLISH               |100 | ALL_PEAKS |    0 |  30 |      0 |      10 |    34 |    0 | false | START_FOR_SPACE
+          no base would fit            |100 | ALL_PEAKS |  150 |  60 |      0 |     150 |   140 |    0 | false | NOT_DUE
+          it would free too little     |100 | ALL_PEAKS |  150 |  10 |      0 |     150 |   155 |    0 | false | NOT_DUE
+          a peak on the advised volume |100 | ALL_PEAKS |  500 | 660 |      0 |     500 |  1912 |   50 | false | WAIT
+          until space is short         |100 | ALL_PEAKS |  500 | 700 |      0 |     500 |  1872 |   50 | false | START_FOR_SPACE
+          even if no base seems to fit |100 | ALL_PEAKS |  100 | 200 |      0 |     300 |   250 |   50 | false | START_FOR_GROWTH
+          the first rewrite waits      |100 | ALL_PEAKS |    0 | 500 |      0 |     100 |  2500 |   50 | false | WAIT
+          a second before the limit    |100 | ALL_PEAKS |  100 | 973 |      0 |     100 | 90000 |   50 | false | WAIT
+          within a second of it        |100 | ALL_PEAKS |  100 | 974 |      0 |     100 | 90000 |   50 | false | START_FOR_GROWTH
+          other directives in a peak   |100 | CATCH_UPS |  100 | 200 |      0 |     100 | 90000 |   50 | false | START_FOR_GROWTH
+          and in a catch-up            |100 | CATCH_UPS |  100 | 200 |      0 |     100 | 90000 |   50 | true  | WAIT
+          that has stalled             |100 | CATCH_UPS |  100 | 200 |      0 |     100 | 90000 |    0 | true  | START_FOR_GROWTH
+          postponing is off            |100 | NONE      |  100 | 200 |      0 |     100 | 90000 |   50 | true  | START_FOR_GROWTH
+          """)
+  void aRewriteShouldStartOrWaitAsTheTableSays(
+      String name,
+      long percentage,
+      Patience patience,
+      long base,
+      long log,
+      long during,
+      long dataset,
+      long room,
+      long rate,
+      boolean isCatchUp,
+      Decision expected) {
+    RewriteFacts aof =
+        new RewriteFacts(percentage, 64, patience, base, log, during, dataset, room, AUTO);
+
+    assertThat(RewritePolicy.decide(aof, new RewritePolicy.Peak(rate, isCatchUp, AUTO)))
+        .as(name)
+        .isEqualTo(expected);
+  }
+
+  private static RewriteFacts withRoom(long dataset, long room) {
+    return new RewriteFacts(100, 64, Patience.ALL_PEAKS, dataset, dataset, 0, dataset, room, AUTO);
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    // appended, saved of 400, room, behind
+    "  0,   0,  1400, false",
+    "100,  90,  1300, false",
+    "100,  70,  1300, true",
+    "100,   1, 90000, false",
+    "510, 800,   890, true",
+    "  1, 399,   300, true"
+  })
+  void aSnapshotShouldBeBehindIfItWouldNotEndWithinHalfOfTheSpareRoom(
+      long appended, long saved, long room, boolean behind) {
+    assertThat(RewritePolicy.isBehind(withRoom(400, room), appended, saved)).isEqualTo(behind);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"799, 51, true", "800, 51, false", "799, 50, false"})
+  void aCatchUpShouldPauseWhileTwoBasesDoNotFitUnlessLittleIsLeftOfIt(
+      long room, long lag, boolean pauses) {
+    assertThat(RewritePolicy.pausesCatchUp(withRoom(400, room), lag)).isEqualTo(pauses);
+  }
+
+  /** The model gives a snapshot a sixteenth or half of the time, and the writers the rest. */
+  @Test
+  void aPacedBaseShouldEndInTimeWheneverOneWithHalfOfTheTimeWould() {
+    SplittableRandom random = new SplittableRandom(1);
+    for (int run = 0; run < 300; run++) {
+      long dataset = random.nextLong(10_000, 100_000);
+      long spare = random.nextLong(10_000, 1_000_000);
+      double writesPerSavedByte = random.nextDouble(0.01, 0.98) * (double) spare / (double) dataset;
+      long step = dataset / 5000;
+      double appended = 0;
+      for (long saved = 0; saved < dataset; saved += step) {
+        RewriteFacts aof = withRoom(dataset, dataset + spare - (long) appended);
+        boolean isBehind = RewritePolicy.isBehind(aof, (long) appended, saved);
+        appended += writesPerSavedByte * (double) step * (isBehind ? 1 : 15);
+      }
+      assertThat(appended).as("run %d", run).isLessThan((double) spare);
+    }
+  }
+}
