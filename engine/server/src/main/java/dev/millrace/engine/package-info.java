@@ -17,8 +17,8 @@
  *   <li>{@code aof-compression}: compresses older segments, until none are left.
  *   <li>{@code log-start}, {@code background}: rare file work, such as starting an AOF or CONFIG
  *       REWRITE. A second {@code background} thread saves the positions of replicas.
- *   <li>{@code warm-up}, {@code warm-up-load}: warm up the JIT compiler for a few seconds by
- *       running a second, empty server with its own threads.
+ *   <li>{@code warm-up}, {@code warm-up-load}: warm up the JIT compiler once, by running temporary
+ *       servers with their own threads.
  *   <li>{@code lua-start}: creates the Lua state at the first script, or after two seconds.
  *   <li>{@code prepared-pages}: maps memory before the allocator needs it (decision 0012).
  *   <li>{@code accept-*}: accepts the clients of one listening socket.

@@ -51,6 +51,7 @@ class EngineArchitectureTest {
           "process",
           "plugin",
           "offline",
+          "warmup",
           "server");
 
   @ArchTest
@@ -182,6 +183,7 @@ class EngineArchitectureTest {
                     "StreamWrites",
                     "KeyPrefixes",
                     "WritesByPrefix"),
+            "warmup", List.of("WarmUp", "Host"),
             "server",
                 List.of("Server", "ServerTables", "MillraceServer", "GracefulShutdown", "Exit"));
     exposed.forEach((name, expected) ->
@@ -309,7 +311,7 @@ class EngineArchitectureTest {
    */
   private static final String OUTSIDE_THE_SIMULATION =
       ".*\\.(tls\\..*|process\\.(?!StopSignals).*|Tls.*|Handshake.*|CertificateWatch"
-          + "|MillraceServer.*|WarmUp|Probe|CoreAffinity|Transit)";
+          + "|MillraceServer.*|warmup\\..*|PrivateNetwork.*|Probe|CoreAffinity|Transit)";
 
   private static final String DIRECT_USES =
       String.join(

@@ -3,7 +3,6 @@ package dev.millrace.engine.config;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.List;
 import java.util.stream.Stream;
 
 /**
@@ -58,34 +57,14 @@ public final class SystemMemory {
     return UNKNOWN;
   }
 
-  /**
-   * This process's cgroup and its ancestors, if they have a limit. In a container the cgroup may be
-   * mounted as the root, and the directories of its path are then missing.
-   */
+  /** This process's cgroup and its ancestors, if they have a limit. */
   private Stream<Cgroup> limitedCgroups() {
     long machineBytes = readMeminfo("MemTotal:");
     return Stream.of(Version.values())
-        .flatMap(version -> {
-          Path top = root.resolve(version.mount);
-          return Stream.iterate(
-                  top.resolve(ownCgroup(version)), path -> path.startsWith(top), Path::getParent)
-              .map(path -> new Cgroup(path, version));
-        })
+        .flatMap(version ->
+            Cgroups.ownAndAncestors(root, version.controller)
+                .map(path -> new Cgroup(path, version)))
         .filter(cgroup -> cgroup.limitBytes() < machineBytes);
-  }
-
-  private String ownCgroup(Version version) {
-    try {
-      for (String line : Files.readAllLines(root.resolve("proc/self/cgroup"))) {
-        String[] fields = line.split(":", 3);
-        if (fields.length == 3 && List.of(fields[1].split(",")).contains(version.controller)) {
-          return fields[2].substring(1);
-        }
-      }
-    } catch (IOException e) {
-      // Fall back to the root cgroup.
-    }
-    return "";
   }
 
   private enum Version {
@@ -93,7 +72,6 @@ public final class SystemMemory {
     V2("", "memory.max", "memory.current", "");
 
     final String controller;
-    final String mount;
     final String limitFile;
     final String usageFile;
 
@@ -102,7 +80,6 @@ public final class SystemMemory {
 
     Version(String controller, String limitFile, String usageFile, String totalPrefix) {
       this.controller = controller;
-      this.mount = "sys/fs/cgroup/" + controller;
       this.limitFile = limitFile;
       this.usageFile = usageFile;
       this.totalPrefix = totalPrefix;

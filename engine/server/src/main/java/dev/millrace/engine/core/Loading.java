@@ -37,7 +37,8 @@ public final class Loading {
     return bytes > config.persistence.loadingProcessEventsIntervalBytes.value();
   }
 
-  private Kind kind = Kind.NONE;
+  // The warm-up reads it too.
+  private volatile Kind kind = Kind.NONE;
   private long startedMillis;
   private long totalBytes;
   private volatile long loadedBytes;

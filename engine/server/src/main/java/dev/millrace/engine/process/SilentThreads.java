@@ -8,13 +8,19 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Marker;
 
 /**
- * Suppresses log output from the threads of the temporary server that warms up the JIT compiler.
+ * Suppresses log output from the threads of the temporary servers that warm up the JIT compiler.
  *
  * <p>Threads: any.
  */
 final class SilentThreads extends TurboFilter {
   /** The group of silenced threads. Child threads inherit the group. */
-  static final ThreadGroup GROUP = new ThreadGroup("silent");
+  static final ThreadGroup GROUP =
+      new ThreadGroup("silent") {
+        @Override
+        public void uncaughtException(Thread thread, Throwable cause) {
+          // The default handler would end the real server if no further thread can be started.
+        }
+      };
 
   @Override
   @SuppressWarnings("ReferenceEquality") // thread groups are compared by identity

@@ -13,6 +13,7 @@ import dev.millrace.engine.net.Machine;
 import dev.millrace.engine.plugin.Plugins;
 import dev.millrace.engine.process.DnsCache;
 import dev.millrace.engine.process.OwnProcess;
+import dev.millrace.engine.warmup.WarmUp;
 import java.io.IOException;
 import java.nio.file.InvalidPathException;
 import java.util.List;
@@ -100,7 +101,9 @@ public final class MillraceServer {
       Runtime.getRuntime()
           .addShutdownHook(new Thread(new ShutdownHook(server, process), "shutdown"));
       server.stopSignals().install();
-      WarmUp warmUp = WarmUp.begin(config, server);
+      WarmUp warmUp = new WarmUp(server.warmUpHost());
+      server.onRoleChange(warmUp::roleChanged);
+      warmUp.begin();
       server.start();
       warmUp.loaded();
       process.ready(link.isSet(), link::isConnected);

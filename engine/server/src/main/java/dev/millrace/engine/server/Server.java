@@ -42,6 +42,7 @@ public final class Server {
   private final ShutdownWatchdog forcedEnd;
   private final Executor executor;
   private final StartLoading loading;
+  private final WarmUpHost warmUpHost;
   private final Runnable onFatal;
   private final Queue<Runnable> signals = new ConcurrentLinkedQueue<>();
   private final List<Runnable> roleWatchers = new ArrayList<>();
@@ -84,6 +85,7 @@ public final class Server {
     PausedExpiry pausedExpiry = new PausedExpiry(core, link::isSet);
     Rounds rounds = new Rounds(subsystems, lifecycle, pausedExpiry);
     ServerStatistics statistics = new ServerStatistics(subsystems, lifecycle, supervision);
+    warmUpHost = new WarmUpHost(subsystems, link, statistics.warmUpState());
     new CommandGroups(subsystems).declare(statistics, lifecycle, rounds.debugActions());
 
     // Open the data directory only now, so that a configuration error above changes no file.
@@ -175,12 +177,8 @@ public final class Server {
     return link;
   }
 
-  boolean isInWritePeak() {
-    return subsystems.storage().isInWritePeak();
-  }
-
-  boolean isCurrentReplica() {
-    return subsystems.following().isCurrent();
+  WarmUpHost warmUpHost() {
+    return warmUpHost;
   }
 
   private void serveDuringScript(Client running, String refusal) {

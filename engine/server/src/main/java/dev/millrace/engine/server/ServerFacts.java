@@ -9,8 +9,11 @@ import dev.millrace.engine.persistence.Snapshots;
 import dev.millrace.engine.plugin.Membership;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.warmup.WarmUp;
+import java.util.Locale;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,6 +35,7 @@ final class ServerFacts implements ServerStatus {
 
   private final ServerLifecycle lifecycle;
   private final @Nullable Membership membership;
+  private final Supplier<WarmUp.State> warmUp;
 
   ServerFacts(
       Environment environment,
@@ -41,7 +45,8 @@ final class ServerFacts implements ServerStatus {
       Replication replication,
       Snapshots snapshots,
       ServerLifecycle lifecycle,
-      @Nullable Membership membership) {
+      @Nullable Membership membership,
+      Supplier<WarmUp.State> warmUp) {
     this.runId = ReplicationId.random(environment.newRandom()).toString();
     this.version = version;
     this.environment = environment;
@@ -54,6 +59,7 @@ final class ServerFacts implements ServerStatus {
 
     this.lifecycle = lifecycle;
     this.membership = membership;
+    this.warmUp = warmUp;
   }
 
   @Override
@@ -99,6 +105,11 @@ final class ServerFacts implements ServerStatus {
   @Override
   public Map<String, Long> tlsExpiries() {
     return listeners.tls().expiries();
+  }
+
+  @Override
+  public String warmUpState() {
+    return warmUp.get().name().toLowerCase(Locale.ROOT);
   }
 
   @Override

@@ -12,8 +12,10 @@ import dev.millrace.engine.core.Core;
 import dev.millrace.engine.pipeline.Periodic;
 import dev.millrace.engine.process.Supervision;
 import dev.millrace.engine.replication.Replication;
+import dev.millrace.engine.warmup.WarmUp;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicReference;
 
 /**
  * Collects the sections of INFO from the subsystems, and resets their counters.
@@ -24,6 +26,7 @@ final class ServerStatistics {
   private final Subsystems server;
   private final StatsInfo stats;
   private final List<InfoSection> own;
+  private final AtomicReference<WarmUp.State> warmUpState = new AtomicReference<>(WarmUp.State.OFF);
 
   ServerStatistics(Subsystems server, ServerLifecycle lifecycle, Supervision supervision) {
     this.server = server;
@@ -40,7 +43,8 @@ final class ServerStatistics {
             replication,
             server.storage().snapshots(),
             lifecycle,
-            server.plugins().membership());
+            server.plugins().membership(),
+            warmUpState::get);
     stats =
         new StatsInfo(
             facts,
@@ -74,6 +78,11 @@ final class ServerStatistics {
   /** All sections: the server's, then those of the plugins. */
   List<InfoSection> sections() {
     return server.plugins().sections(own);
+  }
+
+  /** What INFO shows of the warm-up, which sets it. */
+  AtomicReference<WarmUp.State> warmUpState() {
+    return warmUpState;
   }
 
   /** The job that samples the instantaneous rates. */

@@ -63,6 +63,7 @@ public record ServerInfo(Config config, ServerStatus server, LongSupplier clockM
     out.field("executable", ThisProcess.EXECUTABLE);
     out.field("config_file", file == null ? "" : file.toString());
     out.field("io_threads_active", config.network.ioThreads.value() > 1);
+    out.field("warm_up_state", server.warmUpState());
     out.field("tls_engine", server.tlsEngine());
     out.field("tls_engine_reason", server.tlsEngineReason());
     server.tlsExpiries().forEach((field, seconds) -> out.field(field, seconds.longValue()));

@@ -42,6 +42,9 @@ public interface ServerStatus {
    */
   long shutdownInMillis();
 
+  /** How far the JIT compiler's warm-up is. */
+  String warmUpState();
+
   /** Bytes received from clients. */
   long networkInputBytes();
 

@@ -52,6 +52,11 @@ public final class FakeStatus
   }
 
   @Override
+  public String warmUpState() {
+    return "off";
+  }
+
+  @Override
   public String transport() {
     return "epoll";
   }

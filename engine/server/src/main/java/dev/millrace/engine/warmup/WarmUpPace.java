@@ -1,4 +1,4 @@
-package dev.millrace.engine.server;
+package dev.millrace.engine.warmup;
 
 import com.sun.management.OperatingSystemMXBean;
 import java.lang.management.ManagementFactory;

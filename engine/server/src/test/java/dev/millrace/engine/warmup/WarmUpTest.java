@@ -1,32 +1,39 @@
-package dev.millrace.engine.server;
+package dev.millrace.engine.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.millrace.engine.testing.LiveServer;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.SplittableRandom;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.junit.jupiter.api.io.TempDir;
 
 @Tag("server")
-@Timeout(540)
 class WarmUpTest {
   @Test
-  void warmUpRequestsCauseNoErrors(@TempDir Path directory) throws IOException {
-    Path socket = directory.resolve("socket");
-    try (LiveServer server = LiveServer.start("--unixsocket", socket.toString());
-        WarmUpClients clients = new WarmUpClients()) {
-      clients.connect(socket);
-      for (int round = 0; round < 20; round++) {
-        clients.sendRound();
+  void warmUpRequestsCauseNoErrors() throws IOException {
+    SplittableRandom random = new SplittableRandom(1);
+    try (LiveServer server = LiveServer.start();
+        WarmUpClients clients =
+            new WarmUpClients(
+                () -> new Socket(InetAddress.getLoopbackAddress(), server.port()),
+                new Requests(random),
+                random)) {
+      clients.connect();
+      for (int round = 0; round < 200; round++) {
+        clients.sendAlone();
+        clients.sendConcurrently();
+        clients.sendPipelines(100);
       }
 
       assertThat(server.infoNumber("stats", "total_commands_processed")).isGreaterThan(2000);
@@ -36,9 +43,11 @@ class WarmUpTest {
 
   @Test
   @Tag("long")
+  @Timeout(1500)
   void warmingUpAReplicaHasNoSideEffects() throws IOException {
     try (LiveServer master =
-            LiveServer.start("--repl-ping-replica-period", "3600", "--repl-timeout", "7200");
+            LiveServer.start(
+                "--repl-ping-replica-period", "3600", "--repl-timeout", "7200", "--warm-up", "no");
         LiveServer replica = LiveServer.start("--repl-timeout", "7200")) {
       master.client().text("SET", "k", "v");
       replica.client().text("REPLICAOF", "127.0.0.1", master.port());
@@ -49,6 +58,10 @@ class WarmUpTest {
           .atMost(Duration.ofMinutes(8))
           .until(() -> replica.log().contains("warmed up for a promotion"));
 
+      await()
+          .atMost(Duration.ofMinutes(15))
+          .until(() -> replica.client().text("INFO", "server").contains("warm_up_state:done"));
+
       assertThat(replica.client().text("INFO", "keyspace")).contains("keys=1,");
       assertThat(replica.client().text("INFO", "commandstats")).doesNotContain("cmdstat_get");
       assertThat(replica.infoNumber("stats", "total_connections_received")).isEqualTo(connections);
@@ -56,13 +69,14 @@ class WarmUpTest {
           .isEqualTo(master.infoNumber("replication", "master_repl_offset"));
       assertThat(replica.log())
           .containsOnlyOnce("Ready to accept")
-          .doesNotContain("millrace-warm-up");
+          .containsOnlyOnce("The write path is warmed up\n")
+          .doesNotContain("/proc/self", "127.0.0.1:1 ", "in memory only");
       await()
           .untilAsserted(() ->
               assertThat(threadsOf(replica))
                   .containsOnlyOnce("executor", "io-1", "journal")
                   .noneMatch(name -> name.startsWith("warm-up")));
-      assertThat(master.log()).doesNotContain("warm");
+      assertThat(master.client().text("INFO", "server")).contains("warm_up_state:off");
     }
   }
 

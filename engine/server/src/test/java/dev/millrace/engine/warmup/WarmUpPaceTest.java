@@ -1,4 +1,4 @@
-package dev.millrace.engine.server;
+package dev.millrace.engine.warmup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

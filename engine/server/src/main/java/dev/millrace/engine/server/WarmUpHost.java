@@ -1,0 +1,85 @@
+package dev.millrace.engine.server;
+
+import dev.millrace.engine.config.Config;
+import dev.millrace.engine.config.ConfigFileException;
+import dev.millrace.engine.config.Mode;
+import dev.millrace.engine.following.link.CurrentLink;
+import dev.millrace.engine.net.Machine;
+import dev.millrace.engine.persistence.BaseRequests;
+import dev.millrace.engine.plugin.Plugins;
+import dev.millrace.engine.process.Supervision;
+import dev.millrace.engine.warmup.Host;
+import dev.millrace.engine.warmup.WarmUp;
+import java.io.IOException;
+import java.util.concurrent.atomic.AtomicReference;
+
+/** Shows a server to the {@link WarmUp}, and wires its temporary servers. Any thread. */
+record WarmUpHost(Subsystems server, CurrentLink link, AtomicReference<WarmUp.State> state)
+    implements Host {
+  @Override
+  public Config config() {
+    return server.core().config();
+  }
+
+  @Override
+  public String transport() {
+    return server.listeners().network().transportName();
+  }
+
+  @Override
+  public boolean isReplica() {
+    return link.isSet();
+  }
+
+  @Override
+  public boolean isCurrentReplica() {
+    return server.following().isCurrent();
+  }
+
+  @Override
+  public boolean isBusy() {
+    return server.storage().isInWritePeak()
+        || (link.isConnected() && !isCurrentReplica())
+        || server.core().loading().isInProgress()
+        || server.core().shutdown().isInProgress();
+  }
+
+  @Override
+  public void report(WarmUp.State next) {
+    state.set(next);
+  }
+
+  @Override
+  public Guest newGuest(Machine machine, Configurer configurer, Runnable onFatal)
+      throws IOException, ConfigFileException {
+    Plugins plugins = Plugins.load();
+    Config config = new Config(Mode.STANDALONE, plugins::declare);
+    configurer.configure(config);
+    return new Temporary(new Server(machine, config, plugins, Supervision.NONE, onFatal, () -> {}));
+  }
+
+  private record Temporary(Server server) implements Guest {
+    @Override
+    public void start() throws IOException {
+      server.start();
+    }
+
+    @Override
+    public void writeBase() {
+      Subsystems parts = server.warmUpHost().server;
+      BaseRequests requests = parts.storage().baseRequests();
+      parts
+          .core()
+          .requests()
+          .submit(() -> {
+            requests.startForReplicas();
+            boolean _ = requests.startForFullSync(parts.core().clock().getAsLong());
+          });
+    }
+
+    @Override
+    public void stop() throws IOException, InterruptedException {
+      server.stop();
+    }
+  }
+}
