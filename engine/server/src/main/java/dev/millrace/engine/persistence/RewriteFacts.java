@@ -1,10 +1,13 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.config.PersistenceSettings.PostponeRewrite;
+
 /**
  * What {@link RewritePolicy} decides by. All sizes are in bytes.
  *
  * @param percentage {@code auto-aof-rewrite-percentage}; 0 for never
  * @param minBytes {@code auto-aof-rewrite-min-size}
+ * @param hasDefaultRule whether both have their defaults
  * @param baseBytes the newest base; 0 if there is none
  * @param logBytes the segments after it
  * @param duringBytes the part of those that was appended while that base was being written
@@ -15,20 +18,14 @@ package dev.millrace.engine.persistence;
 record RewriteFacts(
     long percentage,
     long minBytes,
-    Patience patience,
+    boolean hasDefaultRule,
+    PostponeRewrite postpone,
     long baseBytes,
     long logBytes,
     long duringBytes,
     long datasetBytes,
     long roomBytes,
     long autoBytes) {
-  /** The peaks in which the directives let a rewrite wait. */
-  enum Patience {
-    NONE,
-    CATCH_UPS,
-    ALL_PEAKS
-  }
-
   /** The expected size of the next base, which is at most the dataset and at most the AOF. */
   long nextBaseBytes() {
     return Math.min(baseBytes + logBytes, datasetBytes);

@@ -1,12 +1,14 @@
 package dev.millrace.engine.persistence;
 
+import dev.millrace.engine.config.PersistenceSettings.PostponeRewrite;
+
 /**
  * Decides when an automatic AOF rewrite starts, when it waits, and how fast a snapshot runs. Pure
  * functions; docs/retention.md explains them to operators.
  *
- * <p>The invariant is that <em>a base is complete before the room runs out</em>. Every rule about
- * space uses {@link RewriteFacts#spareBytes}. A rewrite starts while twice the AOF's growth is
- * spare, and is paced to end before half of what was spare is used.
+ * <p>The invariant is that <em>a base is complete before the room runs out</em>. Its rules all use
+ * {@link RewriteFacts#spareBytes}. A rewrite starts while twice the AOF's growth is spare, and is
+ * paced to end before half of what was spare is used.
  */
 final class RewritePolicy {
   /** Segments or a lag below this part of a base are not worth a rewrite or a pause. */
@@ -55,7 +57,7 @@ final class RewritePolicy {
   /** Redis's rule: the AOF has grown by the percentage since the last rewrite ended. */
   private static boolean hasGrown(RewriteFacts aof) {
     long duringBytes = aof.duringBytes();
-    if (aof.patience() == RewriteFacts.Patience.ALL_PEAKS) {
+    if (aof.hasDefaultRule() || aof.postpone() == PostponeRewrite.YES) {
       // A slow rewrite must not postpone the next one beyond the automatic retention size.
       duringBytes = Math.min(duringBytes, (aof.autoBytes() - aof.baseBytes()) / 2);
     }
@@ -69,22 +71,32 @@ final class RewritePolicy {
 
   private static boolean mayWait(RewriteFacts aof, Peak peak) {
     boolean isAllowed =
-        switch (aof.patience()) {
-          case NONE -> false;
-          case CATCH_UPS -> peak.isCatchUp();
-          case ALL_PEAKS -> true;
+        switch (aof.postpone()) {
+          case NO -> false;
+          case AUTO -> aof.hasDefaultRule() || peak.isCatchUp();
+          case YES -> true;
         };
+    // The next decision is a second from now.
+    long logBytes = aof.logBytes() + peak.bytesPerSecond();
     return isAllowed
         && peak.bytesPerSecond() > 0
         && !isShort(aof)
-        // The next decision is a second from now.
-        && aof.logBytes() + peak.bytesPerSecond() < peak.intervalBytesMax();
+        && logBytes < peak.intervalBytesMax()
+        && keepsRestorablePeriod(aof, logBytes);
+  }
+
+  /**
+   * Whether the present base would outlast the rewrite until a base's size is written, as it does
+   * without a wait. Retention deletes it once it and its segments exceed the free space.
+   */
+  private static boolean keepsRestorablePeriod(RewriteFacts aof, long logBytes) {
+    return aof.roomBytes() - 2 * aof.baseBytes() >= aof.baseBytes() + logBytes;
   }
 
   /**
    * Whether a running snapshot is behind the pace at which it ends in time.
    *
-   * @param appendedBytes the AOF's growth that the newest base, finished or not, does not cover
+   * @param appendedBytes the AOF's growth since the snapshot began
    * @param savedBytes the uncompressed output so far. The whole is usually smaller than the dataset
    *     in memory, so this errs towards ending early
    */

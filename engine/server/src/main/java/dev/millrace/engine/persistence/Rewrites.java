@@ -4,7 +4,6 @@ import dev.millrace.aof.BaseInfo;
 import dev.millrace.aof.SegmentedLog;
 import dev.millrace.engine.config.PersistenceSettings;
 import dev.millrace.engine.core.CatchUp;
-import dev.millrace.engine.persistence.RewriteFacts.Patience;
 import dev.millrace.engine.pipeline.Slice;
 import java.util.List;
 import java.util.function.BooleanSupplier;
@@ -29,6 +28,7 @@ final class Rewrites implements Slice {
   private final CatchUp catchUp;
   private final BooleanSupplier isShuttingDown;
   private long checkedOffset;
+  private long beforeSnapshotOffset;
 
   Rewrites(
       PersistenceSettings settings,
@@ -74,6 +74,9 @@ final class Rewrites implements Slice {
   @Override
   public boolean run(long nowMillis) {
     long offset = store.stream().offset();
+    if (!snapshots.isRunning()) {
+      beforeSnapshotOffset = offset;
+    }
     if (Math.abs(offset - checkedOffset) >= store.backlog().blockBytes()) {
       checkedOffset = offset;
       if (mayStart()) {
@@ -111,10 +114,8 @@ final class Rewrites implements Slice {
     if (log.isInMemory()) {
       return false;
     }
-    RewriteFacts facts = factsOf(log);
-    long appendedBytes =
-        bases.isJoinable() ? store.stream().offset() - bases.cutOffset() : facts.logBytes();
-    return RewritePolicy.isBehind(facts, appendedBytes, snapshots.savedBytes());
+    long appendedBytes = Math.max(0, store.stream().offset() - beforeSnapshotOffset);
+    return RewritePolicy.isBehind(factsOf(log), appendedBytes, snapshots.savedBytes());
   }
 
   /** Whether a replica that catches up must wait for the running base to free space. */
@@ -132,24 +133,13 @@ final class Rewrites implements Slice {
     return new RewriteFacts(
         settings.autoAofRewritePercentage.value(),
         settings.autoAofRewriteMinSize.value(),
-        patience(),
+        settings.autoAofRewritePercentage.isDefault() && settings.autoAofRewriteMinSize.isDefault(),
+        settings.autoAofRewritePostpone.value(),
         baseBytes,
         store.log().bytesToRead(store.position().offset()) - baseBytes,
         bases.bytesDuringNewest(log),
         snapshots.datasetBytes(),
         log.retention().roomBytesAt(store.stream().offset()),
         log.retention().autoBytes());
-  }
-
-  private Patience patience() {
-    return switch (settings.autoAofRewritePostpone.value()) {
-      case NO -> Patience.NONE;
-      case YES -> Patience.ALL_PEAKS;
-      case AUTO ->
-          settings.autoAofRewritePercentage.isDefault()
-                  && settings.autoAofRewriteMinSize.isDefault()
-              ? Patience.ALL_PEAKS
-              : Patience.CATCH_UPS;
-    };
   }
 }

@@ -54,9 +54,7 @@ final class Rehearsal {
       do {
         Thread.sleep(WAIT);
       } while (time.pauseNanos(System.nanoTime()) > 0 || host.isBusy());
-      if (!room.fits(part)) {
-        throw new IOException("too little memory or too few file descriptors are left");
-      }
+      room.require(part);
       host.report(WarmUp.State.RUNNING);
       roomCheckedNanos = System.nanoTime();
     } while (!workload.run(part, this::awaitTurn));

@@ -5,6 +5,7 @@ import dev.millrace.engine.config.MemoryAdvice;
 import dev.millrace.engine.config.SystemMemory;
 import dev.millrace.engine.net.Descriptors;
 import dev.millrace.engine.net.ProcessMemory;
+import java.io.IOException;
 
 /** The memory and the file descriptors that the real server can spare. Reads procfs. */
 record Room(Config config) {
@@ -17,10 +18,12 @@ record Room(Config config) {
   private static final int RESERVE_DESCRIPTORS = 256;
   private static final int STAGE_DESCRIPTORS = 256;
 
-  /** Whether a stage may open. */
-  boolean fits(Stage.Part part) {
-    return has(
-        part.bytes + COMPILER_BYTES + RESERVE_BYTES, STAGE_DESCRIPTORS + RESERVE_DESCRIPTORS);
+  /** Fails unless a stage may open. */
+  void require(Stage.Part part) throws IOException {
+    if (!has(
+        part.bytes + COMPILER_BYTES + RESERVE_BYTES, STAGE_DESCRIPTORS + RESERVE_DESCRIPTORS)) {
+      throw new IOException("too little memory or too few file descriptors are left");
+    }
   }
 
   /** Whether a stage may stay open. */

@@ -24,6 +24,10 @@ import java.net.Socket;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.FutureTask;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
 
 /**
  * A temporary master, and optionally its replica, configured like the real server.
@@ -59,6 +63,7 @@ final class Stage implements AutoCloseable {
   private static final String NO_DIRECTORY = "/proc/self";
 
   private static final StreamBounds BOUNDS = new StreamBounds(128 << 10, 4 << 20, 4096, 1 << 20);
+  private static final int STOP_SECONDS_MAX = 60;
   private static final int REPLY_MILLIS_MAX = 60_000;
 
   /** The directives that decide which branches of the hot paths run. */
@@ -175,15 +180,26 @@ final class Stage implements AutoCloseable {
     guests.getFirst().writeBase();
   }
 
+  /** Stops each server on another thread, because one whose executor has died never stops. */
   @Override
-  public void close() throws IOException {
+  public void close() {
     boolean _ = Thread.interrupted();
-    try {
-      for (Host.Guest guest : guests.reversed()) {
-        guest.stop();
+    Exception failure = null;
+    for (Host.Guest guest : guests.reversed()) {
+      FutureTask<Boolean> stop =
+          new FutureTask<>(() -> {
+            guest.stop();
+            return true;
+          });
+      Thread.ofPlatform().daemon().name("warm-up-stop").start(stop);
+      try {
+        boolean _ = stop.get(STOP_SECONDS_MAX, TimeUnit.SECONDS);
+      } catch (ExecutionException | TimeoutException | InterruptedException e) {
+        failure = e;
       }
-    } catch (InterruptedException e) {
-      throw new IOException("a temporary server has failed", e);
+    }
+    if (failure != null) {
+      throw new IllegalStateException("a temporary server did not stop", failure);
     }
   }
 

@@ -1,6 +1,8 @@
 package dev.millrace.engine.warmup;
 
+import dev.millrace.aof.files.FileErrors;
 import dev.millrace.engine.process.OwnProcess;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CountDownLatch;
@@ -101,7 +103,9 @@ public final class WarmUp {
 
   private void skipped(Throwable cause) {
     host.report(State.SKIPPED);
-    LOG.info("No warm-up, so the first write peak will be slower: {}", cause.toString());
+    LOG.info(
+        "No warm-up, so the first write peak will be slower: {}",
+        cause instanceof IOException e ? FileErrors.of(e) : cause.toString());
   }
 
   private boolean warmUpDuringLoad() throws InterruptedException, ExecutionException {
@@ -120,9 +124,10 @@ public final class WarmUp {
   }
 
   private boolean sendRequests(Workload.Gate gate) throws InterruptedException, ExecutionException {
-    return silently(() ->
-        new Room(host.config()).fits(Stage.Part.REQUESTS)
-            && requests.run(Stage.Part.REQUESTS, gate));
+    return silently(() -> {
+      new Room(host.config()).require(Stage.Part.REQUESTS);
+      return requests.run(Stage.Part.REQUESTS, gate);
+    });
   }
 
   private boolean awaitSpareTime() throws InterruptedException {
@@ -137,7 +142,8 @@ public final class WarmUp {
 
   /** Returns false once the rehearsal may begin instead, because it includes the request path. */
   private boolean awaitSettledReplica() throws InterruptedException {
-    while (System.nanoTime() - rehearsalNanos < 0 || (host.isReplica() && host.isBusy())) {
+    while (System.nanoTime() - rehearsalNanos < 0
+        || (host.isReplica() && (host.isBusy() || host.isCurrentReplica()))) {
       if (host.isReplica()) {
         boolean wasCurrent = host.isCurrentReplica();
         Thread.sleep(CATCH_UP_DELAY);

@@ -31,7 +31,7 @@ final class Workload {
   private static final int EVENTS_PER_CYCLE = 16;
   private static final int BULK_ROUNDS = 100;
   private static final int EVICTION_EVENT = 12;
-  private static final String MAXMEMORY = "5mb";
+  private static final String MAXMEMORY = "4mb";
 
   /** Decides whether the next round runs on this stage, and may delay it. */
   interface Gate {

@@ -68,6 +68,23 @@ class PostponedRewriteTest {
     assertThat(server.infoNumber("persistence", "aof_rewrite_scheduled")).isZero();
   }
 
+  @ParameterizedTest
+  @CsvSource({"2100, 0", "200, 1"})
+  @Simulated
+  void theFirstRewriteShouldWaitOnTheAdvisedVolumeButNotUntilSpaceRunsOut(
+      long volumeMegabytes, int rewritesInThePeak) {
+    SimulatedServer server =
+        SimulatedServer.startWithDisk(volumeMegabytes * MEGA, "aof-segment-size 7mb");
+
+    for (int megabytes = 0; megabytes < 80; megabytes++) {
+      server.client().text("SET", "k", VALUE);
+      SimulatedServer.sleepMillis(125);
+    }
+
+    assertThat(rewrites(server)).isEqualTo(rewritesInThePeak);
+    SimulatedServer.eventually(() -> rewrites(server) == 1);
+  }
+
   @Test
   @Tag("long")
   void aRewriteShouldWaitForAGigabyteOrTheEndOfThePeakAndKeepThePastRestorable() throws Exception {

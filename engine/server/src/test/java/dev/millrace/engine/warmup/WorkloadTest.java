@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Tag("server")
 @Timeout(180)
 class WorkloadTest {
-  private static final int ROUNDS = 560;
+  private static final int ROUNDS = 740;
 
   @TempDir private Path directory;
   private final List<Server> servers = new ArrayList<>();
