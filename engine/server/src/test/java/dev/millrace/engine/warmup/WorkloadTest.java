@@ -87,7 +87,7 @@ class WorkloadTest {
     assertThat(info)
         .containsPattern("evicted_keys:[1-9]")
         .containsPattern("expired_keys:[1-9]")
-        .containsPattern("total_forks:[1-9]\\d")
+        .containsPattern("total_forks:([2-9]|\\d\\d)")
         .containsPattern("state=online,offset=[1-9]")
         .contains("total_error_replies:0\r", "cmdstat_evalsha:", "cmdstat_exec:");
     assertThat(info.contains("tls_engine:none")).isNotEqualTo(isEncrypted);
