@@ -166,7 +166,7 @@ final class Stage implements AutoCloseable {
   Socket connect() throws IOException {
     Socket socket = network.newSocket();
     try {
-      socket.connect(new InetSocketAddress(LOOPBACK, MASTER_PORT), 0);
+      socket.connect(new InetSocketAddress(InetAddress.getLoopbackAddress(), MASTER_PORT), 0);
       socket.setSoTimeout(REPLY_MILLIS_MAX);
       return socket;
     } catch (IOException e) {
