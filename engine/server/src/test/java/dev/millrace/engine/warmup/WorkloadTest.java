@@ -25,6 +25,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
@@ -110,7 +111,7 @@ class WorkloadTest {
   private record Watched(Host real, AtomicReference<Machine> machine) implements Host {
     String info() {
       Endpoint master = new Endpoint(new InetSocketAddress(InetAddress.getLoopbackAddress(), 1), 0);
-      Transport transport = Transport.plain(1 << 16).on(machine.get());
+      Transport transport = Transport.plain(1 << 16).on(Objects.requireNonNull(machine.get()));
       try (BlockingClient client =
           BlockingClient.connect(master, transport, "the master", ReplyLimits.SMALL)) {
         client.requests().command(StandardCharsets.US_ASCII, List.of("INFO", "everything"));
