@@ -378,9 +378,9 @@ public final class Storage implements StorageAtShutdown {
     return gate;
   }
 
-  /** Whether writes are heavy. Any thread. */
-  public boolean isInWritePeak() {
-    return peak.bytesPerSecond() > 0;
+  /** The write rate in a peak; 0 outside one. Any thread. */
+  public long peakBytesPerSecond() {
+    return peak.bytesPerSecond();
   }
 
   /** How well the disk keeps up with the AOF. */

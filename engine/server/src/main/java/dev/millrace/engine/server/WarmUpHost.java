@@ -16,6 +16,9 @@ import java.util.concurrent.atomic.AtomicReference;
 /** Shows a server to the {@link WarmUp}, and wires its temporary servers. Any thread. */
 record WarmUpHost(Subsystems server, CurrentLink link, AtomicReference<WarmUp.State> state)
     implements Host {
+  /** Above the rate that postpones rewrites, which a calm load of large values reaches. */
+  private static final long BUSY_BYTES_PER_SECOND = 8 << 20;
+
   @Override
   public Config config() {
     return server.core().config();
@@ -38,7 +41,7 @@ record WarmUpHost(Subsystems server, CurrentLink link, AtomicReference<WarmUp.St
 
   @Override
   public boolean isBusy() {
-    return server.storage().isInWritePeak()
+    return server.storage().peakBytesPerSecond() >= BUSY_BYTES_PER_SECOND
         || (link.isConnected() && !isCurrentReplica())
         || server.core().loading().isInProgress()
         || server.core().shutdown().isInProgress();
