@@ -50,6 +50,8 @@ class LogResyncTest {
         Followers.killLinks(master);
         Traffic.set(master.port(), "missed", 2000, 1000, MISSED_BYTES);
         // Wait, because AOF writes lag slightly behind the replies to clients.
+        long missedEnd = master.offset();
+        await().until(() -> master.infoNumber("replication", "log_written_offset") >= missedEnd);
         await().until(() -> master.infoNumber("replication", "log_segments") > 5);
         Signals.thaw(replica.processId());
         long atReturn = writer.acknowledged();
