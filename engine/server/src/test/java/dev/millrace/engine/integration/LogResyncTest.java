@@ -3,6 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.memory.Pages;
 import dev.millrace.engine.testing.InProcessServer;
 import dev.millrace.engine.testing.LiveServer;
@@ -63,7 +64,9 @@ class LogResyncTest {
       }
       Followers.awaitEqual(master, replica);
       Map<String, String> sent = master.info("replication");
-      assertThat(Long.parseLong(sent.get("repl_bytes_from_log"))).isGreaterThan(MISSED_BYTES);
+      // The backlog takes over once the replica is within one block of the stream's end.
+      assertThat(Long.parseLong(sent.get("repl_bytes_from_log")))
+          .isGreaterThan(MISSED_BYTES - StreamBounds.DEFAULT.blockBytes());
       assertThat(sent.get("last_resync")).contains("partial resync from the AOF");
       assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(1);
     }

@@ -3,6 +3,7 @@ package dev.millrace.engine.integration;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.millrace.backlog.StreamBounds;
 import dev.millrace.engine.testing.LiveServer;
 import dev.millrace.engine.testing.RealRedis;
 import dev.millrace.engine.testing.Signals;
@@ -127,8 +128,9 @@ class LongAbsenceTest {
 
     assertThat(master.infoNumber("stats", "sync_full")).isEqualTo(fullSyncs);
     assertThat(master.infoNumber("stats", "sync_partial_ok")).isEqualTo(partial + 1);
+    // The backlog takes over once the replica is within one block of the stream's end.
     assertThat(master.infoNumber("replication", "repl_bytes_from_log") - fromLog)
-        .isGreaterThan(MISSED_BYTES);
+        .isGreaterThan(MISSED_BYTES - StreamBounds.DEFAULT.blockBytes());
     return new Round(round, median(before), median(during), during.size());
   }
 
